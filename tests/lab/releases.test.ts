@@ -6,6 +6,7 @@ import { describe, expect, test } from "@jest/globals";
 import { servedReleases } from "../../lab/build/artefacts";
 import { keyOf } from "../../lab/build/key";
 import { images } from "../../lab/build/recipes/images";
+import { kubernetes } from "../../lab/build/recipes/kubernetes";
 import { sites } from "../../lab/build/recipes/sites";
 import {
   etcdVersions,
@@ -48,6 +49,11 @@ describe("the releases of Kubernetes that the mirror has", () => {
     }
   });
 
+  test("are built one after the other if they have the same sources", () => {
+    expect(kubernetes("1.37.1").needs).toEqual([kubernetes("1.37.2")]);
+    expect(kubernetes("1.36.7").needs).toBeUndefined();
+  });
+
   test("come with an etcd that is what its image's tag says", () => {
     for (const version of etcdVersions(olderReleases)) {
       const program = version === versions.etcd ? "etcd" : `etcd-${version}`;
@@ -68,7 +74,7 @@ describe("the releases of Kubernetes that the mirror has", () => {
   });
 
   test("include every version that a scenario names", () => {
-    const named = scenarios.flatMap(({ kubernetes = [] }) => kubernetes);
+    const named = scenarios.flatMap((scenario) => scenario.kubernetes ?? []);
     expect(older).toEqual(expect.arrayContaining([...new Set(named)]));
   });
 });

@@ -1,6 +1,7 @@
-import { mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, realpathSync, symlinkSync } from "node:fs";
 import path from "node:path";
 
+import { checkout } from "../../lab";
 import { goBuild } from "../go";
 import type { Recipe } from "../recipe";
 
@@ -20,15 +21,17 @@ const recipes = new Map<string, Recipe>();
  * A release of Kubernetes: one binary with every program in it (`bin/kubernetes`), which looks at the name it is called by, and
  * links to it named after the programs. One binary takes a quarter of the time and space of eight.
  *
- * @param version such as "1.37.2"; its sources are in programs/kubernetes/<version>.
+ * @param version such as "1.37.2"; its sources are in programs/kubernetes/<version>, which may be a link to another release's.
  */
 export function kubernetes(version: string): Recipe {
   const sources = `programs/kubernetes/${version}`;
+  const original = path.basename(realpathSync(path.join(checkout, "lab", sources)));
   const recipe: Recipe = recipes.get(version) ?? {
     name: `kubernetes-${version}`,
     inputs: ["build/recipes/kubernetes.ts", "build/go.ts", sources],
     parameters: { version },
-    usual: 400,
+    // After the original, Go has all packages in its cache. Beside it, Go would compile each of them twice.
+    ...(original === version ? { usual: 400 } : { needs: [kubernetes(original)] }),
     async build(context) {
       mkdirSync(path.join(context.out, "bin"));
       const variables = versionVariables(version);
