@@ -1,5 +1,6 @@
 import { journal } from "../support/cluster/journal";
 import { nodes } from "../support/cluster/nodes";
+import { etcdctlInPod, stackedMembers } from "../support/cluster/stackedEtcd";
 import { refusedUp } from "../support/messages/refusal";
 import { rebooted } from "../support/faults/reboots";
 import { smallDisk } from "../support/faults/smallDisk";
@@ -10,7 +11,7 @@ import { suite } from "../support/suite/suites";
 import { failureOf } from "../support/messages/stepFailure";
 
 const faults = suite("faults");
-const { healthy } = stackedCluster(faults);
+const { etcdLeader, healthy } = stackedCluster(faults);
 
 /** A worker that joins the cluster. */
 const host = "w3";
@@ -50,8 +51,9 @@ describe("the disk of a host that joins", () => {
   it("becomes full during kubeadm join: the run fails with a message that names the host", async () => {
     const before = [...(await nodes(faults)).keys()];
     const begin = Date.now();
-    await disk.fillWhen("join: kubeadm join");
-    const output = await refusedUp(faults, "a full disk during a join");
+    await disk.fillWhenKubeletStarts();
+    // The worst moment: kubeadm has written its files, and waits four minutes for the kubelet.
+    const output = await refusedUp(faults, "a full disk during a join", 180 + 240);
     // The disk became full during the join: all earlier steps were complete.
     expect(await disk.free()).toBeLessThan(1024);
     const lines = (await journal(faults, host, begin)).map(([, text]) => text);
@@ -87,6 +89,12 @@ describe.each([controlPlanes[0], controlPlanes[2]])(
   (replaced) => {
     const other = controlPlanes[1];
     let before: readonly string[];
+
+    // The leader must stay: a new one does not know what the member had, and may send it all data.
+    beforeAll(async () => {
+      const member = (await stackedMembers(faults, other)).find(({ name }) => name === other);
+      await faults.kubectl(etcdctlInPod(await etcdLeader(), `move-leader ${member?.id}`));
+    });
 
     it("does not start a second cluster there, which the load balancer would use", async () => {
       before = [...(await nodes(faults)).keys()];
