@@ -64,6 +64,8 @@ describe("monitoring", () => {
     prometheus = await startPrometheus(external);
     const running = prometheus;
     await eventually(60, async () => expect(await running.targetsDown()).toEqual([]));
+    // Alerts wait for five seconds here, so those about missing metrics may have fired before the first scrape.
+    await eventually(15, async () => expect(await running.firing()).toEqual([]));
     const end = Date.now() + quiet * 1000;
     while (Date.now() < end) {
       expect(await running.firing()).toEqual([]);
