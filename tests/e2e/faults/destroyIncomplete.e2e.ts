@@ -15,6 +15,14 @@ type Moment = Interruption & {
   readonly stillRuns: boolean;
 };
 
+/** Pulling an image hangs. Otherwise a node's preparation could end while Pulumi starts again. */
+const hangingPulls = `cat > /usr/local/sbin/ctr <<'END'
+#!/bin/sh
+case "$*" in *"images pull"*) sleep 600 ;; esac
+exec /usr/bin/ctr "$@"
+END
+chmod +x /usr/local/sbin/ctr`;
+
 const endsOldStep = "teardown: ending the step of process ";
 const text = ([, line]: readonly [at: number, text: string]): string => line;
 
@@ -49,6 +57,7 @@ describe("destroy after kill -9 of Pulumi during the creation", () => {
     faults.writeStackFile();
     await faults.freshHosts();
     const before = await packages();
+    if (stillRuns) await faults.outputOf(moment.on, hangingPulls);
     await killDuringUp(faults, moment);
     const begin = Date.now();
     const run = await faults.pulumiDestroy();
