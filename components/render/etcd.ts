@@ -66,7 +66,7 @@ export function etcdEnvironment(member: EtcdMember): string {
     ...settingsOf(member.version),
   };
   const lines = Object.entries(settings).map(([key, value]) => `ETCD_${key}=${value}\n`);
-  return `# Written by kubeadm-ha; changes made here are lost at the next \`pulumi up\`.\n${lines.join("")}`;
+  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.\n${lines.join("")}`;
 }
 
 /**
@@ -98,7 +98,7 @@ export function etcdUnit(unit: {
 }): string {
   const service = { ...serviceDirectives(unit.version), ...unit.service };
   const lines = Object.entries(service).map(([directive, value]) => `${directive}=${value}\n`);
-  return `# Written by kubeadm-ha; changes made here are lost at the next \`pulumi up\`.
+  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
 [Unit]
 Description=etcd, the Kubernetes cluster's store
 Documentation=https://etcd.io/docs/

@@ -42,7 +42,7 @@ export function haproxyConfig(
   const unchecked = backends.map(
     ({ name, address }) => `  server ${name}_unchecked ${address}:${apiServerPort} backup`,
   );
-  return `# Written by kubeadm-ha; changes made here are lost at the next \`pulumi up\`.
+  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
 global
   # To read the log: journalctl -u haproxy
   log stdout format raw local0 info

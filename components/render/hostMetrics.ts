@@ -64,7 +64,7 @@ export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSetti
       ? ["--collector.systemd", `--collector.systemd.unit-include=(${services.join("|")}).service`]
       : []),
   ];
-  return `# Written by kubeadm-ha; changes made here are lost at the next \`pulumi up\`.
+  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
 [Unit]
 Description=Metrics of this host for Prometheus, and who may read metrics here
 Wants=network-online.target

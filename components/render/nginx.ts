@@ -15,7 +15,7 @@ export function nginxConfig(
     ({ name, address }) =>
       `    server ${address}:${apiServerPort} max_fails=1 fail_timeout=3s; # ${name}`,
   );
-  return `# Written by kubeadm-ha; changes made here are lost at the next \`pulumi up\`.
+  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
 user www-data;
 worker_processes auto;
 worker_rlimit_nofile 16384;
