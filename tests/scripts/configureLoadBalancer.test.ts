@@ -138,6 +138,15 @@ it("stops the other kind right before this one starts", () => {
   ]);
 });
 
+it("logs the change of kind once", () => {
+  const log = "/var/log/kubeadm-ha/configure-load-balancer.log";
+  configure();
+  configure({ KIND: "nginx" });
+  expect(machine.read(log)).toContain("nginx replaces haproxy");
+  configure({ KIND: "nginx" });
+  expect(machine.read(log)).not.toContain("replaces");
+});
+
 it("does not stop a program of the other kind that kubeadm-ha did not configure", () => {
   machine.write(nginx, "# the user's own\n");
   expect(configure()).toEqual(succeeded);

@@ -46,7 +46,7 @@ stop_other_kind() {
   local kind
   for kind in "${!CONFIGS[@]}"; do
     if [[ $kind == "$KIND" ]] || ! is_ours "${CONFIGS[$kind]}"; then continue; fi
-    note "$KIND replaces $kind"
+    if systemctl is-active -q "$kind"; then note "$KIND replaces $kind"; fi
     run_logged systemctl disable "$kind"
     systemctl kill --kill-who=main --signal=TERM "$kind" >>"$LOG" 2>&1 || true
     run_logged systemctl stop "$kind"
