@@ -1,6 +1,7 @@
 import { minor as minorOf } from "semver";
 
 import { etcdPorts } from "../../config/ports";
+import { header } from "./header";
 
 /** The settings of one member of an external etcd. */
 export interface EtcdMember {
@@ -66,7 +67,7 @@ export function etcdEnvironment(member: EtcdMember): string {
     ...settingsOf(member.version),
   };
   const lines = Object.entries(settings).map(([key, value]) => `ETCD_${key}=${value}\n`);
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.\n${lines.join("")}`;
+  return `${header}\n${lines.join("")}`;
 }
 
 /**
@@ -98,7 +99,7 @@ export function etcdUnit(unit: {
 }): string {
   const service = { ...serviceDirectives(unit.version), ...unit.service };
   const lines = Object.entries(service).map(([directive, value]) => `${directive}=${value}\n`);
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
+  return `${header}
 [Unit]
 Description=etcd, the Kubernetes cluster's store
 Documentation=https://etcd.io/docs/

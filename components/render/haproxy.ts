@@ -1,5 +1,6 @@
 import { apiServerPort } from "../../config/ports";
 import type { HostAddress } from "../../config/spec";
+import { header } from "./header";
 
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
@@ -42,7 +43,7 @@ export function haproxyConfig(
   const unchecked = backends.map(
     ({ name, address }) => `  server ${name}_unchecked ${address}:${apiServerPort} backup`,
   );
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
+  return `${header}
 global
   # To read the log: journalctl -u haproxy
   log stdout format raw local0 info

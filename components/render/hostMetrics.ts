@@ -1,4 +1,5 @@
 import { metricsPorts } from "../../config/ports";
+import { header } from "./header";
 
 /** The table that protects the metrics, and the file that it is loaded from. */
 export const metricsTable = "inet kubeadm-ha-metrics";
@@ -64,7 +65,7 @@ export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSetti
       ? ["--collector.systemd", `--collector.systemd.unit-include=(${services.join("|")}).service`]
       : []),
   ];
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
+  return `${header}
 [Unit]
 Description=Metrics of this host for Prometheus, and who may read metrics here
 Wants=network-online.target

@@ -1,5 +1,6 @@
 import type { HostAddress } from "../../config/spec";
 import { loadBalancerCheckFile } from "./loadBalancerCheck";
+import { header } from "./header";
 
 /** The settings of {@link keepalivedConfig}. */
 export interface KeepalivedSettings {
@@ -24,7 +25,7 @@ export function keepalivedConfig(settings: KeepalivedSettings): string {
   const { routerId, advertIntervalMs, virtualIp, own, peers, position } = settings;
   // Different on each host: if the virtual IP's host fails, the one with the highest priority takes over.
   const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
+  return `${header}
 global_defs {
   router_id ${own.name}
   vrrp_version 3

@@ -1,5 +1,6 @@
 import { apiServerPort, nginxHealthPort } from "../../config/ports";
 import type { HostAddress } from "../../config/spec";
+import { header } from "./header";
 
 /**
  * nginx's complete configuration: TCP load balancing for the API servers with the stream module, and no web server.
@@ -15,7 +16,7 @@ export function nginxConfig(
     ({ name, address }) =>
       `    server ${address}:${apiServerPort} max_fails=1 fail_timeout=3s; # ${name}`,
   );
-  return `# Written by kubeadm-ha. Do not edit: a later run may overwrite this file.
+  return `${header}
 user www-data;
 worker_processes auto;
 worker_rlimit_nofile 16384;
