@@ -94,6 +94,12 @@ describe("die", () => {
     });
   });
 
+  it("writes a long reason to the journal in full: a program's error is in its last line", () => {
+    machine.stub("logger", '/usr/bin/logger --socket-errors=off --stderr "$@" 2>>/tmp/journal');
+    machine.bash(`STEP=join; die "${`${"x".repeat(400)}\n`.repeat(14)}the error"`);
+    expect(machine.read("/tmp/journal")).toMatch(/ join: failed: [x\n]+the error\n$/);
+  });
+
   it("refers to the logs if there is no fix", () => {
     expect(machine.bash('HOST_NAME=w1 STEP=join; die "no luck"').stderr).toBe(
       "w1: join: no luck\n  fix: see /var/log/kubeadm-ha/join.log and journalctl -t kubeadm-ha on the host, then try again\n",

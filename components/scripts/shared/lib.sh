@@ -52,7 +52,7 @@ die() {
       printf '  fix: %s\n' "${2:-see $LOG_DIRECTORY/${STEP:-step}.log and journalctl -t kubeadm-ha on the host, then try again}"
     fi
   } >&2
-  logger -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true
+  logger --size 16KiB -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true
   exit 1
 }
 
