@@ -227,7 +227,7 @@ it.each([
   ["w1", 250],
   ["lb1", 250],
   // Control planes need more scripts. There are at most seven of these hosts.
-  ["cp2", 450],
+  ["cp2", 460],
 ])("the state of %s has at most %d KB", (host, kilobytes) => {
   const own = all.filter(({ name }) => name.startsWith(`${host}-`));
   expect(own.length).toBeGreaterThanOrEqual(5);

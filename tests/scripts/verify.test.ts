@@ -60,6 +60,28 @@ it("reports that the API does not answer through the load balancer", () => {
   expect(failure()).toContain(`the API does not answer through the load balancer at ${endpoint}\n`);
 });
 
+describe("an API that fails during the verification", () => {
+  /** Lets the API fail from the first request that contains a text. */
+  const failsAt = (request: string): void =>
+    host.extendStub(
+      "kubectl",
+      `if [[ $* == *"${request}"* ]]; then echo EOF >/cluster/down; rm -f /cluster/api/${endpoint}; fi`,
+    );
+
+  it.each(["wait --for", "desiredNumberScheduled", "status.phase=Running"])(
+    "is reported, and not what the step has waited for: %s",
+    (request) => {
+      failsAt(request);
+      const message = `the API does not answer through the load balancer at ${endpoint}`;
+      expect(failure().split("\n")[0]).toBe(`cp1: verify: ${message}`);
+      // The journal has no failures from the time in which the step still waited.
+      expect(host.read("/stubs/calls")?.match(/verify: failed.*/g)).toEqual([
+        `verify: failed: ${message}`,
+      ]);
+    },
+  );
+});
+
 it("reports nodes that are not Ready", () => {
   host.cluster.addNode("w1", { ready: "False" });
   expect(failure()).toContain("cp1: verify: not Ready: w1\n");

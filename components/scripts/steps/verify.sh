@@ -64,12 +64,13 @@ left_out() {
   node_states | awk '$2 == "Unknown" { print $1 }'
 }
 
+# These two are for waits, in which a request that fails is no error yet.
 is_left_out() {
-  grep -qxF "$1" <<<"$(left_out)"
+  grep -qxF "$1" <<<"$(left_out || true)"
 }
 
 without_left_out() {
-  grep -vxF "$(left_out)" <<<"$1"
+  grep -vxF "$(left_out || true)" <<<"$1"
 }
 
 verify_versions() {
@@ -89,8 +90,19 @@ verify_api_servers() {
       die "the API server of ${server%/*} (${server#*/}:6443) is not ready" \
         "curl -k 'https://${server#*/}:6443/readyz?verbose' says which check fails"
   done
+  verify_endpoint
+}
+
+verify_endpoint() {
   wait_until 30 "the load balancer" api_answers "$ENDPOINT" /readyz ||
-    die "the API does not answer through the load balancer at $ENDPOINT" "check the load balancer's journal"
+    die "the API does not answer through the load balancer at $ENDPOINT" "check the load balancer's journal, and the API servers"
+}
+
+# wait_in_api SECONDS WHAT COMMAND...: wait_until for a command that asks the API. If the API has failed meanwhile, that is the error.
+wait_in_api() {
+  wait_until "$@" && return
+  verify_endpoint
+  return 1
 }
 
 ready_or_left_out() {
@@ -98,7 +110,7 @@ ready_or_left_out() {
 }
 
 verify_nodes_ready() {
-  wait_until 180 "the nodes" nodes_ready "$1" ||
+  wait_in_api 180 "the nodes" nodes_ready "$1" ||
     die "not Ready: $(node_states | awk '$2 == "False" { print $1 }' | paste -sd ' ')" \
       "kubectl describe node NAME, and journalctl -u kubelet on that host"
 }
@@ -114,7 +126,7 @@ verify_daemons() {
   local daemons daemon
   daemons=$(network_daemons)
   for daemon in $daemons; do
-    wait_until 120 "${daemon#*/} on every node" daemon_complete "$daemon" || die "${daemon#*/} does not run on every node:
+    wait_in_api 120 "${daemon#*/} on every node" daemon_complete "$daemon" || die "${daemon#*/} does not run on every node:
 $(pod_states "$daemon")" \
       "kubectl -n ${daemon%/*} logs POD --previous"
   done
@@ -170,7 +182,7 @@ verify_pods() {
   image=$(sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' /etc/containerd/config.toml)
   run_logged kube -n kube-system delete daemonset "$PROBE" --ignore-not-found --cascade=foreground
   run_logged kube apply -f - <<<"$(probe_manifest "$image")"
-  wait_until 120 "a pod on every node" probe_pods_run "$1" || die "a pod cannot start on every node:
+  wait_in_api 120 "a pod on every node" probe_pods_run "$1" || die "a pod cannot start on every node:
 $(pod_states "kube-system/$PROBE")" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)"
   pods=$(probe_pods)
   local node address
