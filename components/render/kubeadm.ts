@@ -17,6 +17,8 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
       localAPIEndpoint: localApiEndpoint(node),
       nodeRegistration: nodeRegistration(cluster, node),
       bootstrapTokens: [],
+      // kubeadm waits four minutes for a control plane, but only after its first request, which fails after one minute by default.
+      ...(cluster.api !== "v1beta3" && { timeouts: { kubernetesAPICall: "4m0s" } }),
     },
     clusterConfiguration(cluster),
     kubeletConfiguration(cluster.fragments.kubelet),

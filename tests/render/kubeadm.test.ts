@@ -162,10 +162,12 @@ describe("the init configuration", () => {
     expect(document(text, "ClusterConfiguration")).not.toHaveProperty("encryptionAlgorithm");
   });
 
-  it("keeps kubeadm's default timeouts", () => {
-    for (const cluster of [v4, v3]) {
-      expect(initConfiguration(cluster, node)).not.toMatch(/timeout/i);
-    }
+  it("gives a slow API server four minutes for kubeadm's first request, and changes no other timeout", () => {
+    const timeouts = (cluster: KubeadmCluster): unknown =>
+      initConfiguration(cluster, node).match(/.*(timeout|APICall).*/gi);
+    expect(timeouts(v4)).toEqual(["timeouts:", "  kubernetesAPICall: 4m0s"]);
+    // v1beta3 has no such setting.
+    expect(timeouts(v3)).toBeNull();
   });
 
   it("merges the user's settings over the generated ones", () => {

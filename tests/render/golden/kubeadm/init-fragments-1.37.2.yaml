@@ -16,6 +16,8 @@ nodeRegistration:
     - SystemVerification
     - Swap
 bootstrapTokens: []
+timeouts:
+  kubernetesAPICall: 4m0s
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration

@@ -14,6 +14,8 @@ nodeRegistration:
   ignorePreflightErrors:
     - DirAvailable--var-lib-etcd
 bootstrapTokens: []
+timeouts:
+  kubernetesAPICall: 4m0s
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
