@@ -60,6 +60,12 @@ it("reports that the API does not answer through the load balancer", () => {
   expect(failure()).toContain(`the API does not answer through the load balancer at ${endpoint}\n`);
 });
 
+it("reports an API that is down from the beginning", () => {
+  host.stopControlPlane("cp1");
+  host.cluster.isDown("EOF");
+  expect(failure()).toMatch(/^cp1: verify: the API server of cp1 \S+ is not ready\n/);
+});
+
 describe("an API that fails during the verification", () => {
   /** Lets the API fail from the first request that contains a text. */
   const failsAt = (request: string): void =>

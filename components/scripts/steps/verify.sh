@@ -15,8 +15,8 @@ main() {
   NODES=$(awk 'NF && $4 != "-"' <<<"$NODES")
   names=$(awk '{ print $1 }' <<<"$NODES")
   control_planes=$(awk '$3 == "control-plane" { print $1 "/" $2 }' <<<"$NODES")
-  verify_versions
   verify_api_servers "$control_planes"
+  verify_versions
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: nodes and pods are not verified"
   else
