@@ -28,6 +28,7 @@ export interface VirtualMachine {
 /**
  * Starts a host of a stack as a virtual machine instead of a container: a Debian 13 with swap, like machines after their installation. It
  * can reach everything that this machine can reach. Only its SSH server can be reached, on the host's port of the loopback address.
+ * Its clock is slow, like its processor.
  *
  * Its data are deleted when it ends: by {@link VirtualMachine.stop}, with this process, or after three hours.
  */
@@ -105,6 +106,9 @@ function hardware(host: WantedHost, image: string, publicKey: string, user: stri
     `systemd.hostname=${host.name}`,
     // When this machine is busy its disks appear late, and by default systemd would skip swap after 90 s.
     "systemd.default_device_timeout_sec=1800",
+    // The kernel takes the processor for one of 8 GHz, so its clock runs at about a third of the real speed. In real time, Kubernetes'
+    // periodic work can use up an emulated machine, and the kubelet then kills an API server that fails its probes.
+    "tsc=reliable tsc_early_khz=8000000",
   ];
   return [
     ...["-machine", "q35", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "2560"],
