@@ -24,7 +24,7 @@ const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
   etcd: [...ofEveryHost, ...ofEtcdMembers, "certificates", "etcd-member", "teardown-etcd"],
   "control-plane": [
     ...[...ofEveryHost, ...ofEtcdMembers, ...ofEveryNode, "cluster", "check-upgrade"],
-    ...["control-plane-files", "former-manifests"],
+    ...["control-plane-files", "former-manifests", "etcd-programs"],
     ...["join-control-plane", "static-pods", "kubeadm-certificates"],
     // It may have been a load balancer in a first run that failed.
     ...["teardown-load-balancer", "teardown-node", "teardown-control-plane"],

@@ -249,23 +249,6 @@ pull() {
   done
 }
 
-# install_etcd_programs: from kubeadm's etcd image, for the steps that ask or change etcd's members, and for snapshots.
-install_etcd_programs() {
-  local image name folder=$STATE/etcd-image
-  image=$(kubeadm_images | grep '/etcd:')
-  mkdir -p "$folder"
-  # Left by an interrupted run.
-  ctr -n k8s.io images unmount --rm "$folder" >>"$LOG" 2>&1 || true
-  run_logged ctr -n k8s.io images mount "$image" "$folder"
-  for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
-  # Before etcd 3.6 the image has no etcdutl, and etcdctl has its commands.
-  name=$folder/usr/local/bin/etcdutl
-  [[ -e $name ]] || name=$folder/usr/local/bin/etcdctl
-  run_logged install -C -m 0755 "$name" "$LIBRARY/etcdutl"
-  run_logged ctr -n k8s.io images unmount --rm "$folder"
-  rmdir "$folder"
-}
-
 wanted_images() {
   kubeadm_images | grep -E "/($KUBEADM_IMAGES):"
   [[ -z $IMAGES ]] || printf '%s\n' "$IMAGES"
