@@ -53,6 +53,22 @@ describe("what stays the same is not restarted:", () => {
   });
 });
 
+it("finds the manifests where kubeadm renders them up to 1.31", () => {
+  host.write("/host/old-kubeadm", "");
+  expect(host.update()).toEqual(succeeded);
+  expect(host.started()).toEqual([]);
+  expect(host.update(scheduler)).toEqual(succeeded);
+  expect(host.started()).toEqual(["kube-scheduler"]);
+});
+
+it("ends no component before every replacement is on the disk", () => {
+  host.stub("install", '[[ $* != *.etcd.new ]] || exit 1; exec /usr/bin/install "$@"');
+  const before = host.manifest("etcd");
+  expect(host.update(etcd).code).toBe(1);
+  expect(host.calls("ctr").filter((call) => call.includes("kill"))).toEqual([]);
+  expect(host.manifest("etcd")).toBe(before);
+});
+
 describe("files of the control planes", () => {
   const wanted = "/var/lib/kubeadm-ha/files/audit-policy.yaml";
   const used = "/etc/kubernetes/files/audit-policy.yaml";

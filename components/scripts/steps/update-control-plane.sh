@@ -89,6 +89,8 @@ render_manifests() {
   install -d -m 0700 "$RENDERED"
   render control-plane all
   [[ $ETCD_TOPOLOGY == external ]] || render etcd local
+  # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
+  find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
 }
 
@@ -132,26 +134,19 @@ has_changed() {
     { grep -qF "$USED_FILES" "$RENDERED/$1.yaml" && files_changed; }
 }
 
-# replace_static_pods FOLDER NAME...
+# replace_static_pods FOLDER NAME...: with the folder's files, each as a whole. Nothing ends before all replacements are on the disk. The
+# kubelet ignores a manifest whose name begins with a dot.
 replace_static_pods() {
   local name
+  for name in "${@:2}"; do
+    run_logged install -m 0600 "$1/$name.yaml" "$MANIFESTS/.$name.new"
+    run_logged sync -d "$MANIFESTS/.$name.new"
+  done
   # A load balancer would lead clients to an API server without its etcd for some seconds.
   if [[ " $* " == *" etcd "* ]]; then end_containers kube-apiserver; fi
   for name in "${@:2}"; do end_containers "$name"; done
-  place_manifests "$@"
-}
-
-# place_manifests FOLDER NAME...: with the folder's files, each as a whole. The kubelet reads every manifest there, unless its name begins
-# with a dot: one that an interrupted run has left would be a second static pod.
-place_manifests() {
-  local name new
   install_files "$1/files"
-  for name in "${@:2}"; do
-    new=$MANIFESTS/.$name.new
-    run_logged install -m 0600 "$1/$name.yaml" "$new"
-    run_logged sync -d "$new"
-    run_logged mv -f "$new" "$MANIFESTS/$name.yaml"
-  done
+  for name in "${@:2}"; do run_logged mv -f "$MANIFESTS/.$name.new" "$MANIFESTS/$name.yaml"; done
 }
 
 # prepare_restart NAME...: the API and etcd must go on without this host.

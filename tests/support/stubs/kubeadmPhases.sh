@@ -5,6 +5,7 @@
 #   /cluster/kube-proxy        the DaemonSet's template. Another one restarts kube-proxy, which /cluster/kube-proxy-restarts records
 #   /cluster/certificates      a line `NAME EXPIRY missing|external|local` for each certificate of this host
 #   /cluster/kubeadm-rejects   the configuration is wrong, with this text
+#   /host/old-kubeadm          it renders into new folders, as up to 1.31
 # Rendered manifests have what the steps read and compare: image, arguments, and where the kubelet checks the component.
 set -euo pipefail
 
@@ -32,12 +33,15 @@ arguments() {
 
 # render PART NAME IMAGE ARGUMENT...: the manifest of a static pod.
 render() {
+  local folder=$KUBEADM_INIT_DRYRUN_DIR
+  if [[ -e /host/old-kubeadm ]]; then folder+=/tmp/kubeadm-init-dryrun$$; fi
+  mkdir -p "$folder"
   {
     printf 'spec:\n  containers:\n  - command:\n    - %s\n' "$2"
     arguments "$1"
     ((${#@} < 4)) || printf '    - %s\n' "${@:4}"
     printf '    image: %s\n    livenessProbe:\n      httpGet:\n        host: 127.0.0.1\n' "$3"
-  } >"$KUBEADM_INIT_DRYRUN_DIR/$2.yaml"
+  } >"$folder/$2.yaml"
 }
 
 reject_configuration() {
