@@ -87,9 +87,13 @@ const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
   ],
 };
 
-/** A script of `components/scripts`, by its path there without `.sh`. */
+/**
+ * A script of `components/scripts`, by its path there without `.sh`. Comment lines are left empty, because the state has the text twice
+ * for each host; line numbers in messages stay true. The mark of our files is no comment, but part of a text that a script writes.
+ */
 function script(name: string): string {
-  return readFileSync(join(folder, `${name}.sh`), "utf8");
+  const text = readFileSync(join(folder, `${name}.sh`), "utf8");
+  return text.replace(/^ *# (?!Written by kubeadm-ha).*$/gm, "");
 }
 
 /**
