@@ -18,12 +18,17 @@ export interface Lab {
 /** This checkout's root. */
 export const checkout = realpathSync(path.join(__dirname, ".."));
 
+/** The stack file that comes with the lab: in lab/stacks/, but that of `dev` at the top level. Others there belong to users' clusters. */
+export function committedStackFile(stack: string): string {
+  return path.join(checkout, stack === "dev" ? "." : "lab/stacks", `Pulumi.${stack}.yaml`);
+}
+
 /**
  * Describes the lab of a stack. Nothing is read or created yet.
  *
  * @param stack the stack's name: lower-case letters, digits and dashes.
- * @param stackFile the stack file, relative to the checkout or absolute. Default: `Pulumi.<stack>.yaml` in lab/stacks/, or in the
- *   stack's folder below .lab, which tests use. Stack files in the checkout itself belong to users' clusters.
+ * @param stackFile the stack file, relative to the checkout or absolute. Default: {@link committedStackFile}, or the file of
+ *   that name in the stack's folder below .lab, which tests use.
  */
 export function openLab(stack: string, stackFile?: string): Lab {
   if (!/^[a-z][a-z0-9-]{0,30}$/.test(stack)) {
@@ -33,7 +38,7 @@ export function openLab(stack: string, stackFile?: string): Lab {
   }
   const directory = path.join(checkout, ".lab", stack);
   const name = `Pulumi.${stack}.yaml`;
-  const committed = path.join(checkout, "lab", "stacks", name);
+  const committed = committedStackFile(stack);
   const found = [committed, path.join(directory, name)].find((file) => existsSync(file));
   return {
     stack,

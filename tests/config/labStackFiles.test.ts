@@ -4,13 +4,11 @@ import { join } from "node:path";
 import { validate } from "../../config/validate";
 import { committedStackFiles, inputOf, root } from "../support/stackFiles";
 
-const files = committedStackFiles("lab/stacks");
+const files = ["Pulumi.dev.yaml", ...committedStackFiles("lab/stacks")];
 
 it("finds the lab's stack files", () => {
   expect(files).toEqual(
-    expect.arrayContaining(
-      ["dev", "external", "nginx"].map((stack) => `lab/stacks/Pulumi.${stack}.yaml`),
-    ),
+    expect.arrayContaining(["external", "nginx"].map((stack) => `lab/stacks/Pulumi.${stack}.yaml`)),
   );
 });
 

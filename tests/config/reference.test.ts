@@ -73,7 +73,11 @@ describe("the schema for editors", () => {
     return (check.errors ?? []).map(({ instancePath, keyword }) => `${instancePath} ${keyword}`);
   };
 
-  const files = [...committedStackFiles("lab/stacks"), ...committedStackFiles("examples")];
+  const files = [
+    "Pulumi.dev.yaml",
+    ...committedStackFiles("lab/stacks"),
+    ...committedStackFiles("examples"),
+  ];
   it.each(files)("accepts %s, and editors find it by the first line of that file", (path) => {
     expect(complaints(yamlOf(path))).toEqual([]);
     const [first = ""] = readFileSync(join(root, path), "utf8").split("\n");

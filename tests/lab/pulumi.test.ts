@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
-import path from "node:path";
 
 import yaml from "js-yaml";
 import { describe, expect, test } from "@jest/globals";
 
+import { committedStackFile } from "../../lab/lab";
 import { configuration, encryptionSalt, withConfigFile } from "../../lab/pulumi";
 import {
   diagnostics,
@@ -12,8 +12,7 @@ import {
   resourceCounts,
 } from "../../lab/pulumiOutput";
 
-const stackFile = (name: string): string =>
-  readFileSync(path.join(__dirname, "..", "..", "lab", "stacks", `Pulumi.${name}.yaml`), "utf8");
+const stackFile = (name: string): string => readFileSync(committedStackFile(name), "utf8");
 const dev = stackFile("dev");
 
 describe("the configuration for Pulumi", () => {

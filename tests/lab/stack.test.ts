@@ -10,7 +10,7 @@ import { hostNamed, parseStack } from "../../lab/stack";
 import { moved } from "../e2e/support/suite/stackFile";
 
 const root = path.join(__dirname, "..", "..");
-const dev = readFileSync(path.join(root, "lab/stacks/Pulumi.dev.yaml"), "utf8");
+const dev = readFileSync(path.join(root, "Pulumi.dev.yaml"), "utf8");
 
 /** Parses a changed copy of the committed stack file. */
 function changed(from: string, to: string): ReturnType<typeof parseStack> {
@@ -126,7 +126,7 @@ describe("a lab", () => {
   test("keeps its state in the checkout's .lab", () => {
     const lab = openLab("dev");
     expect(lab.directory).toBe(path.join(lab.root, ".lab", "dev"));
-    expect(lab.stackFile).toBe(path.join(lab.root, "lab/stacks/Pulumi.dev.yaml"));
+    expect(lab.stackFile).toBe(path.join(lab.root, "Pulumi.dev.yaml"));
   });
 
   test("accepts a stack file in another folder", () => {

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import yaml from "js-yaml";
 
-import { checkout } from "../../../../lab/lab";
+import { committedStackFile } from "../../../../lab/lab";
 
 /** A host's entry in a stack file. */
 export interface HostEntry {
@@ -59,8 +59,7 @@ export function moved(text: string, { stack, from, network, ports }: Origin): St
 
 /** The scenario's copy of the committed stack file. So scenarios test the same file that new users start with. */
 export function committed(origin: Origin): StackFile {
-  const file = path.join(checkout, "lab", "stacks", `Pulumi.${origin.from}.yaml`);
-  return moved(readFileSync(file, "utf8"), origin);
+  return moved(readFileSync(committedStackFile(origin.from), "utf8"), origin);
 }
 
 /** A host in the scenario's network. @param last the last part of its address, and the last digits of its port. */
