@@ -11,7 +11,14 @@ export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
 const folder = join(__dirname, "..", "scripts");
 
 const ofEveryHost = ["lib", "changes", "packages", "prepare-base", "maintenance", "monitoring"];
-const ofEveryNode = ["certificates", "node", "drain", "update-kubelet"];
+const ofEveryNode = [
+  "containerd",
+  "containerd-drop-ins",
+  "certificates",
+  "node",
+  "drain",
+  "update-kubelet",
+];
 /** What hosts that may have an etcd member have, stacked or external. */
 const ofEtcdMembers = [
   ...["ports", "members", "etcdctl", "versions"],

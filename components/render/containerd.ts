@@ -8,6 +8,9 @@ export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
 /** The directory with one `hosts.toml` for each registry. */
 export const registryConfigPath = "/etc/containerd/certs.d";
 
+/** The host's own additions, which no run changes. `components/scripts/shared/containerd-drop-ins.sh` checks them. */
+const dropIns = "/etc/containerd/conf.d/*.toml";
+
 /**
  * containerd's configuration: the systemd cgroup driver, which the kubelet uses too, and kubeadm's sandbox image. containerd 1.6 to
  * 2.x can read configuration version 2.
@@ -28,7 +31,7 @@ export function containerdConfig(settings: Tree): string {
     },
     settings,
   );
-  return `# Written by kubeadm-ha.\n${stringify({ version: 2, plugins: { "io.containerd.grpc.v1.cri": cri } })}`;
+  return `# Written by kubeadm-ha.\n${stringify({ version: 2, imports: [dropIns], plugins: { "io.containerd.grpc.v1.cri": cri } })}`;
 }
 
 /** `hosts.toml` for pulling the images of all registries from a mirror, which has them under their original paths. */

@@ -7,7 +7,7 @@ const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worke
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
-  "prepare-node": ["update-kubelet"],
+  "prepare-node": ["update-kubelet", "containerd"],
   join: ["join-control-plane"],
   "check-members": ["check-upgrade"],
   "update-control-plane": [

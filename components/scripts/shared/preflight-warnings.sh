@@ -67,3 +67,13 @@ warn_of_clock() {
   [[ $synchronized != no ]] || warn "nothing synchronizes this host's clock; certificates and etcd need clocks that agree" \
     "install chrony, or \`timedatectl set-ntp true\`"
 }
+
+# The preparation replaces containerd's configuration. That of its package is no loss. Values may be passwords.
+warn_of_containerd() {
+  local file=/etc/containerd/config.toml keys
+  [[ -n $CONTAINERD_PACKAGE && -f $file && ! -f $MARKER ]] || return 0
+  [[ $(dpkg-query -W -f '${Conffiles}' "$CONTAINERD_PACKAGE" 2>&1) != *"$(md5sum <$file | cut -c 1-32)"* ]] || return 0
+  keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
+  warn "$file is replaced, and these settings end: $keys" \
+    "put those that you need into containerd.settings or /etc/containerd/conf.d (docs/operations.md); the file is kept as $file.before-kubeadm-ha"
+}

@@ -22,7 +22,7 @@ clean_node() {
   # Created by the kubelet and the runtime for optional plugins.
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
-  FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,} /opt/containerd{/bin,/lib,})
+  FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
   return_original "$KUBELET_ARGUMENTS_FILE"
   rm -f /opt/cni/bin/flannel /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES"
   if [[ -L $RESOLV_CONF ]]; then rm -f "$RESOLV_CONF"; fi
@@ -40,11 +40,11 @@ clean_node() {
 }
 
 remove_containerd() {
-  local drop_ins=/etc/systemd/system/containerd.service.d run=/run/containerd
+  local run=/run/containerd
   if is_ours /etc/containerd/certs.d/_default/hosts.toml; then rm -rf /etc/containerd/certs.d/_default; fi
   return_original /etc/containerd/config.toml
-  rm -f "$drop_ins/kubeadm-ha.conf"
-  rmdir "$drop_ins" 2>/dev/null || true
+  rm -f "$CONTAINERD_UNIT"/kubeadm-ha{,-guard}.conf
+  rmdir "$CONTAINERD_UNIT" 2>/dev/null || true
   command -v containerd >/dev/null || return 0
   attempt systemctl daemon-reload
   attempt systemctl stop containerd

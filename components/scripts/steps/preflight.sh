@@ -38,6 +38,7 @@ main() {
   warn_of_name_servers
   warn_of_firewall
   warn_of_clock
+  warn_of_containerd
 }
 
 finding() {

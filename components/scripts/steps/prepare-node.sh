@@ -4,12 +4,11 @@
 
 MODULES=(overlay br_netfilter)
 KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
-CERTS_D=/etc/containerd/certs.d
-FORMER_CONFIG=$STATE/containerd-former.toml
 
 main() {
   refuse_moved_load_balancer
   prepare_base
+  refuse_lost_settings
   load_modules
   set_sysctls
   keep_networkd_away
@@ -163,70 +162,6 @@ wait_for_disks() {
   if write_file "$KUBELET_MOUNTS" 0644; then run_logged systemctl daemon-reload; fi <<<"# Written by kubeadm-ha.
 [Unit]
 RequiresMountsFor=/var/lib/etcd /var/lib/kubelet"
-}
-
-write_registry_mirror() {
-  local file=$CERTS_D/_default/hosts.toml
-  if [[ -n $REGISTRY_MIRROR ]]; then
-    write_if_changed "$file" 0644 "$REGISTRY_MIRROR"
-  elif is_ours "$file"; then
-    rm -f "$file"
-  fi
-}
-
-configure_containerd() {
-  local config=/etc/containerd/config.toml restart=$STATE/containerd-restart sandbox said changed=no
-  sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
-  keep_original "$config"
-  # Left by an interrupted run.
-  if [[ -f $restart ]]; then changed=yes; fi
-  run_logged touch "$restart"
-  if write_file "$config" 0644 keep_former_config "$config" <<<"${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}"; then changed=yes; fi
-  if configure_containerd_service; then changed=yes; fi
-  run_logged systemctl enable containerd
-  if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
-  if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
-    rm -f "$FORMER_CONFIG" "$restart"
-    return
-  fi
-  said=$(journalctl -u containerd -o cat -n 200 | grep -E '^containerd: |failed to load plugin.*cri' | tail -n 1) || true
-  [[ -f $FORMER_CONFIG ]] || die "containerd does not serve the kubelet: $said" "journalctl -u containerd"
-  mv -f "$FORMER_CONFIG" "$config"
-  restart_containerd
-  rm -f "$restart"
-  die "containerd rejects its new configuration: $said" \
-    "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
-}
-
-# keep_former_config FILE: the last one that worked. After an interrupted run it is there already.
-keep_former_config() {
-  if [[ ! -f $FORMER_CONFIG ]]; then cat "$1" >"$FORMER_CONFIG" 2>/dev/null || true; fi
-}
-
-# The caller checks whether it runs.
-restart_containerd() {
-  systemctl restart containerd >>"$LOG" 2>&1 || true
-}
-
-# has_cri: has containerd loaded the plugin that the kubelet uses? With a mistake in its settings containerd runs without it.
-has_cri() {
-  ctr --connect-timeout 2s plugins ls 2>>"$LOG" |
-    awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
-}
-
-# configure_containerd_service: succeeds if something changed. A service does not read /etc/environment. The variables are in a file that only
-# root can read: a proxy's address may contain a password, and systemd shows a unit's own variables to everybody.
-configure_containerd_service() {
-  local settings changed=no
-  # As for the kubelet: see wait_for_disks.
-  settings="[Unit]
-RequiresMountsFor=/var/lib/containerd"
-  if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then
-    if write_file "$STATE/proxy.env" 0600 < <(env | grep -E '^(https?|no)_proxy=' | sort); then changed=yes; fi
-    settings+=$'\n[Service]\n'"EnvironmentFile=$STATE/proxy.env"
-  fi
-  if write_file /etc/systemd/system/containerd.service.d/kubeadm-ha.conf 0644 <<<"$settings"; then changed=yes; fi
-  [[ $changed == yes ]] && run_logged systemctl daemon-reload
 }
 
 # In advance, on all hosts at the same time: so the joins are fast.

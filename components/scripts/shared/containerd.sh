@@ -1,0 +1,97 @@
+# containerd's configuration on a node, and its restart.
+
+CERTS_D=/etc/containerd/certs.d
+CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
+FORMER_CONFIG=$STATE/containerd-former.toml
+# The settings that we have written, which may go when they leave the stack file.
+OUR_KEYS=$STATE/containerd-keys
+
+write_registry_mirror() {
+  local file=$CERTS_D/_default/hosts.toml
+  if [[ -n $REGISTRY_MIRROR ]]; then
+    write_if_changed "$file" 0644 "$REGISTRY_MIRROR"
+  elif is_ours "$file"; then
+    rm -f "$file"
+  fi
+}
+
+configure_containerd() {
+  local config=$CONTAINERD_TOML restart=$STATE/containerd-restart sandbox text said changed=no
+  sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
+  # The host's images and containers are in its own `root`, if it has one.
+  text=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$config" 2>>"$LOG" || true && echo "${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}")
+  said=$(check_drop_ins "$text") || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
+  keep_original "$config"
+  # Left by an interrupted run.
+  if [[ -f $restart ]]; then changed=yes; fi
+  run_logged touch "$restart"
+  # `root` stays as it is, and whoever adds a drop-in restarts containerd.
+  cmp -s <(grep -svE '^(imports|root) *=' "$config") <(grep -vE '^(imports|root) *=' <<<"$text") || changed=yes
+  if [[ $changed == yes ]]; then toml_keys <<<"$text" >>"$OUR_KEYS"; fi
+  write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
+  guard_containerd
+  if configure_containerd_service; then changed=yes; fi
+  run_logged systemctl enable containerd
+  if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
+  if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
+    write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text")"
+    rm -f "$FORMER_CONFIG" "$restart"
+    return
+  fi
+  said=$(journalctl -u containerd -o cat -n 200 | grep -E '^containerd: |failed to load plugin.*cri' | tail -n 1) || true
+  [[ -f $FORMER_CONFIG ]] || die "containerd does not serve the kubelet: $said" "journalctl -u containerd"
+  mv -f "$FORMER_CONFIG" "$config"
+  restart_containerd
+  rm -f "$restart"
+  die "containerd rejects its new configuration: $said" \
+    "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
+}
+
+# refuse_lost_settings: what somebody has added to our file. Of the file that a new host brings, the preflight warns.
+refuse_lost_settings() {
+  local lost
+  [[ -f $CONTAINERD_TOML ]] && { is_ours "$CONTAINERD_TOML" || joined_before; } || return 0
+  lost=$(toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG")) || return 0
+  die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
+    "add them to containerd.settings, or move them to a file in $DROP_INS (docs/operations.md), or delete them, then $RUN_AGAIN"
+}
+
+# guard_containerd: a drop-in may be added between two runs, so each start checks them. This needs no restart.
+guard_containerd() {
+  mkdir -p "$DROP_INS"
+  if write_file "$CONTAINERD_UNIT/kubeadm-ha-guard.conf" 0644; then run_logged systemctl daemon-reload; fi <<<"[Unit]
+RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd)
+[Service]
+ExecStartPre=/bin/bash -c '! source $SCRIPTS/shared/containerd-drop-ins.sh || check_drop_ins'"
+}
+
+# keep_former_config FILE: the last one that worked. After an interrupted run it is there already.
+keep_former_config() {
+  if [[ ! -f $FORMER_CONFIG ]]; then cat "$1" >"$FORMER_CONFIG" 2>/dev/null || true; fi
+}
+
+# The caller checks whether it runs.
+restart_containerd() {
+  systemctl restart containerd >>"$LOG" 2>&1 || true
+}
+
+# has_cri: has containerd loaded the plugin that the kubelet uses? With a mistake in its settings containerd runs without it.
+has_cri() {
+  ctr --connect-timeout 2s plugins ls 2>>"$LOG" |
+    awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
+}
+
+# configure_containerd_service: succeeds if something changed. A service does not read /etc/environment. The variables are in a file that only
+# root can read: a proxy's address may contain a password, and systemd shows a unit's own variables to everybody.
+configure_containerd_service() {
+  local settings changed=no
+  # As for the kubelet: see wait_for_disks.
+  settings="[Unit]
+RequiresMountsFor=/var/lib/containerd"
+  if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then
+    if write_file "$STATE/proxy.env" 0600 < <(env | grep -E '^(https?|no)_proxy=' | sort); then changed=yes; fi
+    settings+=$'\n[Service]\n'"EnvironmentFile=$STATE/proxy.env"
+  fi
+  if write_file "$CONTAINERD_UNIT/kubeadm-ha.conf" 0644 <<<"$settings"; then changed=yes; fi
+  [[ $changed == yes ]] && run_logged systemctl daemon-reload
+}
