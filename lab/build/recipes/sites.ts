@@ -12,8 +12,9 @@ import { capture } from "../../process";
 import { architecture } from "../architecture";
 import { indexRepositories, type Repository } from "../aptIndex";
 import type { BuildContext, Recipe } from "../recipe";
-import { systems } from "../systems";
+import { systems, type System } from "../systems";
 import { etcdVersions, type KubernetesRelease } from "../versions";
+import { addedPackages } from "./addedPackages";
 import { hostImage } from "./debian";
 import { files } from "./files";
 import { aptKey, authority, debianKey, makeCertificate } from "./keys";
@@ -41,6 +42,7 @@ export function sites(releases: readonly KubernetesRelease[]): Recipe {
     needs: [
       ...[aptKey, debianKey, authority, archives, cniPackage],
       ...systems.map(hostImage),
+      ...systems.map(addedPackages),
       ...releases.map(({ version }) => kubernetesPackages(version)),
     ],
     usual: 15,
@@ -84,10 +86,16 @@ function link(from: string, to: string): void {
   for (const name of readdirSync(from)) linkSync(path.join(from, name), path.join(to, name));
 }
 
+/** Links the Debian packages that a system's hosts may install into a folder. */
+function linkDebian(context: BuildContext, system: System, to: string): void {
+  link(path.join(context.of(hostImage(system)), "packages"), to);
+  link(context.of(addedPackages(system)), to);
+}
+
 /** All packages in one place. */
 function mirror(context: BuildContext, releases: readonly KubernetesRelease[]): Repository {
   const root = path.join(context.out, "mirror/apt");
-  link(path.join(context.of(hostImage(systems[0])), "packages"), root);
+  linkDebian(context, systems[0], root);
   link(context.of(cniPackage), root);
   for (const { version } of releases) {
     link(context.of(kubernetesPackages(version)), root);
@@ -150,9 +158,7 @@ function debian(context: BuildContext, sources: readonly Source[]): Repository[]
   return sources.map(({ system, at, suite }) => {
     const root = path.join(context.out, "internet", at);
     const packages = `pool/${suite}`;
-    if (suite === system.suite) {
-      link(path.join(context.of(hostImage(system)), "packages"), path.join(root, packages));
-    }
+    if (suite === system.suite) linkDebian(context, system, path.join(root, packages));
     return {
       root,
       packages,
