@@ -71,6 +71,15 @@ describe("the record of members", () => {
     expect(cluster.nodes()).toEqual(["cp1", "cp2", "cp3", "w1"]);
   });
 
+  it("may be longer than an argument or an environment variable", () => {
+    const line = (i: number): string =>
+      `worker${i} 10.0.${i >> 8}.${i & 255} ${"k".repeat(44)}/1 worker\n`;
+    const many = all + Array.from({ length: 2000 }, (_, i) => line(i)).join("");
+    expect(many.length).toBeGreaterThan(128 * 1024);
+    expect(check(many)).toEqual(checked);
+    expect(cluster.record("members")).toBe(many.trimEnd());
+  });
+
   it("keeps removed members until reconcile-members has removed them", () => {
     expect(check(cp(1) + cp(2) + cp(3))).toEqual(checked);
     expect(cluster.record("members")).toBe(all.trimEnd());

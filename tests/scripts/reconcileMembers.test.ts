@@ -281,3 +281,13 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     expect(cluster.node("w1").taints).toEqual(["dedicated=db:NoSchedule"]);
   },
 );
+
+it("removes a member although the list of nodes is longer than an environment variable", () => {
+  // They have never joined, so nothing is done for each of them.
+  const many = Array.from({ length: 2500 }, (_, i) => ({
+    name: `${"w".repeat(50)}${i}`,
+    uid: "-",
+  }));
+  expect(reconcile([...all.slice(0, 2), ...many]).code).toBe(0);
+  expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+});

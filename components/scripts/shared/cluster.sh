@@ -30,11 +30,12 @@ cluster_record() {
   kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
-# write_cluster_record FIELD TEXT
+# write_cluster_record FIELD TEXT: through a file, because the members of a large cluster are too long for an argument.
 write_cluster_record() {
-  local patch
-  patch=$(jq -n --arg field "$1" --arg text "$2" '{data: {($field): $text}}')
-  run_logged kube -n kube-system patch configmap kubeadm-ha --type merge -p "$patch"
+  local patch=$STATE/record-$1.json
+  printf %s "$2" | jq -Rs --arg field "$1" '{data: {($field): .}}' >"$patch"
+  run_logged kube -n kube-system patch configmap kubeadm-ha --type merge --patch-file "$patch"
+  rm "$patch"
 }
 
 # node_states: a line for each Node: its name, and whether it is Ready.

@@ -25,7 +25,11 @@ main() {
   for name in $replaced; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(awk '$4 == "control-plane"' <<<"$removed")"; fi
   # Now, because machines that this run replaces or removes are no obstacles.
-  MEMBERS=$in_stack_file check_upgrade
+  # Not in front of the call: that would export it, and a large cluster's list is too long for the environment.
+  local wanted=$MEMBERS
+  MEMBERS=$in_stack_file
+  check_upgrade
+  MEMBERS=$wanted
   record_members "$recorded"
   # So later steps run again after each check: a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1

@@ -15,7 +15,9 @@ main() {
     [[ -z $scheduling ]] || set_scheduling "$name" "$scheduling"
   done <<<"${NODES%$'\n'}"
   # Now the others accept the pods of those that are drained.
-  NODES=$all remove_members
+  # Not in front of the call: that would export it, and a large cluster's list is too long for the environment.
+  NODES=$all
+  remove_members
   spread_coredns
 }
 
@@ -23,7 +25,7 @@ main() {
 refuse_missing_nodes() {
   local states missing
   states=$(node_states)
-  missing=$(awk 'NF { print $1 }' <<<"$NODES" | grep -vxF "$(awk '{ print $1 }' <<<"$states")") || true
+  missing=$(awk 'NF { print $1 }' <<<"$NODES" | grep -vxFf <(awk '{ print $1 }' <<<"$states")) || true
   [[ -z $missing ]] || die "these nodes are no members of the cluster: ${missing//$'\n'/, }" \
     "run all steps of each again: \`pulumi up --replace '**Command::*-NAME-*'\`"
 }
@@ -32,8 +34,9 @@ refuse_missing_nodes() {
 remove_members() {
   local recorded removed name address role failed=no
   local -A drains=()
+  local MEMBERS=$NODES
   recorded=$(cluster_record members)
-  removed=$(MEMBERS=$NODES removed_members "$recorded")
+  removed=$(removed_members "$recorded")
   [[ -n $removed ]] || return 0
   # All at once: none waits for another's slow pods.
   while read -r name _; do

@@ -71,9 +71,9 @@ case "$namespace $*" in
     [[ -e /cluster/record/clusterId ]] || not_found configmaps kubeadm-ha
     cat "/cluster/record/$field" 2>/dev/null || printf '<no value>'
     ;;
-  *' patch configmap kubeadm-ha --type merge -p '*)
-    jq -r '.data | to_entries[] | .key' <<<"${*: -1}" | while read -r field; do
-      jq -j --arg field "$field" '.data[$field]' <<<"${*: -1}" >"/cluster/record/$field"
+  *' patch configmap kubeadm-ha --type merge --patch-file '*)
+    jq -r '.data | to_entries[] | .key' "${*: -1}" | while read -r field; do
+      jq -j --arg field "$field" '.data[$field]' "${*: -1}" >"/cluster/record/$field"
     done
     ;;
   *' create configmap kubeadm-ha --dry-run=client -o yaml '*)
