@@ -1,8 +1,11 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-/** The first line that `components/scripts/launch/run.sh` prints. */
-const beginning = "kubeadm-ha:begin\n";
+/**
+ * The first line that `components/scripts/launch/run.sh` prints. It is blank, because Pulumi shows all output of a step that fails.
+ * States and hosts of earlier releases have the words instead. Pulumi removes the line break if nothing follows.
+ */
+const beginning = /(?: \t \t\t \t|kubeadm-ha:begin)(?:\n|$)/;
 
 /**
  * What an installed step has printed, without the lines that the login user's .bashrc may have printed before.

@@ -3,7 +3,7 @@
 # usage: run STEP < PARAMETERS
 set -euo pipefail
 # See ownOutput.ts.
-echo kubeadm-ha:begin
+printf ' \t \t\t \t\n'
 scripts=$(dirname -- "$(readlink -f -- "$0")")
 # In other locales, bash is slow with long texts, such as the state of a large stack.
 export LC_ALL=C
