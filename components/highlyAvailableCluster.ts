@@ -1,7 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import { endpointText, etcdEndpointsOf, loadBalancerOnControlPlanes } from "../config/topology";
+import type { HostAddress } from "../config/spec";
+import {
+  endpointText,
+  etcdEndpointsOf,
+  loadBalancerOnControlPlanes,
+  nodesOf,
+} from "../config/topology";
 import { installAddons } from "./addons";
 import { ClusterVerification } from "./clusterVerification";
 import { ControlPlaneNode } from "./controlPlaneNode";
@@ -39,6 +45,8 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   readonly endpoint: string;
   /** An administrator's kubeconfig (secret). */
   readonly kubeconfig: pulumi.Output<string>;
+  /** The names and addresses of the control planes and the workers. */
+  readonly nodes: readonly HostAddress[];
   /** Where an external etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: readonly string[];
   /** What the last verification found, and when. */
@@ -55,6 +63,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     const { spec } = config;
     this.endpoint = `https://${endpointText(spec)}`;
     this.kubeconfig = pulumi.output(created.then(({ kubeconfig }) => kubeconfig));
+    this.nodes = nodesOf(spec).map(({ name, address }) => ({ name, address }));
     this.etcdEndpoints = spec.etcd.topology === "external" ? etcdEndpointsOf(spec.etcd) : [];
     this.health = pulumi.output(created.then(({ health }) => health));
     this.inventory = inventoryOf(config);

@@ -27,6 +27,16 @@ describe("the stack's outputs", () => {
     expect(kubeconfig).toContain("current-context: kubernetes-admin@test");
   });
 
+  it("have the nodes, control planes first", () => {
+    expect(product.outputs.nodes).toEqual([
+      { name: "cp1", address: "192.168.1.21" },
+      { name: "cp2", address: "192.168.1.22" },
+      { name: "cp3", address: "192.168.1.23" },
+      { name: "w1", address: "192.168.1.101" },
+      { name: "w2", address: "192.168.1.102" },
+    ]);
+  });
+
   it("have no undefined one, of which Pulumi would warn in every run", () => {
     expect(Object.values(product.outputs)).not.toContain(undefined);
   });

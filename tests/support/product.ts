@@ -18,7 +18,7 @@ jest.setTimeout(60_000);
 /** What `pulumi stack output` shows. */
 export type StackOutputs = Pick<
   HighlyAvailableCluster,
-  "endpoint" | "kubeconfig" | "etcdEndpoints" | "health" | "inventory" | "monitoring"
+  "endpoint" | "kubeconfig" | "nodes" | "etcdEndpoints" | "health" | "inventory" | "monitoring"
 >;
 
 /** What the product registers for a stack file. Names are without the prefix that all have in common. */
