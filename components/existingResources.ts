@@ -73,6 +73,15 @@ async function urnsInState(): Promise<ReadonlySet<string>> {
   return new Set(Object.keys((await readState(stackName)).outputs));
 }
 
+/** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
+function unreadableState(error: unknown): string {
+  const cause = error instanceof Error ? error.message : String(error);
+  return (
+    `Pulumi does not say which resources the stack has; nothing was changed: ${cause}\n` +
+    "  fix: check that `pulumi stack export` works, and try again; if this began with an update of Pulumi, use version 3.259.0"
+  );
+}
+
 /** At the start of a run the engine writes the state, and a file that is half written cannot be read: this is retried for two seconds. */
 async function readState(
   stackName: string,
@@ -83,7 +92,9 @@ async function readState(
       stackName,
     })) as { readonly outputs: Readonly<Record<string, unknown>> };
   } catch (error) {
-    if (tries === 1 || !String(error).includes("failed to load checkpoint")) throw error;
+    if (tries === 1 || !String(error).includes("failed to load checkpoint")) {
+      throw new pulumi.RunError(unreadableState(error));
+    }
     await setTimeout(100);
     return readState(stackName, tries - 1);
   }

@@ -1,4 +1,6 @@
-import { refusal } from "../../components/existingResources";
+import * as pulumi from "@pulumi/pulumi";
+
+import { readExistingResources, refusal } from "../../components/existingResources";
 import { plan } from "../support/product";
 import { agent, stackFile } from "../support/stackFile";
 
@@ -9,6 +11,17 @@ it("the replacement of a key is refused with its name and a fix", () => {
   );
   expect(text).toMatch(/^cluster-ca is part of the cluster's identity and cannot be replaced/);
   expect(text).toContain("pulumi up --replace '**Command::*'");
+});
+
+it("a Pulumi that cannot list a stack's resources stops the run, with a version that can", async () => {
+  const unknown = ({ token }: { token: string }): never => {
+    throw new Error(`unrecognized function name: '${token}'`);
+  };
+  const mocks = { call: unknown, newResource: () => ({ id: "", state: {} }) };
+  await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "test", false, "organization");
+  const error = await readExistingResources().catch((thrown: unknown) => thrown);
+  expect(pulumi.RunError.isInstance(error)).toBe(true);
+  expect(String(error)).toMatch(/nothing was changed: .*unrecognized function name.*\n.*3\.259\.0/);
 });
 
 it("the hook checks all keys, CAs and the cluster's id before they are created, and no other resource", async () => {
