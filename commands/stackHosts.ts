@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
@@ -9,7 +9,8 @@ import { ownOutput } from "../components/remote/ownOutput";
 import type { Step, StepParameters } from "../components/remote/steps";
 import { assignments, shellQuote } from "../components/render/shell";
 import { knownHostsName } from "../config/localFiles/knownHosts";
-import { absolutePath } from "../config/localFiles/readLocalFile";
+import { absolutePath, readLocalFile } from "../config/localFiles/readLocalFile";
+import { keyForOpenSsh } from "../config/localFiles/sshPrivateKey";
 import type { SshLogin } from "../config/logins";
 import { Failure, Unreachable } from "./failure";
 import type { Stack } from "./stack";
@@ -24,6 +25,8 @@ export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
 export class StackHosts {
   /** For files that ssh reads. It is deleted when this process ends: the key must not stay there. */
   private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  /** The file with the private key; `undefined` with an SSH agent. */
+  private readonly key: string | undefined;
 
   /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
   constructor(
@@ -36,10 +39,7 @@ export class StackHosts {
         hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
     );
     writeFileSync(path.join(this.folder, "known_hosts"), known.join(""));
-    if (stack.sshPrivateKey !== undefined) {
-      const text = `${stack.sshPrivateKey.trimEnd()}\n`;
-      writeFileSync(path.join(this.folder, "key"), text, { mode: 0o600 });
-    }
+    this.key = stack.settings.spec.ssh.agent ? undefined : this.keyFile();
     process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.once(signal, () => {
@@ -75,6 +75,21 @@ export class StackHosts {
     throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
   }
 
+  /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
+  private keyFile(): string {
+    const { sshPrivateKey: secret, settings } = this.stack;
+    const own = absolutePath(settings.spec.ssh.privateKeyFile ?? "");
+    const text = keyForOpenSsh(secret ?? readLocalFile(own) ?? "");
+    const isUsable =
+      secret === undefined &&
+      (statSync(own).mode & 0o077) === 0 &&
+      readFileSync(own, "utf8") === text;
+    if (isUsable) return own;
+    const copy = path.join(this.folder, "key");
+    writeFileSync(copy, text, { mode: 0o600 });
+    return copy;
+  }
+
   private arguments(login: SshLogin): string[] {
     const { bastion } = this.stack.settings;
     const jump = bastion && ["ssh", ...this.options(bastion), "-W", "[%h]:%p", bastion.host];
@@ -86,11 +101,6 @@ export class StackHosts {
   }
 
   private options({ user, port, hostKey }: SshLogin): string[] {
-    const { agent, privateKeyFile = "" } = this.stack.settings.spec.ssh;
-    const key =
-      this.stack.sshPrivateKey === undefined
-        ? absolutePath(privateKeyFile)
-        : path.join(this.folder, "key");
     return [
       ...["-F", "none", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "LogLevel=ERROR"],
       // Steps are silent for minutes, and a host may go down without closing its connections.
@@ -98,7 +108,7 @@ export class StackHosts {
       ...["-o", `UserKnownHostsFile="${path.join(this.folder, "known_hosts")}"`],
       ...["-o", "GlobalKnownHostsFile=none"],
       ...["-o", `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`],
-      ...(agent ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
+      ...(this.key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", this.key]),
       ...["-p", String(port), "-l", user],
     ];
   }

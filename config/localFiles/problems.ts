@@ -4,7 +4,7 @@ import { rule, type Rule, type Settings } from "../rules/rule";
 import type { Spec } from "../spec";
 import { etcdVersionOf } from "../topology";
 import type { Problem } from "../validation/problem";
-import { readLocalFile } from "./readLocalFile";
+import { readLocalFile, whyUnreadable } from "./readLocalFile";
 import { shellPath } from "./shellPath";
 import { privateKeyFault } from "./sshPrivateKey";
 
@@ -48,9 +48,12 @@ function sshKeyProblems(
     return [{ path: "ssh.agent", message }];
   }
   if (secretKey !== undefined) {
-    if (privateKeyFault(secretKey) === undefined) return [];
+    const fault = privateKeyFault(secretKey);
+    if (fault === undefined) return [];
     const message =
-      "is no private key without a passphrase; choose another one, or set ssh.agent: true";
+      fault === "damaged"
+        ? "is cut off or damaged; set it again with `pulumi config set --secret sshPrivateKey < FILE`"
+        : "is no private key without a passphrase; choose another one, or set ssh.agent: true";
     return [{ path: "sshPrivateKey", message }];
   }
   if (privateKeyFile !== undefined) return privateKeyFileProblems(privateKeyFile);
@@ -76,6 +79,10 @@ function privateKeyFileProblems(file: string): Problem[] {
       const message = `${file} is not a private key; choose a file that begins with -----BEGIN … PRIVATE KEY----- (a file that ends in .pub is the public key)`;
       return [{ path, message }];
     }
+    case "damaged": {
+      const message = `${file} is cut off or damaged; copy the whole key again, with all its lines from -----BEGIN to -----END`;
+      return [{ path, message }];
+    }
     case "encrypted": {
       const message = `${file} has a passphrase, which Pulumi cannot ask for; run \`ssh-add ${shellPath(file)}\`, and replace this setting with ssh.agent: true`;
       return [{ path, message }];
@@ -98,6 +105,6 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
 }
 
 function unreadable(path: string, file: string | undefined): Problem[] {
-  if (file === undefined || readLocalFile(file) !== undefined) return [];
-  return [{ path, message: `cannot read the file ${file}` }];
+  const message = file === undefined ? undefined : whyUnreadable(file);
+  return message === undefined ? [] : [{ path, message }];
 }

@@ -1,6 +1,6 @@
 // jest is used as a global, because only then its mocks are moved above the imports.
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
@@ -9,7 +9,8 @@ import { groupsOf, StackHosts } from "../../commands/stackHosts";
 import type { Stack } from "../../commands/stack";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
-const { spawn: start } = jest.requireActual<typeof import("node:child_process")>("child_process");
+const { spawn: start, execFileSync } =
+  jest.requireActual<typeof import("node:child_process")>("child_process");
 
 const login = { host: "192.168.1.21", port: 22, user: "admin", hostKey: "ssh-ed25519 AAAA" };
 const other = { ...login, host: "192.168.1.22", port: 2222 };
@@ -19,19 +20,22 @@ const logins = new Map([
 ]);
 const settings = { logins, spec: { ssh: { agent: true } } };
 
+// Each StackHosts listens for the end of the process.
+process.setMaxListeners(20);
+
 const temporary = mkdtempSync(path.join(tmpdir(), "with a space "));
 process.env["TMPDIR"] = temporary;
 afterAll(() => rmSync(temporary, { recursive: true }));
 const hosts = new StackHosts({ settings } as unknown as Stack);
 
 /** Runs a step with a program in bash instead of `ssh`. */
-function run(program: string, seconds?: number): Promise<string> {
+function run(program: string, seconds?: number, on = hosts): Promise<string> {
   // The login user's .bashrc prints a line first.
   const instead = (name: string, args: readonly string[]) =>
     start("bash", ["-c", `echo hello; echo kubeadm-ha:begin; ${program}`, name, ...args]);
   jest.mocked(spawn).mockImplementation(instead);
   const timeLimit = seconds === undefined ? undefined : AbortSignal.timeout(seconds * 1000);
-  return hosts.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
+  return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
 }
 
 it("a step gets its parameters on standard input", async () => {
@@ -46,6 +50,30 @@ it("ssh knows the keys of the hosts, by the names that it looks for", async () =
   expect(await run(print)).toBe(
     "192.168.1.21 ssh-ed25519 AAAA\n[192.168.1.22]:2222 ssh-ed25519 AAAA\n",
   );
+});
+
+describe("ssh gets a key that it can read", () => {
+  const file = path.join(temporary, "id_ed25519");
+  execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", file]);
+  const text = readFileSync(file, "utf8");
+  const readKey = 'while [[ $1 != -i ]]; do shift; done; ssh-keygen -y -f "$2"';
+
+  it.each([
+    ["as ssh-keygen writes it", text, 0o600],
+    ["with Windows line endings", text.replaceAll("\n", "\r\n"), 0o600],
+    ["without a last line break", text.trimEnd(), 0o600],
+    ["with text in front of it", `the key of prod\n${text}`, 0o600],
+    ["that others can read", text, 0o644],
+  ])("from a file or a secret %s", async (_, written, mode) => {
+    writeFileSync(file, written);
+    chmodSync(file, mode);
+    const spec = { ssh: { agent: false, privateKeyFile: file } };
+    for (const sshPrivateKey of [undefined, written]) {
+      const on = new StackHosts({ settings: { logins, spec }, sshPrivateKey } as unknown as Stack);
+      expect(await run(readKey, undefined, on)).toBe(readFileSync(`${file}.pub`, "utf8"));
+    }
+    expect(readFileSync(file, "utf8")).toBe(written);
+  });
 });
 
 it("an error names the host, and has what a step has printed", async () => {

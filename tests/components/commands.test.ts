@@ -6,10 +6,10 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { plan, standardInput, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
+import { sshKey } from "../support/sshKey";
 import { hostKey, stackFile } from "../support/stackFile";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-commands-"));
-const sshKey = "-----BEGIN OPENSSH PRIVATE KEY-----\nof the login user\n";
 let product: Plan;
 let all: Registration[];
 beforeAll(async () => {

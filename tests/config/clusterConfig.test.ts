@@ -7,11 +7,11 @@ import * as pulumi from "@pulumi/pulumi";
 import type { SpecInput } from "../../config/spec";
 import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
+import { sshKey as key } from "../support/sshKey";
 import { hostKey, stackFile } from "../support/stackFile";
 
 const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha-config-"));
 const keyFile = join(directory, "id_ed25519");
-const key = "-----BEGIN OPENSSH PRIVATE KEY-----\nthe private key\n";
 const knownHosts = join(directory, "known_hosts");
 
 beforeAll(async () => {
@@ -130,7 +130,7 @@ describe("SSH keys", () => {
   });
 
   it("can be a secret of the stack", async () => {
-    const sshPrivateKey = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
+    const sshPrivateKey = key;
     setConfig(file({ ssh: { user: "admin" } }), { sshPrivateKey });
     await expect(secretOf(loadConfig().sshPrivateKey)).resolves.toEqual([sshPrivateKey, true]);
   });

@@ -12,18 +12,14 @@ import { stackFile } from "../support/stackFile";
 const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha my key-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-/** The beginning of a key in OpenSSH's format, up to the name of the cipher. */
-function openssh(cipher: string): string {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(cipher.length);
-  const blob = Buffer.concat([
-    Buffer.from("openssh-key-v1\0"),
-    length,
-    Buffer.from(`${cipher}${"\0".repeat(80)}`),
-  ]);
-  const lines = blob.toString("base64").replace(/(.{70})/g, "$1\n");
-  return `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}\n-----END OPENSSH PRIVATE KEY-----\n`;
+/** A key of ssh-keygen. */
+function generated(name: string, ...options: readonly string[]): string {
+  execFileSync("ssh-keygen", ["-q", "-N", "", ...options, "-f", join(directory, name)]);
+  return readFileSync(join(directory, name), "utf8");
 }
+const plain = generated("plain", "-t", "ed25519");
+const withPassphrase = generated("locked", "-t", "ed25519", "-a", "1", "-N", "a passphrase");
+const older = generated("older", "-t", "ecdsa", "-m", "PEM");
 
 const pem = (passphrase?: string): string =>
   generateKeyPairSync("ed25519", {
@@ -40,15 +36,27 @@ const legacy = `${header("RSA ")}\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC
 
 describe("a private key", () => {
   it.each([
-    ["OpenSSH's format", openssh("none")],
+    ["OpenSSH's format", plain],
     ["PKCS #8", pem()],
-    ["the older PEM format", `${header("RSA ")}\nAAAA\n-----END RSA PRIVATE KEY-----\n`],
-    ["an unknown format", `${header("OPENSSH ")}\nof the login user\n`],
-    ["an incomplete key", `${header("OPENSSH ")}\n${btoa("openssh-key-v1\0\0\0\0\x09aes")}\n`],
-    ["Windows line endings", openssh("none").replaceAll("\n", "\r\n")],
+    ["the older PEM format", older],
+    ["no last line break", plain.trimEnd()],
+    ["Windows line endings", plain.replaceAll("\n", "\r\n")],
     ["text before the key", `Bag Attributes\n${pem()}`],
   ])("is accepted: %s", (_, text) => {
     expect(privateKeyFault(text)).toBeUndefined();
+  });
+
+  it.each([
+    ["OpenSSH's format", plain],
+    ["PKCS #8", pem()],
+    ["the older PEM format", older],
+  ])("is damaged without any one of its lines, or with all in one: %s", (_, text) => {
+    const lines = text.trimEnd().split("\n");
+    for (let i = 1; i < lines.length; i++) {
+      expect(privateKeyFault(lines.filter((_, j) => j !== i).join("\n"))).toBe("damaged");
+      expect(privateKeyFault(lines.slice(0, i).join("\n"))).toBe("damaged");
+    }
+    expect(privateKeyFault(lines.join(" "))).toBe("damaged");
   });
 
   it.each([
@@ -61,8 +69,8 @@ describe("a private key", () => {
   });
 
   it.each([
-    ["OpenSSH's format", openssh("aes256-ctr")],
-    ["OpenSSH's format with Windows line endings", openssh("aes256-ctr").replaceAll("\n", "\r\n")],
+    ["OpenSSH's format", withPassphrase],
+    ["OpenSSH's format with Windows line endings", withPassphrase.replaceAll("\n", "\r\n")],
     ["PKCS #8", pem("a passphrase")],
     ["the older PEM format", legacy],
   ])("is encrypted: %s", (_, text) => {
@@ -93,12 +101,18 @@ describe("the message about ssh.privateKeyFile", () => {
   };
 
   it("does not appear if the key can be used", () => {
-    expect(problemsOf(openssh("none"))).toEqual([]);
+    expect(problemsOf(plain)).toEqual([]);
   });
 
   it("says what a private key looks like", () => {
     expect(problemsOf("")).toEqual([
       `ssh.privateKeyFile: ${file} is not a private key; choose a file that begins with -----BEGIN … PRIVATE KEY----- (a file that ends in .pub is the public key)`,
+    ]);
+  });
+
+  it("says that a key is cut off", () => {
+    expect(problemsOf(plain.slice(0, 200))).toEqual([
+      `ssh.privateKeyFile: ${file} is cut off or damaged; copy the whole key again, with all its lines from -----BEGIN to -----END`,
     ]);
   });
 
@@ -119,8 +133,8 @@ describe("the message about ssh.privateKeyFile", () => {
 
 it("a secret of the stack must be a key without a passphrase, too", () => {
   const ssh = { user: "admin", agent: false, port: 22, knownHosts: "", checkHostKeys: true };
-  expect(localFileProblems({ ssh }, openssh("none"))).toEqual([]);
-  expect(localFileProblems({ ssh }, openssh("aes256-ctr"))).toEqual([
+  expect(localFileProblems({ ssh }, plain)).toEqual([]);
+  expect(localFileProblems({ ssh }, withPassphrase)).toEqual([
     expect.objectContaining({ path: "sshPrivateKey" }),
   ]);
 });

@@ -5,6 +5,7 @@ import { load } from "js-yaml";
 
 import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
+import { sshKey } from "../support/sshKey";
 import { tenLines, tenMistakes } from "../support/tenMistakes";
 
 /** The stack file's keys as Pulumi passes them to the program. */
@@ -52,9 +53,7 @@ describe("a stack file with ten mistakes", () => {
   });
 
   it("causes nine messages if the SSH key is a secret of the stack", () => {
-    setConfig(keys(), {
-      sshPrivateKey: "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
-    });
+    setConfig(keys(), { sshPrivateKey: sshKey });
     const lines = (failure() as Error).message.split("\n").slice(1);
     expect(lines).toEqual(
       tenLines.filter((line) => !line.startsWith("ssh.")).map((line) => `  ${line}`),

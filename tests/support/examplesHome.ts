@@ -3,6 +3,7 @@ import path from "node:path";
 
 import { hostsOf } from "../../config/topology";
 import { validate } from "../../config/validate";
+import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { committedStackFiles, inputOf } from "./stackFiles";
 
@@ -20,7 +21,7 @@ export function furnishHome(home: string): void {
     return validation.ok ? hostsOf(validation.spec).map(({ address }) => address) : [];
   });
   const lines = [...known, "jump.example.com"].map((host) => `${host} ${hostKey(host)}\n`).join("");
-  write(".ssh/id_ed25519", "-----BEGIN OPENSSH PRIVATE KEY-----\nthe private key\n");
+  write(".ssh/id_ed25519", sshKey);
   write(".ssh/known_hosts", lines);
   write("site/known_hosts", lines);
   write("site/apt-key.asc", "the apt key\n");
