@@ -1,5 +1,5 @@
-import { findHostKey } from "./localFiles/knownHosts";
-import { readLocalFile } from "./localFiles/readLocalFile";
+import { findHostKeys, knownHostsName } from "./localFiles/knownHosts";
+import { readLocalFile, tooLarge, whyUnreadable } from "./localFiles/readLocalFile";
 import { shellPath } from "./localFiles/shellPath";
 import type { Settings } from "./rules/rule";
 import type { HostSpec, Spec } from "./spec";
@@ -21,23 +21,30 @@ export function loginsOf(spec: Spec): {
   readonly bastion: SshLogin | undefined;
 } {
   const { ssh } = spec;
-  const known = knownHosts(ssh);
+  const keyOf = knownKeys(ssh, hostsOf(spec));
   const bastion = bastionOf(ssh);
   const login = (host: HostSpec): SshLogin => {
     const server = sshServerOf(ssh, host);
-    const hostKey = host.ssh?.hostKey ?? findHostKey(known, server.host, server.port);
+    const hostKey = host.ssh?.hostKey ?? keyOf(server);
     return { ...server, user: host.ssh?.user ?? ssh.user, hostKey };
   };
   return {
     logins: new Map(hostsOf(spec).map((host) => [host.name, login(host)])),
-    bastion: bastion && { ...bastion, hostKey: findHostKey(known, bastion.host, bastion.port) },
+    bastion: bastion && { ...bastion, hostKey: keyOf(bastion) },
   };
 }
 
 /** Reports hosts whose host key is unknown, each with the command that gets the key. */
 export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Problem[] {
   if (!ssh.checkHostKeys) return [];
-  const known = knownHosts(ssh);
+  // A file that is missing is like an empty one: the commands below create it.
+  const unreadable = whyUnreadable(ssh.knownHosts);
+  if (unreadable === tooLarge(ssh.knownHosts))
+    return [{ path: "ssh.knownHosts", message: unreadable }];
+  const keyOf = knownKeys(
+    ssh,
+    hosts.map(({ host }) => host),
+  );
   // Machines that are lost or in maintenance are not contacted, so their keys may be missing.
   const contacted = hosts.filter(
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
@@ -47,7 +54,7 @@ export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Prob
     ...contacted.map(({ path, host }) => [path, sshServerOf(ssh, host), bastionOf(ssh)] as const),
   ];
   return servers
-    .filter(([, { host, port }]) => findHostKey(known, host, port) === undefined)
+    .filter(([, server]) => keyOf(server) === undefined)
     .map(([path, { host, port }, bastion]) => {
       const command = `${keyScan({ host, port }, bastion)} >> ${shellPath(ssh.knownHosts)}`;
       const message = `${ssh.knownHosts} has no ed25519 key for ${host} port ${port}; add it with \`${command}\`, and compare its fingerprint with the one on the machine's console`;
@@ -85,7 +92,15 @@ export function sshServerOf(
   return { host: own?.host ?? address, port: own?.port ?? ssh.port };
 }
 
-/** The text of the known_hosts file; empty if host keys are not checked. */
-function knownHosts(ssh: Spec["ssh"]): string {
-  return ssh.checkHostKeys ? (readLocalFile(ssh.knownHosts) ?? "") : "";
+/** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. It has none if host keys are not checked. */
+function knownKeys(
+  ssh: Spec["ssh"],
+  hosts: readonly HostSpec[],
+): (server: Pick<SshLogin, "host" | "port">) => string | undefined {
+  const text = ssh.checkHostKeys ? (readLocalFile(ssh.knownHosts) ?? "") : "";
+  const servers = hosts
+    .filter((host) => host.ssh?.hostKey === undefined)
+    .map((host) => sshServerOf(ssh, host));
+  const keys = findHostKeys(text, [...(ssh.bastion ? [ssh.bastion] : []), ...servers]);
+  return ({ host, port }) => keys.get(knownHostsName(host, port));
 }

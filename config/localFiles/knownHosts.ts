@@ -6,7 +6,7 @@ export function knownHostsName(host: string, port: number): string {
 }
 
 /**
- * Finds a host's ed25519 key in the text of an OpenSSH known_hosts file.
+ * Finds servers' ed25519 keys in the text of an OpenSSH known_hosts file.
  *
  * The patterns are those of sshd(8): plain, comma-separated, wildcard, `[host]:port` and hashed (`|1|salt|hash`). A key in an
  * `@revoked` line is never used, and `@cert-authority` lines are ignored. Only ed25519 keys count: with an RSA key the plugin would
@@ -15,39 +15,67 @@ export function knownHostsName(host: string, port: number): string {
  * `ssh` accepts any of a host's keys, but Pulumi's Command plugin takes exactly one. This returns the last one: if a machine was
  * reinstalled, that is the new key, which `ssh-keyscan >>` has appended.
  *
- * @returns a line such as `ssh-ed25519 AAAA…`, or `undefined` if the file has no such key for the host.
+ * The file is read once, from its end, and a server that has its key is not looked for any more. Each hashed line has a salt of its own,
+ * so it takes one hash for each server that is tried. That is one try if the lines are in the order of the servers.
+ *
+ * @returns a line such as `ssh-ed25519 AAAA…` by {@link knownHostsName}, for the servers that have such a key in the file.
  */
-export function findHostKey(knownHosts: string, host: string, port: number): string | undefined {
-  const name = knownHostsName(host, port);
-  const keys: string[] = [];
-  const revoked = new Set<string>();
-  for (const line of knownHosts.split("\n")) {
+export function findHostKeys(
+  knownHosts: string,
+  servers: readonly { readonly host: string; readonly port: number }[],
+): ReadonlyMap<string, string> {
+  const entries = knownHosts.split("\n").flatMap((line) => {
     const words = line.trim().split(/\s+/);
     const marker = words[0]?.startsWith("@") ? words.shift() : undefined;
     const [patterns = "", type, key] = words;
-    if (type !== "ssh-ed25519" || key === undefined || patterns.startsWith("#")) continue;
-    if (!matches(patterns, name)) continue;
-    if (marker === "@revoked") revoked.add(key);
-    else if (marker === undefined) keys.push(key);
+    const counts = type === "ssh-ed25519" && key !== undefined && !patterns.startsWith("#");
+    return counts ? [{ marker, patterns, key }] : [];
+  });
+  const revoked = new Map<string, string[]>();
+  for (const { marker, patterns, key } of entries) {
+    if (marker === "@revoked") revoked.set(key, [...(revoked.get(key) ?? []), patterns]);
   }
-  const found = keys.findLast((key) => !revoked.has(key));
-  return found && `ssh-ed25519 ${found}`;
+  const wanted = new Set(servers.map(({ host, port }) => knownHostsName(host, port)).reverse());
+  const found = new Map<string, string>();
+  for (const { marker, patterns, key } of entries.reverse()) {
+    if (marker !== undefined) continue;
+    for (const name of matching(patterns, wanted)) {
+      if (revoked.get(key)?.some((one) => matching(one, new Set([name])).length > 0)) continue;
+      found.set(name, `ssh-ed25519 ${key}`);
+      wanted.delete(name);
+    }
+  }
+  return found;
 }
 
-function matches(patterns: string, name: string): boolean {
+/** {@link findHostKeys} for one server; `undefined` if the file has no key for it. */
+export function findHostKey(knownHosts: string, host: string, port: number): string | undefined {
+  return findHostKeys(knownHosts, [{ host, port }]).get(knownHostsName(host, port));
+}
+
+/** The names that a line is for. They are in lowercase, as the stack file has them. */
+function matching(patterns: string, names: ReadonlySet<string>): string[] {
   if (patterns.startsWith("|1|")) {
     const [, , salt = "", hash = ""] = patterns.split("|");
-    return createHmac("sha1", Buffer.from(salt, "base64")).update(name).digest("base64") === hash;
+    const key = Buffer.from(salt, "base64");
+    for (const name of names) {
+      if (createHmac("sha1", key).update(name).digest("base64") === hash) return [name];
+    }
+    return [];
   }
-  const all = patterns.split(",");
-  const isNegated = all.some((p) => p.startsWith("!") && matchesWildcard(p.slice(1), name));
-  return !isNegated && all.some((p) => matchesWildcard(p, name));
+  const all = patterns.toLowerCase().split(",");
+  if (!/[*?!]/.test(patterns)) return all.filter((name) => names.has(name));
+  const included = all.map(wildcard);
+  const excluded = all.filter((one) => one.startsWith("!")).map((one) => wildcard(one.slice(1)));
+  return [...names].filter(
+    (name) => included.some((one) => one.test(name)) && !excluded.some((one) => one.test(name)),
+  );
 }
 
-function matchesWildcard(pattern: string, name: string): boolean {
+function wildcard(pattern: string): RegExp {
   const expression = pattern
     .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-    .replace(/\*/g, ".*")
+    .replace(/\*+/g, ".*")
     .replace(/\?/g, ".");
-  return new RegExp(`^${expression}$`, "i").test(name);
+  return new RegExp(`^${expression}$`);
 }

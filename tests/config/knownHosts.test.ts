@@ -1,6 +1,11 @@
 import { createHmac } from "node:crypto";
 
-import { findHostKey, knownHostsName } from "../../config/localFiles/knownHosts";
+import { findHostKey, findHostKeys, knownHostsName } from "../../config/localFiles/knownHosts";
+
+jest.mock("node:crypto", () => {
+  const real = jest.requireActual<typeof import("node:crypto")>("node:crypto");
+  return { ...real, createHmac: jest.fn(real.createHmac) };
+});
 
 const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA";
 const other = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIB";
@@ -61,6 +66,26 @@ it.each([
   ["an incomplete hash", `|1|salt ${key}`, "cp1", 22],
 ])("does not accept %s", (_, text, host, port) => {
   expect(findHostKey(text, host, port)).toBeUndefined();
+});
+
+it("takes one hash for each host of a hashed file that is in the order of the stack file", () => {
+  const servers = Array.from({ length: 1000 }, (_, i) => ({ host: `w${i}`, port: 22 }));
+  const text = servers.map(({ host }) => `${hashed(host)} ${key}${host}\n`).join("");
+  jest.mocked(createHmac).mockClear();
+  const found = findHostKeys(text, servers);
+  expect(found).toEqual(new Map(servers.map(({ host }) => [host, `${key}${host}`])));
+  expect(createHmac).toHaveBeenCalledTimes(1000);
+});
+
+it("finds the last key of each of several hosts, in any order", () => {
+  const text = [`* ${other}`, `${hashed("b")} ${key}b`, `a,c ${key}`, `${hashed("a")} ${key}a`];
+  const servers = ["a", "b", "c", "d"].map((host) => ({ host, port: 22 }));
+  expect(Object.fromEntries(findHostKeys(text.join("\n"), servers))).toEqual({
+    a: `${key}a`,
+    b: `${key}b`,
+    c: key,
+    d: other,
+  });
 });
 
 it("a server's name has its port, unless it is 22", () => {
