@@ -4,8 +4,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { load } from "js-yaml";
 
 import type { ClientAccess } from "../components/render/kubeconfig";
+import { readLocalFile } from "../config/localFiles/readLocalFile";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "../config/stackSettings";
 import { stackFileOf, type StackFile } from "../config/stackFile";
+import { parseStackText } from "../config/stackText";
 import { Failure } from "./failure";
 
 /** Which stack a command is for: its options. */
@@ -50,16 +52,18 @@ export async function readStack({
   }
   const file = ["--config-file", fileName];
   const listed = await runPulumi(["config", "--json", "--show-secrets", ...selected, ...file]);
-  const project = `${(load(readFileSync("Pulumi.yaml", "utf8")) as { name: string }).name}:`;
+  const { name: project } = load(readFileSync("Pulumi.yaml", "utf8")) as { name: string };
+  const prefix = `${project}:`;
   const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
-    .filter(([key]) => key.startsWith(project))
-    .map(([key, value]) => [key.slice(project.length), value] as const);
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, value]) => [key.slice(prefix.length), value] as const);
   const texts = own.flatMap(([key, { value }]) => (value === undefined ? [] : [[key, value]]));
   const stackFile = stackFileOf(
     {
       fileName,
       defaultName: name,
       encryptedKeys: own.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
+      text: parseStackText(readLocalFile(fileName) ?? "", project),
     },
     Object.fromEntries(texts) as Record<string, string>,
   );

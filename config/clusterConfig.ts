@@ -9,6 +9,8 @@ import { etcdChecksumsOf } from "./localFiles/problems";
 import { readLocalFile } from "./localFiles/readLocalFile";
 import type { Spec } from "./spec";
 import type { StackFile } from "./stackFile";
+import { layoutWarnings } from "./validation/layoutProblems";
+import { sizeWarnings } from "./validation/sizeProblems";
 
 /** The settings, secrets, and the contents of the local files that the settings name. */
 export interface ClusterConfig extends StackSettings {
@@ -35,7 +37,8 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const settings = settingsOrRunError(file);
   warnOfEmptyPassphrase();
   const { spec } = settings;
-  for (const advice of adviceOf(spec)) void pulumi.log.warn(advice);
+  const ofFile = [...(file.text ? layoutWarnings(file.text) : []), ...sizeWarnings(file)];
+  for (const advice of [...ofFile, ...adviceOf(spec)]) void pulumi.log.warn(advice);
   const { apt } = spec.mirror;
   const { cni } = spec.network;
   return {

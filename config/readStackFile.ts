@@ -1,6 +1,10 @@
+import { join } from "node:path";
+
 import * as pulumi from "@pulumi/pulumi";
 
-import { stackFileOf, type StackFile } from "./stackFile";
+import { readLocalFile } from "./localFiles/readLocalFile";
+import { secretKeys, stackFileOf, type StackFile } from "./stackFile";
+import { isSourceOf, parseStackText, type StackText } from "./stackText";
 
 /** Reads the stack file. The only place that reads Pulumi's configuration. */
 export function readStackFile(): StackFile {
@@ -9,7 +13,7 @@ export function readStackFile(): StackFile {
   const texts = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => isOwn(key));
   // The engine tells a program which keys are encrypted. Pulumi's library has no public function for it.
   const encrypted = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] ?? "[]") as string[];
-  return stackFileOf(
+  const file = stackFileOf(
     {
       fileName: `Pulumi.${pulumi.getStack()}.yaml`,
       defaultName: pulumi.getStack(),
@@ -17,4 +21,15 @@ export function readStackFile(): StackFile {
     },
     Object.fromEntries(texts.map(([key, text]) => [key.slice(prefix.length), text])),
   );
+  return { ...file, text: textOf(file) };
+}
+
+/** The text of `Pulumi.<stack>.yaml`, unless there is no such file or Pulumi has read another one. */
+function textOf(file: StackFile): StackText | undefined {
+  const written = readLocalFile(join(pulumi.getRootDirectory(), file.fileName));
+  const text = written === undefined ? undefined : parseStackText(written, pulumi.getProject());
+  // That a secret is there is enough: the file has it encrypted.
+  const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
+  const passed = { ...file.values, ...(Object.fromEntries(secrets) as object) };
+  return text && isSourceOf(text, passed) ? text : undefined;
 }

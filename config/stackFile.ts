@@ -1,3 +1,8 @@
+import type { StackText } from "./stackText";
+
+/** The keys below `config:` that are secrets, and no part of the settings' schema. */
+export const secretKeys = ["sshPrivateKey", "backupCredentials", "secretFiles"] as const;
+
 /** A stack file before validation. */
 export interface StackFile {
   /** Its name, for messages. */
@@ -14,6 +19,10 @@ export interface StackFile {
   readonly secretFiles: string | undefined;
   /** The keys with an encrypted value, or with one somewhere in it. */
   readonly encryptedKeys: readonly string[];
+  /** The file as it is written, if it is known. */
+  readonly text?: StackText | undefined;
+  /** The size of the settings and the secrets as Pulumi passes them to a program, without the prefixes of their keys. */
+  readonly bytes?: number;
 }
 
 /**
@@ -22,14 +31,15 @@ export interface StackFile {
  * @param texts the value of each key below `config:` that belongs to this project. Secrets are decrypted.
  */
 export function stackFileOf(
-  file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys">,
+  file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
   const { sshPrivateKey, backupCredentials, secretFiles, ...settings } = texts;
   const values = Object.fromEntries(
     Object.entries(settings).map(([key, text]) => [key, parseValue(text)]),
   );
-  return { ...file, values, sshPrivateKey, backupCredentials, secretFiles };
+  const bytes = Buffer.byteLength(JSON.stringify(texts));
+  return { ...file, values, sshPrivateKey, backupCredentials, secretFiles, bytes };
 }
 
 /** Objects and lists are JSON, others are plain text. */

@@ -9,7 +9,10 @@ import type { NamedSpec } from "./spec";
 import type { StackFile } from "./stackFile";
 import type { HostEntry } from "./topology";
 import { validate } from "./validate";
+import { withEmptySections } from "./validation/emptySections";
+import { layoutProblems } from "./validation/layoutProblems";
 import type { Problem } from "./validation/problem";
+import { sizeProblems } from "./validation/sizeProblems";
 import { sortProblems } from "./validation/sortProblems";
 import { validPartOf } from "./validation/validPart";
 
@@ -34,14 +37,20 @@ export class InvalidStackFile extends Error {}
  * @throws InvalidStackFile
  */
 export function resolveSettings(file: StackFile): StackSettings {
-  const { fileName, values, defaultName, sshPrivateKey } = file;
+  const { fileName, defaultName, sshPrivateKey } = file;
+  const tooLarge = sizeProblems(file);
+  if (tooLarge.length > 0) throw invalid(fileName, tooLarge);
+  const misplaced = file.text === undefined ? [] : layoutProblems(file.text);
+  const values = withEmptySections(file.values);
   const settings = validPartOf(values);
   const validation = validate(values, settings);
   const found = validation.ok ? [] : validation.problems;
   const { backup, kubernetes } = settings;
   const problems = [
     ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
-    ...found,
+    ...misplaced,
+    // A setting that is in the wrong place is not reported as missing, too.
+    ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
     ...localFileProblems(settings, sshPrivateKey).filter(({ path }) => !dependsOn(path, found)),
     ...encryptionProblems(file),
     ...(backup === undefined ? [] : backupCredentialsProblems(backup, file.backupCredentials)),

@@ -1,7 +1,7 @@
 import { z } from "zod";
 
 import { host } from "./hosts";
-import { localPath } from "./values";
+import { exactVersion, localPath } from "./values";
 
 /** The key that selects the kind. */
 function topology<T extends string>(name: T): z.ZodLiteral<T> {
@@ -30,12 +30,7 @@ const externalEtcd = z.strictObject({
     .describe(
       "Allow a single etcd host. If that host is lost, all data of the cluster is lost with it.",
     ),
-  version: z
-    .string()
-    .regex(
-      /^3\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/,
-      "must be an exact version such as 3.6.16, without a leading v or leading zeros",
-    )
+  version: exactVersion(3, "3.6.16")
     .optional()
     .describe(
       "The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions that are too old: kubeadm 1.37 requires 3.5.24 or later.",

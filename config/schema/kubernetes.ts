@@ -1,18 +1,13 @@
 import { z } from "zod";
 
 import { kubeadmValidityHours, supportedMinors } from "../versions";
-import { fileTexts, fragment } from "./values";
+import { exactVersion, fileTexts, fragment } from "./values";
 
 const { lowest, highest } = supportedMinors;
 
 /** Kubernetes itself. */
 export const kubernetes = z.strictObject({
-  version: z
-    .string()
-    .regex(
-      /^1\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/,
-      "must be an exact version such as 1.37.2, without a leading v or leading zeros",
-    )
+  version: exactVersion(1, "1.37.2")
     .describe(
       `The exact Kubernetes version, from 1.${lowest} to 1.${highest}. A new value upgrades the cluster, one minor version at a time.`,
     )

@@ -24,13 +24,20 @@ export const dnsName = z
     "must be a DNS name in lowercase",
   );
 
-/** The name of a user account, as useradd(8) allows it. */
+/** The name of a user account: a local one, or one of a directory, such as `jdoe@corp.example`. Programs take a number for a user id. */
 export const linuxUser = z
   .string()
   .regex(
-    /^[a-z_][a-z0-9_.-]{0,31}$/,
-    "must be a Linux user name: lowercase letters, digits, dashes, underscores and dots, at most 32 characters, starting with a letter or underscore",
+    /^(?!\d+$)\w[\w.@-]{0,254}$/,
+    "must be a Linux user name such as admin or jdoe@corp.example: letters, digits and _.@-, starting with a letter, digit or underscore",
   );
+
+/** An exact version. YAML reads `1.30` as the number 1.3, so a number gets the same advice as a text, and is not repeated in it. */
+export function exactVersion(major: number, example: string): z.ZodString {
+  const message = `must be an exact version such as ${example}, without a leading v or leading zeros`;
+  const pattern = new RegExp(String.raw`^${major}\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$`);
+  return z.string(message).regex(pattern, message);
+}
 
 const ipv4Message = "must be an IPv4 address such as 192.168.1.11";
 

@@ -137,6 +137,20 @@ describe("the schema for editors", () => {
     expect(complaints(config({ [`kubeadm-ha:${key}`]: value })).join("\n")).toContain(complaint);
   });
 
+  it.each([
+    ["both-spellings", "/config/workers not"],
+    ["column-zero", "/protect not"],
+  ])("refuses %s.yaml", (name, complaint) => {
+    expect(complaints(yamlOf(`tests/config/inputs/${name}.yaml`))).toEqual([complaint]);
+  });
+
+  it("accepts empty sections, but not one that needs entries", () => {
+    const workers = [{ name: "w", address: "10.0.0.3", labels: null, ssh: null }];
+    expect(complaints(config({ workers: null, etcd: null, network: null }))).toEqual([]);
+    expect(complaints(config({ workers }))).toEqual([]);
+    expect(complaints(config({ monitoring: null }))).toEqual(["/config/monitoring type"]);
+  });
+
   it("requires four keys", () => {
     const found = complaints({ config: {} });
     expect(found.filter((one) => one === "/config required")).toHaveLength(4);

@@ -29,7 +29,7 @@ describe("a value of the wrong type is reported", () => {
     ["ssh.user: must be text, not a list", withSsh({ user: ["admin"] })],
     ["workers[0].name: must be text, not a number; put it in quotes", withWorker({ name: 5 })],
     [
-      "kubernetes.version: must be text, not a number; put it in quotes",
+      "kubernetes.version: must be an exact version such as 1.37.2, without a leading v or leading zeros",
       { ...file, kubernetes: { version: 1.37 } },
     ],
     ["workers[0].labels: must be an object, not a list", withWorker({ labels: ["a"] })],

@@ -80,8 +80,8 @@ const cases: Record<string, { schema: Schema; good: string[]; bad: string[] }> =
   },
   linuxUser: {
     schema: linuxUser,
-    good: ["root", "admin", "_svc-1"],
-    bad: ["", "-a", "Admin", "a b", "a;b", "1a", "a\n", "a".repeat(33)],
+    good: ["root", "admin", "_svc-1", "Admin", "1a", "jdoe@corp.example"],
+    bad: ["", "-a", "@a", "a b", "a;b", "1000", "a\n", "a".repeat(256)],
   },
 };
 

@@ -60,7 +60,7 @@ export function specJsonSchema(): JsonSchema {
 
 /** A JSON Schema of whole `Pulumi.<stack>.yaml` files: Pulumi's own keys, other projects' keys, and this project's. */
 export function stackFileJsonSchema(): JsonSchema {
-  const { properties = {}, required = [] } = specJsonSchema();
+  const { properties = {}, required = [] } = withEmptySections(specJsonSchema());
   const secret = (description: string): JsonSchema => ({
     description,
     type: "object",
@@ -106,9 +106,48 @@ export function stackFileJsonSchema(): JsonSchema {
           if: { required: [`${prefix}${key}`] },
           else: { required: [key] },
         })),
+        dependencies: Object.fromEntries(
+          Object.keys(own).map((key) => [
+            `${prefix}${key}`,
+            { properties: { [key]: refused(`is also set as ${prefix}${key}; merge the two`) } },
+          ]),
+        ),
       },
     },
+    patternProperties: {
+      [`^(${prefix})?(${Object.keys(own).join("|")})$`]: refused(
+        "must be indented below `config:`",
+      ),
+    },
     required: ["config"],
+  };
+}
+
+/** A schema that nothing fits. Editors show its `errorMessage`. */
+function refused(errorMessage: string): JsonSchema {
+  return { not: {}, errorMessage };
+}
+
+/** Allows no value for the sections that the program accepts empty, such as `workers:`. */
+function withEmptySections(schema: JsonSchema): JsonSchema {
+  const { properties, items, oneOf, required = [] } = schema;
+  const section = (key: string, one: JsonSchema): JsonSchema => {
+    const inner = withEmptySections(one);
+    const needsEntries = one.default === undefined && (one.required ?? one.minItems) !== undefined;
+    if (required.includes(key) || needsEntries) return inner;
+    if (inner.oneOf) return { ...inner, oneOf: [...inner.oneOf, { type: "null" }] };
+    const isSection = one.type === "object" || one.type === "array";
+    return isSection ? { ...inner, ...({ type: [one.type, "null"] } as object) } : inner;
+  };
+  return {
+    ...schema,
+    ...(items && { items: withEmptySections(items) }),
+    ...(oneOf && { oneOf: oneOf.map(withEmptySections) }),
+    ...(properties && {
+      properties: Object.fromEntries(
+        Object.entries(properties).map(([key, one]) => [key, section(key, one)]),
+      ),
+    }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { limits } from "../../config/limits";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
 import { code, typeOf } from "./words";
@@ -26,7 +27,23 @@ Three more keys are secrets, which Pulumi adds to the file encrypted:
   \`pulumi config set --secret --path 'secretFiles["encryption.yaml"]' < FILE\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
-the same as \`etcd\`.
+the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0. Pulumi does not tell a program the path of
+\`--config-file\`: \`pulumi preview\` and \`up\` find these two mistakes only in \`Pulumi.<stack>.yaml\`, the \`npm run\` commands in any file.
+
+A section that is left empty, such as \`workers:\`, has no entries.
+
+## Limits
+
+| what | warning above | limit |
+| --- | --- | --- |
+| settings and secrets, as JSON | ${limits.settingsWarningBytes / 1024} KiB | ${limits.settingsBytes / 1024} KiB on Linux; above it Pulumi fails with "argument list too long" |
+| workers | ${limits.workersWarning} | ${limits.workers} |
+| levels of objects and lists in a setting | | ${limits.nesting} |
+| a file that a setting names | | ${limits.fileBytes / 1024 ** 2} MiB |
+
+The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
+zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`. A hashed
+known_hosts file is read fastest if it has only the cluster's hosts, in the order of the stack file.
 `;
 
 /** The text of docs/configuration.md. */

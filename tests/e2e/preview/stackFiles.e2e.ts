@@ -1,13 +1,21 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import os from "node:os";
 import path from "node:path";
 
-import { openLab, type Lab } from "../../../lab/lab";
+import { checkout, openLab, type Lab } from "../../../lab/lab";
 import type { Result } from "../../../lab/process";
-import { pulumi } from "../../../lab/pulumi";
+import { encryptionSalt, pulumi } from "../../../lab/pulumi";
 import { shortName } from "../../../lab/resourceNames";
 import { dropState, stateResources } from "../../../lab/state";
 import { furnishHome } from "../../support/examplesHome";
+import { hostKey } from "../../support/stackFile";
 import { committedStackFiles, inputOf } from "../../support/stackFiles";
 import { tenLines, tenMistakes } from "../../support/tenMistakes";
 
@@ -68,5 +76,57 @@ describe("a stack file with ten problems", () => {
       expect(line).not.toMatch(/^at |node_modules|\.ts:\d|Error:|exception/);
     // Pulumi registers the stack itself before the program starts.
     expect(stateResources(lab)).toBeLessThanOrEqual(1);
+  });
+});
+
+describe("a stack file as people type it", () => {
+  // The program only sees the text of the file that Pulumi reads by default.
+  const file = path.join(checkout, `Pulumi.${stack}.yaml`);
+  const input = (name: string): string =>
+    readFileSync(path.join(checkout, "tests", "config", "inputs", `${name}.yaml`), "utf8");
+
+  beforeAll(() => {
+    appendFileSync(path.join(folder, ".ssh", "known_hosts"), `192.0.2.* ${hostKey("any")}\n`);
+  });
+  afterAll(() => rmSync(file, { force: true }));
+
+  function preview(text: string, ...flags: readonly string[]): Promise<Result> {
+    // With the salt the lab passes the file itself, not a copy.
+    writeFileSync(file, `${text}encryptionsalt: ${encryptionSalt}\n`);
+    return run(openLab(stack, file), "preview", ...flags);
+  }
+
+  it.each([
+    ["both-spellings", [/workers: .*kubeadm-ha:workers \(line 4\) and as workers \(line 11\)/]],
+    ["column-zero", [/protect: must be indented below `config:` \(line 10\)/]],
+    ["comma", [/kubernetes\.cluster\.apiServer\.extraArgs.* in quotes/]],
+    [
+      "misspelled",
+      [
+        /kubernetes\.cluster\.apiserver: unknown key.*apiServer/,
+        /kubernetes\.kubelet\.maxpods: unknown key.*maxPods/,
+      ],
+    ],
+  ])("%s.yaml is refused", async (name, problems) => {
+    const { code, stdout, stderr } = await preview(input(name));
+    expect(code).not.toBe(0);
+    const count = problems.length === 1 ? "a problem" : `${problems.length} problems`;
+    expect(stdout + stderr).toContain(`Pulumi.${stack}.yaml has ${count}; nothing was changed:`);
+    for (const problem of problems) expect(stdout + stderr).toMatch(problem);
+  });
+
+  it("defaults.yaml gives the same resources and inputs as a file without these values", async () => {
+    const planOf = async (text: string): Promise<Record<string, unknown>> => {
+      const { code, stdout, tail } = await preview(text, "--json");
+      if (code !== 0) throw new Error(`the preview failed:\n${tail}`);
+      const { steps } = JSON.parse(stdout) as {
+        steps: readonly { urn: string; newState?: { inputs?: unknown } }[];
+      };
+      return Object.fromEntries(steps.map(({ urn, newState }) => [urn, newState?.inputs]));
+    };
+    const without = input("defaults").replace(/^ +(cluster|kubelet|workers):.*\n/gm, "");
+    const plan = await planOf(input("defaults"));
+    expect(Object.keys(plan).join()).toContain("cp3-join");
+    expect(plan).toEqual(await planOf(without));
   });
 });

@@ -1,0 +1,81 @@
+import { loadAll } from "js-yaml";
+
+/** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */
+export interface StackText {
+  /** The project's name, which is the prefix of its keys. */
+  readonly project: string;
+  readonly lines: readonly string[];
+  /** The keys in column 0 and their values. */
+  readonly top: Readonly<Record<string, unknown>>;
+  /** The keys below `config:`, as they are written, and their values. */
+  readonly config: Readonly<Record<string, unknown>>;
+  /** Whether there is more after a line `---`. Pulumi reads the first YAML document only. */
+  readonly hasMoreDocuments: boolean;
+}
+
+/** @returns `undefined` if the text is no YAML to us. Pulumi has accepted it, and is the judge of that. */
+export function parseStackText(text: string, project: string): StackText | undefined {
+  try {
+    const [first, ...more] = loadAll(text);
+    const top = objectOf(first);
+    return {
+      project,
+      lines: text.split(/\r\n?|\n/),
+      top,
+      config: objectOf(top["config"]),
+      hasMoreDocuments: more.some((document) => document !== null && document !== undefined),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The setting that a key means, in any of Pulumi's three spellings; `undefined` for a key of another project. */
+export function settingOf(key: string, project: string): string | undefined {
+  const prefix = [`${project}:config:`, `${project}:`].find((one) => key.startsWith(one)) ?? "";
+  const name = key.slice(prefix.length);
+  return name.includes(":") ? undefined : name;
+}
+
+/**
+ * Whether Pulumi's settings can have come from this text. A program is not told which file `--config-file` has named.
+ *
+ * @param passed the project's settings, without its prefix, with objects and lists parsed.
+ */
+export function isSourceOf(
+  { project, top, config }: StackText,
+  passed: Readonly<Record<string, unknown>>,
+): boolean {
+  const written = new Map<string, unknown[]>();
+  for (const [key, value] of Object.entries(config)) {
+    const name = settingOf(key, project);
+    if (name !== undefined) written.set(name, [...(written.get(name) ?? []), value]);
+  }
+  // An environment of Pulumi ESC adds settings to those of the file.
+  const hasNoOthers = "environment" in top || Object.keys(passed).every((key) => written.has(key));
+  return (
+    hasNoOthers &&
+    [...written].every(
+      ([name, values]) => name in passed && values.some((value) => isIn(value, passed[name])),
+    )
+  );
+}
+
+/** Of single values only texts are compared: Pulumi's YAML library reads some numbers, booleans and dates differently. */
+function isIn(written: unknown, passed: unknown): boolean {
+  if (Array.isArray(written)) {
+    return (
+      Array.isArray(passed) &&
+      passed.length === written.length &&
+      written.every((entry, i) => isIn(entry, passed[i]))
+    );
+  }
+  if (typeof written === "string") return typeof passed !== "string" || written === passed;
+  const entries = Object.entries(objectOf(written));
+  return entries.every(([key, value]) => key === "secure" || isIn(value, objectOf(passed)[key]));
+}
+
+function objectOf(value: unknown): Readonly<Record<string, unknown>> {
+  const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
+  return isObject ? (value as Record<string, unknown>) : {};
+}
