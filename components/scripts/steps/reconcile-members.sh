@@ -34,6 +34,7 @@ refuse_missing_nodes() {
 remove_members() {
   local recorded removed name address role failed=no
   local -A drains=()
+  # shellcheck disable=SC2034 # for removed_members
   local MEMBERS=$NODES
   recorded=$(cluster_record members)
   removed=$(removed_members "$recorded")
