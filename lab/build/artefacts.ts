@@ -8,12 +8,13 @@ import { usePodmanSettings } from "./podmanSettings";
 import { ensure, isBuilt, type Recipe } from "./recipe";
 import { baseImage, hostImage } from "./recipes/debian";
 import { images } from "./recipes/images";
-import { kubernetes } from "./recipes/kubernetes";
+import { kubernetesPackages } from "./recipes/kubernetesPackages";
 import { objectStore } from "./recipes/objectStore";
-import { oldKubeadm } from "./recipes/oldKubeadm";
+import { prebuiltKubernetes } from "./recipes/prebuiltKubernetes";
 import { mirrorServer, writer } from "./recipes/programs";
+import { releasePrograms } from "./recipes/releasePrograms";
 import { sites } from "./recipes/sites";
-import { ensureSystemPackages, requireGo } from "./systemPackages";
+import { ensureSystemPackages, requireGo, requireMicromamba } from "./systemPackages";
 import type { System } from "./systems";
 import { kubernetesReleases, olderReleases, type KubernetesRelease } from "./versions";
 
@@ -55,6 +56,9 @@ export async function ensureArtefacts(
   await requireGo();
   usePodmanSettings();
   const releases = servedReleases(options.kubernetes);
+  // Now, and not after the other builds.
+  const download = releases.find((one) => one.prebuilt === true && !isBuilt(releasePrograms(one)));
+  if (download !== undefined) requireMicromamba(download.version);
   const [files, registry] = [sites(releases), images(releases)];
   const own = [mirrorServer, files, registry, baseImage];
   const directories = await ensure([...own, ...(options.further ?? [])], report);
@@ -75,9 +79,9 @@ export async function ensureArtefacts(
  */
 export function servedReleases(
   wanted: readonly string[] = [],
-  built = (version: string): boolean => isBuilt(kubernetes(version)),
+  built = (release: KubernetesRelease): boolean => isBuilt(kubernetesPackages(release)),
 ): readonly KubernetesRelease[] {
-  const older = olderReleases.filter(({ version }) => wanted.includes(version) || built(version));
+  const older = olderReleases.filter((one) => wanted.includes(one.version) || built(one));
   return [...kubernetesReleases, ...older];
 }
 
@@ -98,11 +102,11 @@ export async function ensureHostImages(
   return images;
 }
 
-/** An old kubeadm that validates configuration files of API version v1beta3; built at first use. @returns its path. */
+/** kubeadm 1.30, which validates configuration files of API version v1beta3; downloaded at first use. @returns its path. */
 export async function ensureOldKubeadm(report: Progress): Promise<string> {
-  await requireGo();
-  const directories = await ensure([oldKubeadm], report);
-  return path.join(directories.get(oldKubeadm.name) ?? "", "kubeadm");
+  const recipe = prebuiltKubernetes("1.30.3");
+  const directories = await ensure([recipe], report);
+  return path.join(directories.get(recipe.name) ?? "", "bin/kubeadm");
 }
 
 /** The program that writes to the Kubernetes API at a steady rate; built at first use. @returns its path. */

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { Failure } from "../failure";
 import type { Progress } from "../output";
 import { attempt, capture, run } from "../process";
+import { findPrograms } from "../searchPath";
 
 /** Debian packages that the lab uses on this machine. */
 export const labPackages = [
@@ -94,5 +95,18 @@ export async function requireGo(): Promise<void> {
   if (major > oldestGo[0] || (major === oldestGo[0] && minor >= oldestGo[1])) return;
   throw new Failure(
     `the lab needs ${wanted} to build its programs, and this is ${version}: install a newer version`,
+  );
+}
+
+/**
+ * Checks that micromamba is installed. The lab cannot install it, because Debian 12 does not have it.
+ *
+ * @param version the release of Kubernetes that it is needed for.
+ * @throws Failure if it is missing.
+ */
+export function requireMicromamba(version: string): void {
+  if (findPrograms("micromamba").length > 0) return;
+  throw new Failure(
+    `the lab needs micromamba to download Kubernetes ${version} from conda-forge: install it, and check that it is on $PATH`,
   );
 }

@@ -4,14 +4,17 @@ export const versions = {
   coredns: "1.14.6",
   cniPlugins: "1.9.1",
   flannel: "0.28.10",
-  /** Only to validate configuration files of API version v1beta3. */
-  oldKubeadm: "1.30.14",
+  criTools: "1.34.0",
 } as const;
 
 /** A release of Kubernetes in the lab, with the images that its kubeadm uses. */
 export interface KubernetesRelease {
-  /** Such as "1.37.2". Its sources are in programs/kubernetes/<version>. */
+  /** Such as "1.37.2". Unless it is prebuilt, its sources are in programs/kubernetes/<version>. */
   readonly version: string;
+  /** Whether its programs are downloaded from conda-forge. Default: false, they are compiled. */
+  readonly prebuilt?: boolean;
+  /** Whether its kubeadm needs crictl. Default: false. */
+  readonly crictl?: boolean;
   /** Tags of the images that `kubeadm config images list` names. */
   readonly tags: { readonly coredns: string; readonly pause: string };
   /**
@@ -30,7 +33,7 @@ export const kubernetesReleases: readonly KubernetesRelease[] = [
   },
 ];
 
-/** Older releases, to test upgrades. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
+/** Older releases: one or more of each minor version that the product accepts. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
 export const olderReleases: readonly KubernetesRelease[] = [
   {
     // Not the real 1.37.1: its folder is a link to the sources of 1.37.2. Only the version that the programs report differs, which is
@@ -51,6 +54,38 @@ export const olderReleases: readonly KubernetesRelease[] = [
     tags: { coredns: "v1.13.1", pause: "3.10.1" },
     // The same binary as under 1.36.7's tag, which saves a build.
     etcd: { "3.6.6-0": "3.6.8" },
+  },
+  {
+    version: "1.34.3",
+    prebuilt: true,
+    tags: { coredns: "v1.12.1", pause: "3.10.1" },
+    // For this tag kubeadm passes --feature-gates, which etcd 3.5 does not have.
+    etcd: { "3.6.5-0": "3.6.8" },
+  },
+  {
+    version: "1.33.4",
+    prebuilt: true,
+    tags: { coredns: "v1.12.0", pause: "3.10" },
+    etcd: { "3.5.21-0": "3.5.35" },
+  },
+  {
+    version: "1.32.3",
+    prebuilt: true,
+    tags: { coredns: "v1.11.3", pause: "3.10" },
+    etcd: { "3.5.16-0": "3.5.35" },
+  },
+  {
+    version: "1.31.4",
+    prebuilt: true,
+    tags: { coredns: "v1.11.3", pause: "3.10" },
+    etcd: { "3.5.15-0": "3.5.35" },
+  },
+  {
+    version: "1.30.3",
+    prebuilt: true,
+    crictl: true,
+    tags: { coredns: "v1.11.1", pause: "3.9" },
+    etcd: { "3.5.12-0": "3.5.35" },
   },
 ];
 

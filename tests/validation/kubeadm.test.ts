@@ -4,12 +4,14 @@ import { ensureOldKubeadm } from "../../lab/build/artefacts";
 import { ensure } from "../../lab/build/recipe";
 import { kubernetes } from "../../lab/build/recipes/kubernetes";
 import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
-import { kubernetesReleases, versions } from "../../lab/build/versions";
+import { kubernetesReleases } from "../../lab/build/versions";
 import { lines } from "../../lab/output";
 import { golden, goldenNames } from "../support/golden";
 import { Sandbox, type Outcome } from "../support/sandbox";
 
 const releases = kubernetesReleases.map(({ version }) => version);
+/** The version in the goldens of API version v1beta3. Any kubeadm of its minor version can judge them. */
+const oldRelease = "1.30.14";
 const folders = new Map<string, string>();
 let machine: Sandbox;
 
@@ -24,7 +26,7 @@ beforeAll(async () => {
   for (const version of releases) {
     folders.set(version, path.join(built.get(kubernetes(version).name) ?? "", "bin"));
   }
-  folders.set(versions.oldKubeadm, path.dirname(await ensureOldKubeadm(report)));
+  folders.set(oldRelease, path.dirname(await ensureOldKubeadm(report)));
 }, buildTime);
 
 beforeEach(() => {
@@ -54,7 +56,7 @@ function versionOf(name: string): string {
 const names = goldenNames("kubeadm");
 
 it("has goldens for exactly those versions for which there is a kubeadm", () => {
-  expect(new Set(names.map(versionOf))).toEqual(new Set([...releases, versions.oldKubeadm]));
+  expect(new Set(names.map(versionOf))).toEqual(new Set([...releases, oldRelease]));
 });
 
 it.each(names)("%s is accepted by its kubeadm", (name) => {
@@ -65,7 +67,7 @@ it.each(names)("%s is accepted by its kubeadm", (name) => {
   });
 });
 
-it.each([...releases, versions.oldKubeadm])("kubeadm %s rejects a wrong key", (version) => {
+it.each([...releases, oldRelease])("kubeadm %s rejects a wrong key", (version) => {
   const wrong = golden("kubeadm", `init-${version}.yaml`).replace("podSubnet", "podSubnets");
   const { code, stdout, stderr } = validate(version, wrong);
   expect(code).not.toBe(0);

@@ -6,32 +6,29 @@ import { architecture } from "../architecture";
 import type { Recipe } from "../recipe";
 import { etcdRelease, etcdPrograms } from "./etcdRelease";
 
-/** Release archives of etcd as upstream publishes them: `etcd/v<version>/etcd-v<version>-linux-<arch>.tar.gz` and SHA256SUMS beside it. */
-export function files(etcds: readonly string[]): Recipe {
-  return {
-    name: "files",
+const recipes = new Map<string, Recipe>();
+
+/** A release archive of etcd as upstream publishes it: `etcd-v<version>-linux-<arch>.tar.gz` and SHA256SUMS beside it. */
+export function etcdArchive(version: string): Recipe {
+  const recipe: Recipe = recipes.get(version) ?? {
+    name: `etcd-archive-${version}`,
     inputs: ["build/recipes/files.ts"],
-    parameters: { etcd: etcds.join(" ") },
-    needs: etcds.map(etcdRelease),
+    needs: [etcdRelease(version)],
     async build(context) {
-      for (const version of etcds) {
-        const name = `etcd-v${version}-linux-${architecture()}`;
-        const tree = path.join(context.scratch, name);
-        mkdirSync(tree);
-        for (const program of etcdPrograms) {
-          copyFileSync(
-            path.join(context.of(etcdRelease(version)), program),
-            path.join(tree, program),
-          );
-        }
-        const folder = path.join(context.out, "etcd", `v${version}`);
-        mkdirSync(folder, { recursive: true });
-        const archive = path.join(folder, `${name}.tar.gz`);
-        const owner = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
-        await context.run("tar", ["-czf", archive, ...owner, "-C", context.scratch, name]);
-        const sum = createHash("sha256").update(readFileSync(archive)).digest("hex");
-        writeFileSync(path.join(folder, "SHA256SUMS"), `${sum}  ${path.basename(archive)}\n`);
+      const name = `etcd-v${version}-linux-${architecture()}`;
+      const tree = path.join(context.scratch, name);
+      mkdirSync(tree);
+      const programs = context.of(etcdRelease(version));
+      for (const program of etcdPrograms) {
+        copyFileSync(path.join(programs, program), path.join(tree, program));
       }
+      const archive = path.join(context.out, `${name}.tar.gz`);
+      const owner = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
+      await context.run("tar", ["-czf", archive, ...owner, "-C", context.scratch, name]);
+      const sum = createHash("sha256").update(readFileSync(archive)).digest("hex");
+      writeFileSync(path.join(context.out, "SHA256SUMS"), `${sum}  ${path.basename(archive)}\n`);
     },
   };
+  recipes.set(version, recipe);
+  return recipe;
 }

@@ -3,9 +3,11 @@ import path from "node:path";
 
 import { architecture } from "../architecture";
 import type { BuildContext, Recipe } from "../recipe";
-import { versions } from "../versions";
-import { hostPrograms, kubernetes } from "./kubernetes";
+import { versions, type KubernetesRelease } from "../versions";
+import { criTools } from "./criTools";
+import { hostPrograms } from "./kubernetes";
 import { cniPlugins } from "./programs";
+import { releasePrograms } from "./releasePrograms";
 
 /** The revision that upstream gives the first build of a version. */
 const revision = "1.1";
@@ -15,7 +17,7 @@ interface Package {
   /** Without the revision. */
   readonly version: string;
   readonly description: string;
-  readonly depends?: string;
+  readonly depends?: readonly string[];
   readonly recommends?: string;
   /** Fills the package's root folder; DEBIAN/ is there. */
   readonly files: (root: string) => void;
@@ -31,19 +33,20 @@ function install(from: string, to: string, mode: number): void {
 const recipes = new Map<string, Recipe>();
 
 /**
- * A release as Debian packages, laid out as those of pkgs.k8s.io: kubelet, kubeadm and kubectl, versions such as 1.37.2-1.1. Their
- * programs are links into a package of their release, `kubernetes-programs-<version>`, with the one binary. Such packages lie
- * side by side, so that kubeadm can be of a newer release than the kubelet, as an upgrade needs it.
+ * A release as Debian packages, laid out as those of pkgs.k8s.io: kubelet, kubeadm and kubectl, versions such as 1.37.2-1.1. The
+ * programs of a compiled release are links into a package of their release, `kubernetes-programs-<version>`, with the one binary. Such
+ * packages lie side by side, so that kubeadm can be of a newer release than the kubelet, as an upgrade needs it.
  */
-export function kubernetesPackages(version: string): Recipe {
+export function kubernetesPackages(release: KubernetesRelease): Recipe {
+  const { version, crictl = false } = release;
   const recipe: Recipe = recipes.get(version) ?? {
     name: `kubernetes-packages-${version}`,
     inputs: ["build/recipes/kubernetesPackages.ts", "packages"],
     parameters: { version },
-    needs: [kubernetes(version)],
+    needs: [releasePrograms(release), ...(crictl ? [criTools] : [])],
     usual: 5,
     async build(context) {
-      for (const one of releasePackages(context, version)) await makePackage(context, one);
+      for (const one of releasePackages(context, release)) await makePackage(context, one);
     },
   };
   recipes.set(version, recipe);
@@ -66,41 +69,64 @@ export const cniPackage: Recipe = {
     }),
 };
 
-function releasePackages(context: BuildContext, version: string): Package[] {
-  const shared = `kubernetes-programs-${version}`;
-  const home = `usr/libexec/kubernetes-${version}`;
+/** Where hosts have the one binary of a compiled release. */
+function homeOf(version: string): string {
+  return `usr/libexec/kubernetes-${version}`;
+}
+
+function programsPackage(bin: string, version: string): Package {
+  return {
+    name: `kubernetes-programs-${version}`,
+    version,
+    description: `Every program of Kubernetes ${version} in one binary`,
+    files(root) {
+      const home = path.join(root, homeOf(version));
+      install(path.join(bin, "kubernetes"), path.join(home, "kubernetes"), 0o755);
+      for (const program of hostPrograms) symlinkSync("kubernetes", path.join(home, program));
+    },
+  };
+}
+
+function criToolsPackage(context: BuildContext): Package {
+  return {
+    name: "cri-tools",
+    version: versions.criTools,
+    description: "Command-line utility for interacting with a container runtime",
+    files: (root) =>
+      install(path.join(context.of(criTools), "crictl"), path.join(root, "usr/bin/crictl"), 0o755),
+  };
+}
+
+function releasePackages(context: BuildContext, release: KubernetesRelease): Package[] {
+  const { version, prebuilt = false, crictl = false } = release;
+  const bin = path.join(context.of(releasePrograms(release)), "bin");
+  const shared = prebuilt ? [] : [programsPackage(bin, version)];
+  const tools = crictl ? [criToolsPackage(context)] : [];
+  const names = (packages: readonly Package[]): string[] => packages.map(({ name }) => name);
   const sources = path.join(context.lab, "packages");
-  const link = (root: string, program: string): void => {
-    mkdirSync(path.join(root, "usr/bin"), { recursive: true });
-    symlinkSync(`/${home}/${program}`, path.join(root, "usr/bin", program));
+  const addProgram = (root: string, program: string): void => {
+    const to = path.join(root, "usr/bin", program);
+    mkdirSync(path.dirname(to), { recursive: true });
+    if (prebuilt) install(path.join(bin, program), to, 0o755);
+    else symlinkSync(`/${homeOf(version)}/${program}`, to);
   };
   return [
-    {
-      name: shared,
-      version,
-      description: `Every program of Kubernetes ${version} in one binary`,
-      files(root) {
-        const binary = path.join(context.of(kubernetes(version)), "bin/kubernetes");
-        install(binary, path.join(root, home, "kubernetes"), 0o755);
-        for (const program of hostPrograms) {
-          symlinkSync("kubernetes", path.join(root, home, program));
-        }
-      },
-    },
+    ...shared,
+    ...tools,
     {
       name: "kubectl",
       version,
       description: "Command-line utility for interacting with a Kubernetes cluster",
-      depends: shared,
-      files: (root) => link(root, "kubectl"),
+      depends: names(shared),
+      files: (root) => addProgram(root, "kubectl"),
     },
     {
       name: "kubeadm",
       version,
       description: "Command-line utility for administering a Kubernetes cluster",
-      depends: shared,
+      depends: names([...shared, ...tools]),
       files(root) {
-        link(root, "kubeadm");
+        addProgram(root, "kubeadm");
         const dropIn = "usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf";
         install(path.join(sources, "kubeadm/10-kubeadm.conf"), path.join(root, dropIn), 0o644);
       },
@@ -109,10 +135,16 @@ function releasePackages(context: BuildContext, version: string): Package[] {
       name: "kubelet",
       version,
       description: "Node agent for Kubernetes clusters",
-      depends: `${shared}, init-system-helpers, kubernetes-cni (>= 1.2.0), mount, util-linux`,
+      depends: [
+        ...names(shared),
+        "init-system-helpers",
+        "kubernetes-cni (>= 1.2.0)",
+        "mount",
+        "util-linux",
+      ],
       recommends: "iptables (>= 1.8.4)",
       files(root) {
-        link(root, "kubelet");
+        addProgram(root, "kubelet");
         const from = (name: string): string => path.join(sources, "kubelet", name);
         const unit = "usr/lib/systemd/system/kubelet.service";
         install(from("kubelet.service"), path.join(root, unit), 0o644);
@@ -143,12 +175,12 @@ async function makePackage(context: BuildContext, one: Package): Promise<void> {
     Section: "admin",
     Priority: "optional",
     Homepage: "https://kubernetes.io",
-    Depends: one.depends,
+    Depends: one.depends?.join(", "),
     Recommends: one.recommends,
     Description: `${one.description}\n Built by the lab of kubeadm-ha. Not for production.`,
   };
   const control = Object.entries(fields)
-    .filter(([, value]) => value !== undefined)
+    .filter(([, value]) => value !== undefined && value !== "")
     .map(([key, value]) => `${key}: ${value}\n`);
   writeFileSync(path.join(root, "DEBIAN/control"), control.join(""));
   const file = path.join(context.out, `${one.name}_${fields.Version}_${fields.Architecture}.deb`);

@@ -16,7 +16,7 @@ import { systems, type System } from "../systems";
 import { etcdVersions, type KubernetesRelease } from "../versions";
 import { addedPackages } from "./addedPackages";
 import { hostImage } from "./debian";
-import { files } from "./files";
+import { etcdArchive } from "./files";
 import { aptKey, authority, debianKey, makeCertificate } from "./keys";
 import { cniPackage, kubernetesPackages } from "./kubernetesPackages";
 
@@ -35,15 +35,16 @@ const names = [
  * certificate and key, `apt-key.asc`, the public key of the mirror's packages, and `etcd-SHA256SUMS`, the checksums of all its etcd archives.
  */
 export function sites(releases: readonly KubernetesRelease[]): Recipe {
-  const archives = files(etcdVersions(releases));
+  const etcds = etcdVersions(releases);
   return {
     name: "sites",
     inputs: ["build/recipes/sites.ts", "build/aptIndex.ts", "build/systems.ts"],
     needs: [
-      ...[aptKey, debianKey, authority, archives, cniPackage],
+      ...[aptKey, debianKey, authority, cniPackage],
+      ...etcds.map(etcdArchive),
       ...systems.map(hostImage),
       ...systems.map(addedPackages),
-      ...releases.map(({ version }) => kubernetesPackages(version)),
+      ...releases.map(kubernetesPackages),
     ],
     usual: 15,
     async build(context) {
@@ -56,7 +57,7 @@ export function sites(releases: readonly KubernetesRelease[]): Recipe {
         path.join(context.of(aptKey), "public.asc"),
         path.join(context.out, "apt-key.asc"),
       );
-      linkEtcd(context, path.join(context.of(archives), "etcd"));
+      linkEtcd(context, etcds);
 
       await makeCertificate(context, "server", [
         ...["-CA", path.join(context.of(authority), "ca.crt")],
@@ -69,10 +70,10 @@ export function sites(releases: readonly KubernetesRelease[]): Recipe {
 }
 
 /** Links the archives of all etcd releases into the mirror and to where upstream has them. */
-function linkEtcd(context: BuildContext, from: string): void {
+function linkEtcd(context: BuildContext, etcds: readonly string[]): void {
   const upstream = "release-assets.githubusercontent.com/etcd-io/etcd/releases/download";
-  for (const release of readdirSync(from)) {
-    const folder = path.join(from, release);
+  for (const version of etcds) {
+    const [folder, release] = [context.of(etcdArchive(version)), `v${version}`];
     link(folder, path.join(context.out, "mirror/files/etcd", release));
     link(folder, path.join(context.out, "internet", upstream, release));
     const sums = readFileSync(path.join(folder, "SHA256SUMS"));
@@ -97,9 +98,7 @@ function mirror(context: BuildContext, releases: readonly KubernetesRelease[]): 
   const root = path.join(context.out, "mirror/apt");
   linkDebian(context, systems[0], root);
   link(context.of(cniPackage), root);
-  for (const { version } of releases) {
-    link(context.of(kubernetesPackages(version)), root);
-  }
+  for (const release of releases) link(context.of(kubernetesPackages(release)), root);
   const name = "kubeadm-ha lab";
   return { root, packages: ".", fields: { Origin: name, Label: name, Suite: "lab" } };
 }
@@ -115,9 +114,9 @@ function kubernetesProject(
     const root = path.join(context.out, at, `v${minor}`, "deb");
     const packages = architecture();
     link(context.of(cniPackage), path.join(root, packages));
-    for (const { version } of releases) {
-      if (minorOf(version) !== minor) continue;
-      link(context.of(kubernetesPackages(version)), path.join(root, packages));
+    for (const release of releases) {
+      if (minorOf(release.version) !== minor) continue;
+      link(context.of(kubernetesPackages(release)), path.join(root, packages));
     }
     copyFileSync(path.join(context.of(aptKey), "public.asc"), path.join(root, "Release.key"));
     const name = `isv:kubernetes:core:stable:v${minor}`;
