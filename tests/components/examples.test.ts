@@ -31,6 +31,7 @@ it("the examples are those of the documentation", () => {
   expect(files.map((path) => path.replace(/^.*Pulumi\.|\.yaml$/g, "")).sort()).toEqual([
     "air-gapped",
     "bare-metal",
+    "kubeadm-guide",
     "three-machines",
     "three-vms",
   ]);

@@ -1,13 +1,16 @@
 import { readFileSync, realpathSync } from "node:fs";
 import path from "node:path";
 
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
+import { minor } from "semver";
 
+import { supportedMinors } from "../../config/versions";
 import { servedReleases } from "../../lab/build/artefacts";
 import { keyOf } from "../../lab/build/key";
 import { images } from "../../lab/build/recipes/images";
 import { kubernetes } from "../../lab/build/recipes/kubernetes";
 import { sites } from "../../lab/build/recipes/sites";
+import { requireMicromamba } from "../../lab/build/systemPackages";
 import {
   etcdVersions,
   kubernetesReleases,
@@ -36,12 +39,13 @@ describe("the releases of Kubernetes that the mirror has", () => {
   });
 
   test("include those that have been built before", () => {
-    const served = servedReleases([], (version) => version === "1.37.1");
+    const served = servedReleases([], ({ version }) => version === "1.37.1");
     expect(served.map(({ version }) => version)).toEqual(["1.37.2", "1.37.1"]);
   });
 
-  test("are built from sources of their version; only a patch release may be a link to others", () => {
-    for (const { version } of [...kubernetesReleases, ...olderReleases]) {
+  test("are prebuilt, or built from sources of their version; only a patch release may be a link to others", () => {
+    for (const { version, prebuilt } of [...kubernetesReleases, ...olderReleases]) {
+      if (prebuilt === true) continue;
       const folder = path.join(lab, "programs/kubernetes", version);
       const sources = path.basename(realpathSync(folder));
       expect(sources.split(".", 2)).toEqual(version.split(".", 2));
@@ -71,6 +75,36 @@ describe("the releases of Kubernetes that the mirror has", () => {
     for (const recipe of [images(all), sites(all)]) {
       expect(keyOf(recipe, lab)).not.toBe(keyOf({ ...recipe, needs: [] }, lab));
     }
+  });
+
+  test("keep their images and packages when another release is added", () => {
+    const parts = (wanted: string[]): string[] => {
+      const served = servedReleases(wanted, nothing);
+      const needs = [images(served), sites(served)].flatMap((recipe) => recipe.needs ?? []);
+      return needs.map((recipe) => keyOf(recipe, lab));
+    };
+    expect(parts(["1.30.3", "1.34.3"])).toEqual(expect.arrayContaining(parts(["1.34.3"])));
+  });
+
+  test("need micromamba if they are prebuilt, and the lab says so", () => {
+    const without = jest.replaceProperty(process, "env", { PATH: lab });
+    try {
+      expect(() => requireMicromamba("1.32.3")).toThrow(
+        "the lab needs micromamba to download Kubernetes 1.32.3 from conda-forge: install it",
+      );
+    } finally {
+      without.restore();
+    }
+  });
+
+  test("include each minor version that the product accepts, and a scenario installs it", () => {
+    const installed = [
+      ...kubernetesReleases.map(({ version }) => version),
+      ...scenarios.flatMap((scenario) => scenario.kubernetes ?? []),
+    ];
+    const { lowest, highest } = supportedMinors;
+    const accepted = Array.from({ length: highest - lowest + 1 }, (_, i) => lowest + i);
+    expect(new Set(installed.map((version) => minor(version)))).toEqual(new Set(accepted));
   });
 
   test("include every version that a scenario names", () => {

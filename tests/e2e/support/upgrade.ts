@@ -1,3 +1,5 @@
+import { minor } from "semver";
+
 import { nodes } from "./cluster/nodes";
 import { stepTimes } from "./cluster/journal";
 import { deploy, expectAvailable } from "./restore/workload";
@@ -10,7 +12,10 @@ export function kubernetesVersion(version: string, cluster: object = {}): Edit {
   // Up to 1.35 kube-proxy ends if it cannot raise the kernel's limit of connections, which containers may not do.
   const kubeProxy = { conntrack: { maxPerCore: 0 } };
   return ({ config }) => {
-    Object.assign(config["kubeadm-ha:kubernetes"] as object, { version, cluster, kubeProxy });
+    const settings = config["kubeadm-ha:kubernetes"] as { kubelet: Record<string, unknown> };
+    Object.assign(settings, { version, cluster, kubeProxy });
+    // The kubelet has this setting from 1.31 on.
+    if (minor(version) < 31) delete settings.kubelet["failCgroupV1"];
   };
 }
 

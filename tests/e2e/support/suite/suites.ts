@@ -89,6 +89,13 @@ const suites = {
     network: ["198.18.2", "198.18.34"],
     ports: ["24", "40"],
   }),
+  /** Clusters with the oldest versions of Kubernetes, one after the other. */
+  versions: new Suite({
+    stack: "e2e-versions",
+    from: "dev",
+    network: ["198.18.0", "198.18.45"],
+    ports: ["22", "45"],
+  }),
   /** One control plane, which is a virtual machine. */
   boot: new Suite({
     stack: "e2e-boot",

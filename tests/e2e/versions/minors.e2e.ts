@@ -1,0 +1,36 @@
+import { expectLogs } from "../support/cluster/logs";
+import { nodes } from "../support/cluster/nodes";
+import { createSnapshot, runBackup } from "../support/restore/backup";
+import { smallWith } from "../support/suite/smallCluster";
+import { suite } from "../support/suite/suites";
+import { kubernetesVersion } from "../support/upgrade";
+
+const cluster = suite("versions");
+
+describe.each(["1.32.3", "1.33.4", "1.34.3"])("Kubernetes %s", (version) => {
+  beforeAll(async () => {
+    cluster.writeStackFile(
+      smallWith((stack) => {
+        stack.config["kubeadm-ha:workers"].splice(1);
+        kubernetesVersion(version)(stack);
+      }),
+    );
+    await cluster.freshHosts();
+    await cluster.pulumiUp();
+  });
+
+  it("has two Ready nodes of this version", async () => {
+    expect([...(await nodes(cluster)).values()]).toMatchObject(
+      ["cp1", "w1"].map((name) => ({ name, ready: true, version: `v${version}` })),
+    );
+  });
+
+  it("shows the logs of pods", () => expectLogs(cluster, version));
+
+  it("has a backup that can be restored", async () => {
+    const snapshot = await createSnapshot(cluster);
+    expect(snapshot).not.toBe("");
+    expect(await runBackup(cluster, "list")).toContain(snapshot);
+    expect(await runBackup(cluster, "rehearse")).toMatch(/^ +\d+ configmaps$/m);
+  });
+});
