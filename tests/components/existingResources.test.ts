@@ -15,7 +15,8 @@ it("the replacement of a key is refused with its name and a fix", () => {
 
 it("a Pulumi that cannot list a stack's resources stops the run, with a version that can", async () => {
   const unknown = ({ token }: { token: string }): never => {
-    throw new Error(`unrecognized function name: '${token}'`);
+    // As gRPC reports the engine's answer.
+    throw Object.assign(new Error(), { details: `unrecognized function name: '${token}'` });
   };
   const mocks = { call: unknown, newResource: () => ({ id: "", state: {} }) };
   await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "test", false, "organization");
