@@ -1,0 +1,106 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import { stackFileOf } from "../../config/stackFile";
+import { resolveSettings } from "../../config/stackSettings";
+import { shortName } from "../../lab/resourceNames";
+import { lastReleaseFolder, settingsOf, type KeptState } from "../support/lastRelease";
+import { plan, valueOf, type Plan } from "../support/product";
+import type { Registration } from "../support/registrations";
+import { committedStackFiles } from "../support/stackFiles";
+import external from "./lastRelease/external.json";
+import stacked from "./lastRelease/stacked.json";
+
+const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-release-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
+
+/** What the kept states have in place of a key or a certificate. */
+const leftOut = "[left out]";
+
+it.each(committedStackFiles(lastReleaseFolder).map((file) => basename(file)))(
+  "the last release's %s is accepted",
+  (fileName) => {
+    const settings = settingsOf(fileName, folder);
+    const texts = Object.entries(settings).map(([key, one]) => [key, JSON.stringify(one)] as const);
+    const names = { fileName, defaultName: "test", encryptedKeys: [] };
+    const { spec } = resolveSettings(stackFileOf(names, Object.fromEntries(texts)));
+    expect(spec.controlPlanes).toMatchObject(settings.controlPlanes);
+  },
+);
+
+/** A value with a matcher of its type in place of each single value for which `isFree` holds. */
+function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown {
+  if (Array.isArray(value)) return value.map((one) => loosened(one, isFree));
+  if (typeof value !== "object" || value === null) {
+    return isFree(value) ? expect.any((Object(value) as object).constructor) : value;
+  }
+  return Object.fromEntries(Object.entries(value).map(([k, one]) => [k, loosened(one, isFree)]));
+}
+
+describe.each<[string, KeptState]>([
+  ["stacked", stacked],
+  ["external", external],
+])("with a state of the last release and %s etcd", (_, state) => {
+  let product: Plan;
+  /** Each resource of the state that today's program registers, too. */
+  let pairs: readonly { was: KeptState["resources"][number]; is: Registration }[];
+  const isLeftOut = (single: unknown): boolean => single === leftOut;
+
+  beforeAll(async () => {
+    const inState = state.resources.map(({ urn }) => shortName(urn.split("::").at(-1) ?? ""));
+    product = await plan({ ...settingsOf(state.stackFile, folder), ...state.added }, { inState });
+    pairs = state.resources.flatMap((was) => {
+      const is = product.resources.find(({ urn }) => urn === was.urn);
+      return is === undefined ? [] : [{ was, is }];
+    });
+  });
+
+  it("no resource is deleted", () => {
+    expect(pairs.map(({ is }) => is.urn)).toEqual(state.resources.map(({ urn }) => urn));
+  });
+
+  it("no key, certificate or id is replaced", () => {
+    // Any other input replaces them, unless Pulumi ignores it.
+    const held = pairs.filter(({ is }) => /^(tls|random):/.test(is.type));
+    expect(held.map(({ is }) => is.name)).toEqual(
+      expect.arrayContaining(["ca", "etcd-ca", "front-proxy-ca", "service-account", "id"]),
+    );
+    for (const { was, is } of held.filter(({ is }) => !is.options.ignoreChanges.includes("*"))) {
+      expect([is.urn, is.inputs]).toEqual([was.urn, loosened(was.inputs, isLeftOut)]);
+    }
+  });
+
+  it("the cluster is not initialized again", () => {
+    const inits = pairs.filter(({ is }) => /(^|-)init$/.test(is.name));
+    expect(inits.map(({ is }) => is.name)).toContain("init");
+    for (const { is } of inits)
+      expect([is.name, is.options.ignoreChanges]).toEqual([is.name, ["*"]]);
+  });
+
+  it("no teardown runs, and no claim is released", () => {
+    const withDelete = pairs.filter(({ was }) => "delete" in was.inputs);
+    expect(withDelete.map(({ is }) => is.name)).toEqual(
+      expect.arrayContaining(["cp1-teardown", "cp1-claim", "w1-teardown", "w1-claim"]),
+    );
+    for (const { was, is } of withDelete) {
+      // Pulumi runs `delete` when it replaces a Command, and only these inputs make it do that.
+      const replacing = is.options.replaceOnChanges.filter((input) => input !== "triggers[*]");
+      const { create, update, triggers } = is.inputs;
+      expect([is.name, replacing, triggers, update]).toEqual([is.name, [], undefined, undefined]);
+      // An update runs `create`, which a teardown must not have.
+      expect([is.name, create !== undefined]).toEqual([is.name, "create" in was.inputs]);
+    }
+  });
+
+  it("every output is there, with its shape", async () => {
+    const { health, ...others } = state.outputs;
+    expect(await valueOf(pulumi.output(product.outputs))).toMatchObject({
+      ...(loosened(others, isLeftOut) as object),
+      health: loosened(health, () => true),
+    });
+  });
+});

@@ -1,0 +1,47 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import type { SpecInput } from "../../config/spec";
+import { sshKey } from "./sshKey";
+import { hostKey } from "./stackFile";
+import { inputOf } from "./stackFiles";
+
+/** The commit of the last release. */
+export const lastRelease = "bec3011";
+
+/** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
+export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** What is kept of a stack's state. */
+export interface KeptState {
+  /** How it was made, and what was left out. */
+  readonly origin: string;
+  /** Its stack file in {@link lastReleaseFolder}, and settings that were added to it. */
+  readonly stackFile: string;
+  readonly added: Partial<SpecInput>;
+  readonly outputs: Readonly<Record<string, unknown>>;
+  /** All resources but the stack and the providers. A Command has only its command lines as its inputs. */
+  readonly resources: readonly {
+    readonly urn: string;
+    readonly inputs: Readonly<Record<string, unknown>>;
+  }[];
+}
+
+/** The settings of one of the release's stack files, with the files that they name written to a folder. */
+export function settingsOf(stackFile: string, folder: string): SpecInput {
+  const sums = ["amd64", "arm64"].map(
+    (architecture) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${architecture}.tar.gz\n`,
+  );
+  const texts: Readonly<Record<string, string>> = {
+    privateKeyFile: sshKey,
+    knownHosts: `* ${hostKey("any")}\n`,
+    keyFile: "the apt key\n",
+    checksumsFile: sums.join(""),
+  };
+  for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
+  const input = inputOf(join(lastReleaseFolder, stackFile));
+  const all = { ...input, ssh: { ...input.ssh, knownHosts: "" } };
+  return JSON.parse(JSON.stringify(all), (key, value: unknown) =>
+    Object.hasOwn(texts, key) ? join(folder, key) : value,
+  ) as SpecInput;
+}
