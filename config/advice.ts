@@ -1,3 +1,4 @@
+import { valueAt } from "./fragments/tree";
 import type { HostSpec, Spec } from "./spec";
 import { dedicatedLoadBalancersOf, etcdMembersOf, hostsOf, majorityOf, nodesOf } from "./topology";
 
@@ -6,7 +7,7 @@ const manyNodes = 100;
 
 /** What a valid stack file could do better: each with the way to improve it. */
 export function adviceOf(spec: Spec): readonly string[] {
-  return [...zoneAdvice(spec), ...sizeAdvice(spec)];
+  return [...zoneAdvice(spec), ...sizeAdvice(spec), ...pastedAdvice(spec)];
 }
 
 /** About zones whose failure would stop the Kubernetes API. */
@@ -49,5 +50,24 @@ function sizeAdvice(spec: Spec): readonly string[] {
   if (spec.etcd.topology === "external" || nodes < manyNodes) return [];
   return [
     `The cluster has ${nodes} nodes. From about ${manyNodes} nodes on, etcd should not share its disks and CPUs with the API servers.\n  fix: set \`etcd.topology: external\` before you create the cluster; in a running cluster, give the control planes fast local disks`,
+  ];
+}
+
+/** About settings that are usual in kubeadm's files, and do not do here what they seem to. */
+function pastedAdvice({ name, kubernetes }: Spec): readonly string[] {
+  const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
+    [undefined, value].includes(kubernetes.cluster[key])
+      ? []
+      : [
+          `kubernetes.cluster.${key} has kubeadm's placeholder, and is not used: the setting ${setting} decides.\n  fix: remove kubernetes.cluster.${key}`,
+        ];
+  return [
+    ...placeholder("clusterName", "name", name),
+    ...placeholder("kubernetesVersion", "kubernetes.version", kubernetes.version),
+    ...(valueAt(kubernetes, "kubelet.failSwapOn") === false
+      ? [
+          "kubernetes.kubelet.failSwapOn does not keep swap on: kubeadm-ha turns it off on all nodes.\n  fix: remove this setting",
+        ]
+      : []),
   ];
 }

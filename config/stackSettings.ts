@@ -43,7 +43,7 @@ export function resolveSettings(file: StackFile): StackSettings {
   const misplaced = file.text === undefined ? [] : layoutProblems(file.text);
   const values = withEmptySections(file.values);
   const settings = validPartOf(values);
-  const validation = validate(values, settings);
+  const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const found = validation.ok ? [] : validation.problems;
   const { backup, kubernetes } = settings;
   const problems = [

@@ -16,7 +16,9 @@ export interface Endpoint {
  * The cluster's control-plane endpoint. With an existing load balancer it is that one's; otherwise the setting `endpoint`, the
  * virtual IP or the address of the only load balancer, in this order.
  */
-export function endpointOf(spec: Spec): Endpoint {
+export function endpointOf(
+  spec: Pick<Spec, "endpoint" | "loadBalancer" | "controlPlanes">,
+): Endpoint {
   const { loadBalancer } = spec;
   if (loadBalancer.kind === "existing")
     return { host: loadBalancer.endpoint, port: loadBalancer.port };
@@ -96,6 +98,13 @@ export function majorityOf(members: number): number {
 export function etcdEndpointsOf({ hosts }: Pick<ExternalEtcdSpec, "hosts">): readonly string[] {
   return hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
 }
+
+/** The files on control planes with which the API servers log in to an external etcd, by kubeadm's keys. */
+export const externalEtcdFiles = {
+  caFile: "/etc/kubernetes/pki/etcd/ca.crt",
+  certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+  keyFile: "/etc/kubernetes/pki/apiserver-etcd-client.key",
+} as const;
 
 /** The version of an external etcd: the stack file's, or the default for its Kubernetes version. */
 export function etcdVersionOf(

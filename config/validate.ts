@@ -1,3 +1,4 @@
+import { withReadFragments } from "./fragments/fragments";
 import { ruleProblems } from "./rules/all";
 import { specSchema, type Spec } from "./spec";
 import type { Problem } from "./validation/problem";
@@ -23,6 +24,6 @@ export function validate(input: unknown, settings = validPartOf(input)): Validat
     ...ruleProblems(settings),
   ];
   return parsed.success && problems.length === 0
-    ? { ok: true, spec: parsed.data }
+    ? { ok: true, spec: withReadFragments(parsed.data) }
     : { ok: false, problems };
 }

@@ -1,6 +1,11 @@
 import { etcdPorts } from "../../config/ports";
 import type { NamedSpec } from "../../config/spec";
-import { certificateNamesOf, endpointText, etcdEndpointsOf } from "../../config/topology";
+import {
+  certificateNamesOf,
+  endpointText,
+  etcdEndpointsOf,
+  externalEtcdFiles,
+} from "../../config/topology";
 import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../config/versions";
 import { withFilesFolder } from "./controlPlaneFiles";
 import { isTree, merge, type Tree } from "./merge";
@@ -78,9 +83,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
         etcd: {
           external: {
             endpoints: [...cluster.etcdEndpoints],
-            caFile: "/etc/kubernetes/pki/etcd/ca.crt",
-            certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
-            keyFile: "/etc/kubernetes/pki/apiserver-etcd-client.key",
+            ...externalEtcdFiles,
           },
         },
       }),
@@ -95,6 +98,9 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
   const { apiServer } = configuration;
   return withFilesFolder({
     ...configuration,
+    // A fragment can have kubeadm's placeholders for these two.
+    clusterName: cluster.clusterName,
+    kubernetesVersion: `v${cluster.kubernetesVersion}`,
     ...(cluster.isMonitored && readableComponents(cluster, configuration)),
     ...(cluster.etcdEndpoints === undefined && { etcd: stackedEtcd(cluster, configuration) }),
     apiServer: {

@@ -1,5 +1,6 @@
-/** Configuration as nested objects. */
-export type Tree = Readonly<Record<string, unknown>>;
+import { isTree, type Tree } from "../../config/fragments/tree";
+
+export { isTree, type Tree };
 
 /**
  * Merges the user's configuration over the generated one. Objects are merged key by key; everything else, including lists, is
@@ -13,9 +14,4 @@ export function merge(generated: Tree, fragment: Tree): Record<string, unknown> 
     else result[key] = isTree(existing) && isTree(value) ? merge(existing, value) : value;
   }
   return result;
-}
-
-/** Whether a value is an object, and not a list. */
-export function isTree(value: unknown): value is Tree {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,12 +1,20 @@
 import type { Problem } from "../validation/problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
 import {
+  clusterNameProblems,
+  controlPlaneEndpointProblems,
+  decidedSettingProblems,
+  externalEtcdProblems,
+  networkingProblems,
+} from "./decidedSettings";
+import {
   etcdCertificateProblems,
   etcdTimingProblems,
   etcdVersionProblems,
   externalEtcdCountProblems,
   stackedEtcdCountProblems,
 } from "./etcd";
+import { containerdProblems, flannelProblems, kubernetesFragmentProblems } from "./fragments";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
 import {
   endpointProblems,
@@ -15,13 +23,7 @@ import {
   metricsAddressProblems,
   virtualIpProblems,
 } from "./loadBalancer";
-import {
-  certificateProblems,
-  componentProblems,
-  extraArgumentProblems,
-  localEtcdProblems,
-  reservedSettingProblems,
-} from "./kubernetes";
+import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import { goneProblems } from "./lostHosts";
 import { goneInMaintenanceProblems, maintenanceProblems } from "./maintenance";
 import { aptProblems } from "./mirror";
@@ -39,10 +41,15 @@ import { kubernetesVersionProblems } from "./versions";
 const rules: readonly Rule[] = [
   rule(["kubernetes"], kubernetesVersionProblems),
   rule(["kubernetes"], anonymousAccessProblems),
-  rule(["kubernetes"], reservedSettingProblems),
+  rule(["kubernetes"], decidedSettingProblems),
+  rule(["kubernetes", "name"], clusterNameProblems),
+  rule(["kubernetes", "network"], networkingProblems),
+  rule(["kubernetes", "endpoint", "loadBalancer", "controlPlanes"], controlPlaneEndpointProblems),
+  rule(["kubernetes", "etcd"], externalEtcdProblems),
   rule(["kubernetes"], certificateProblems),
-  rule(["kubernetes"], componentProblems),
-  rule(["kubernetes"], extraArgumentProblems),
+  rule(["kubernetes"], kubernetesFragmentProblems),
+  rule(["kubernetes", "network"], flannelProblems),
+  rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),
   rule(["ssh"], sshProblems),
   rule(["hosts"], duplicateHostProblems),

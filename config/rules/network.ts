@@ -68,6 +68,14 @@ export function addressInSubnetProblems(
     });
 }
 
+/** The prefix length of the subnet that the controller manager gives each node. */
+export function nodeMaskOf({ cluster }: Settings["kubernetes"]): number {
+  const own = ["node-cidr-mask-size", "node-cidr-mask-size-ipv4"].flatMap((name) =>
+    argumentValues(cluster["controllerManager"], name),
+  );
+  return Number(own.at(-1) ?? 24);
+}
+
 /** The pod subnet is large enough for all nodes. */
 export function podSubnetCapacityProblems({
   network: { podSubnet },
@@ -75,9 +83,7 @@ export function podSubnetCapacityProblems({
   workers,
   kubernetes,
 }: Settings<"network" | "controlPlanes" | "workers" | "kubernetes">): Problem[] {
-  // What the controller manager gives each node.
-  const own = argumentValues(kubernetes.cluster["controllerManager"], "node-cidr-mask-size").at(-1);
-  const mask = Number(own ?? 24);
+  const mask = nodeMaskOf(kubernetes);
   const capacity = Math.floor(2 ** (mask - new Netmask(podSubnet).bitmask));
   const nodes = controlPlanes.length + workers.length;
   if (nodes <= capacity) return [];

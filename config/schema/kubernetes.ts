@@ -5,6 +5,28 @@ import { exactVersion, fileTexts, fragment } from "./values";
 
 const { lowest, highest } = supportedMinors;
 
+const argumentCharacters = "letters, digits and .,:=/@+~_-, without a dash in front";
+
+/** It needs no quoting in a shell. */
+const kubeletArgumentValue = z
+  .union(
+    [
+      z.string().regex(/^(?!-)[\w.,:=/@+~-]*$/, `must be ${argumentCharacters}`),
+      z.number().min(0).max(1e15),
+      z.boolean(),
+    ],
+    `must be a number, true, false, or ${argumentCharacters} (put a value with a comma in quotes)`,
+  )
+  .transform(String);
+
+/** Paths in a section whose keys are passed on unchecked. */
+function unknownKeys(pattern: RegExp, example: string): z.ZodOptional<z.ZodArray<z.ZodString>> {
+  return z
+    .array(z.string().regex(pattern, `must be the path of a key, such as ${example}`))
+    .optional()
+    .meta({ examples: [[example]] });
+}
+
 /** Kubernetes itself. */
 export const kubernetes = z.strictObject({
   version: exactVersion(1, "1.37.2")
@@ -15,7 +37,7 @@ export const kubernetes = z.strictObject({
   cluster: fragment
     .default({})
     .describe(
-      "Merged into kubeadm's ClusterConfiguration: arguments and volumes of the API servers, the controller managers, the schedulers and a stacked etcd, and further names of the API (`apiServer.certSANs`). A change restarts what it affects, one control plane after the other.",
+      "Merged into kubeadm's ClusterConfiguration: arguments and volumes of the API servers, the controller managers, the schedulers and a stacked etcd, and further names of the API (`apiServer.certSANs`). `extraArgs` can be a map or a list with every version. What the stack file has elsewhere, such as `networking`, may be repeated with the same value. A change restarts what it affects, one control plane after the other.",
     )
     .meta({
       examples: [
@@ -47,16 +69,11 @@ export const kubernetes = z.strictObject({
         .string()
         .regex(
           /^[a-z][a-z0-9-]*$/,
-          "must be the name of a kubelet argument, without dashes in front",
+          "must be the name of a kubelet argument, without dashes in front (put a value with a comma in quotes)",
         ),
-      z
-        .string()
-        .regex(
-          /^(?!-)[\w.,:=/@+~-]*$/,
-          "must only contain letters, digits and .,:=/@+~_-, and not begin with a dash",
-        ),
+      kubeletArgumentValue,
     )
-    .default({})
+    .prefault({})
     .describe(
       "Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",
     )
@@ -65,6 +82,12 @@ export const kubernetes = z.strictObject({
     .default({})
     .describe("Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes.")
     .meta({ examples: [{ mode: "nftables" }] }),
+  allowUnknownKeys: unknownKeys(
+    /^kubernetes\.(cluster|kubelet|kubeProxy|kubeletArguments)\.[\w.[\]/-]+$/,
+    "kubernetes.kubelet.newSetting",
+  ).describe(
+    "Keys of the settings above that kubeadm-ha does not know, and your release of Kubernetes does. They are passed on as they are, and kubeadm checks them on a control plane before the cluster changes. Other unknown keys, and values of a wrong type, are refused in the preview.",
+  ),
   ignorePreflightErrors: z
     .array(
       z
@@ -129,18 +152,14 @@ export const containerd = z
         "The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com.",
       ),
     settings: fragment
-      .refine(
-        (settings) => !hasEmptyItem(settings),
-        "has a list with an empty item; remove the item",
-      )
       .default({})
       .describe("Merged into the CRI plugin's section of containerd's configuration.")
       .meta({ examples: [{ enable_cdi: true }] }),
+    allowUnknownKeys: unknownKeys(
+      /^containerd\.settings\.[\w.[\]/-]+$/,
+      "containerd.settings.new_setting",
+    ).describe(
+      "Keys of `settings` that kubeadm-ha does not know, and your containerd does. Nothing checks them: containerd ignores a key that it does not have. Other keys that none of containerd 1.6, 1.7 and 2.2 has are refused in the preview.",
+    ),
   })
   .prefault({});
-
-/** TOML, containerd's format, has no empty values. Without a value, a key is removed from the generated settings. */
-function hasEmptyItem(value: unknown): boolean {
-  if (Array.isArray(value)) return value.some((one) => one === null || hasEmptyItem(one));
-  return typeof value === "object" && value !== null && Object.values(value).some(hasEmptyItem);
-}

@@ -1,6 +1,7 @@
 import type { z } from "zod";
 
 import { specSchema } from "../spec";
+import { nearestKey } from "./nearestKey";
 import type { Problem } from "./problem";
 import { childrenOf, keysOf, kindsOf } from "./schemaTree";
 
@@ -57,27 +58,10 @@ function isKindOf(schema: unknown, input: unknown): boolean {
 }
 
 function suggestion(key: string, known: readonly string[]): string {
-  const nearest = known
-    .map((candidate) => ({ candidate, distance: editDistance(key, candidate) }))
-    .sort((a, b) => a.distance - b.distance)[0];
-  return nearest !== undefined && nearest.distance <= Math.max(2, key.length / 3)
-    ? `; did you mean ${nearest.candidate}?`
+  const nearest = nearestKey(key, known);
+  return nearest !== undefined
+    ? `; did you mean ${nearest}?`
     : known.length > 0
       ? `; known keys: ${known.join(", ")}`
       : "";
-}
-
-/** The Levenshtein distance, ignoring case. */
-function editDistance(a: string, b: string): number {
-  const [left, right] = [a.toLowerCase(), b.toLowerCase()];
-  let row = Array.from({ length: right.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= left.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= right.length; j++) {
-      const substitution = (row[j - 1] ?? 0) + (left[i - 1] === right[j - 1] ? 0 : 1);
-      next.push(Math.min((row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1, substitution));
-    }
-    row = next;
-  }
-  return row[right.length] ?? 0;
 }

@@ -117,10 +117,15 @@ it("the user's own kubeadm and containerd settings reach the host as YAML and TO
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(fragments, async ([cluster = {}, kubelet = {}, kubeProxy = {}, cri = {}]) => {
+    fc.asyncProperty(fragments, async (maps) => {
+      // Below an unknown key that is allowed, every key and every text is passed on.
+      const [cluster = {}, kubelet = {}, kubeProxy = {}, cri = {}] = maps.map((own) => ({ own }));
+      const allowUnknownKeys = ["cluster", "kubelet", "kubeProxy"].map(
+        (one) => `kubernetes.${one}.own`,
+      );
       const more: Partial<SpecInput> = {
-        kubernetes: { version: "1.37.2", cluster, kubelet, kubeProxy },
-        containerd: { settings: cri },
+        kubernetes: { version: "1.37.2", cluster, kubelet, kubeProxy, allowUnknownKeys },
+        containerd: { settings: cri, allowUnknownKeys: ["containerd.settings.own"] },
       };
       const product = await plan(
         stackFile({ controlPlanes: 1, workers: 1 }, { ...agent, ...more }),

@@ -82,7 +82,7 @@ describe("a change in the stack file", () => {
   });
 
   it("of containerd's settings prepares all nodes, and verifies them", async () => {
-    const containerd = { settings: { oom_score: -500 } };
+    const containerd = { settings: { max_concurrent_downloads: 5 } };
     const after = await plan(stackFile(shape, { ...agent, kubernetes: { version }, containerd }));
     expect(changedCommands(before, after).sort()).toEqual([
       ...["cp1-prepare", "cp2-prepare", "verify", "w1-prepare"],

@@ -83,7 +83,7 @@ describe("the API server's argument anonymous-auth", () => {
     expect(problemsWith([{ name: "anonymous-auth", value }])).toEqual([]);
   });
 
-  it.each(["false", "0", "", "no", null])("cannot be %j", (value) => {
+  it.each(["false", "0", "", "no", false])("cannot be %j", (value) => {
     expect(problemsWith({ "anonymous-auth": value })).toEqual([problem]);
     const list = [
       { name: "v", value: "2" },
@@ -92,7 +92,7 @@ describe("the API server's argument anonymous-auth", () => {
     expect(problemsWith(list)).toEqual([problem]);
   });
 
-  it.each([undefined, null, "x", [null, 5], {}])("can be left out: %j", (extraArgs) => {
+  it.each([null, [], {}])("can be left out: %j", (extraArgs) => {
     expect(problemsWith(extraArgs)).toEqual([]);
   });
 });

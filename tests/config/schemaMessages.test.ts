@@ -57,8 +57,8 @@ describe("a value outside its limits is reported", () => {
     ["controlPlanes: must have at least 1 entry", { ...file, controlPlanes: [] }],
     ["controlPlanes: must have at most 7 entries", { ...file, controlPlanes: hosts("cp", 9, 20) }],
     [
-      "containerd.settings: has a list with an empty item; remove the item",
-      { ...file, containerd: { settings: { a: { b: [null] } } } },
+      "containerd.settings.cdi_spec_dirs[0]: is empty; remove the item",
+      { ...file, containerd: { settings: { cdi_spec_dirs: [null] } } },
     ],
     [
       "containerd.package: must be containerd or containerd.io",

@@ -218,7 +218,7 @@ it("covers every key of the schema", () => {
     ...others,
     { cni: { plugin: "manifest", file: "cni.yaml" } },
   ]);
-  const fragments = ["cluster", "kubelet", "kubeProxy", "settings"];
+  const fragments = ["cluster", "kubelet", "kubeProxy", "settings", "allowUnknownKeys"];
   const schema = z.toJSONSchema(specSchema, { io: "input", unrepresentable: "any" });
   const missing = keysOf(schema).filter(
     (key) => !fragments.includes(key) && !all.includes(`"${key}":`),

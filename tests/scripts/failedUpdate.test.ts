@@ -16,6 +16,15 @@ const expectNothingLeft = (): void => {
   expect(left).toEqual([]);
 };
 
+it("a key that kubeadm does not know changes nothing", () => {
+  const before = host.read("/cluster/kubelet-config");
+  const { code, stderr } = host.update({ ...good, kubelet: { noSuchKey: 1 } });
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/kubeadm rejects the settings:\n.*unknown field "noSuchKey"/);
+  expect(host.started()).toEqual([]);
+  expect(host.read("/cluster/kubelet-config")).toBe(before);
+});
+
 describe("settings that a component does not work with", () => {
   it("are replaced by the former ones; the message has the component's own error", () => {
     const before = host.manifest("kube-scheduler");

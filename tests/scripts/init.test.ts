@@ -38,6 +38,9 @@ const parameters: StepParameters["init"] = {
 };
 const init = (more: Partial<typeof parameters> = {}): Outcome =>
   machine.step("init", { ...parameters, ...more });
+/** A kubeadm that accepts the settings, and starts no API server. */
+const begun =
+  "[[ $1 == init ]] || exit 0; mkdir -p /etc/kubernetes; touch /etc/kubernetes/kubelet.conf";
 const kubeadmCalls = (): string[] =>
   machine.calls("kubeadm").map((call) => call.split(" ")[1] ?? "");
 const expectRefused = (message: string): void => {
@@ -51,6 +54,7 @@ describe("the initialization", () => {
   it("runs kubeadm init with the stack's CAs, and writes the cluster's record", () => {
     expect(init()).toEqual(succeeded);
     expect(machine.calls("kubeadm")).toEqual([
+      "kubeadm config validate --config /var/lib/kubeadm-ha/kubeadm-init.yaml",
       "kubeadm init --config /var/lib/kubeadm-ha/kubeadm-init.yaml --skip-token-print",
     ]);
     expect(machine.read("/etc/kubernetes/files/audit.yaml")).toBe("the audit policy\n");
@@ -67,6 +71,14 @@ describe("the initialization", () => {
     const [created = ""] = machine.calls("systemd-run");
     expect(created).toContain("--initial-cluster=cp1=https://192.168.1.21:2380");
     expect(parameters.KUBEADM_CONFIG).toMatch(/name: initial-cluster-state\n +value: existing\n/);
+  });
+
+  it("does not begin with a key that kubeadm does not know", () => {
+    const { code, stderr } = init({ KUBEADM_CONFIG: `${parameters.KUBEADM_CONFIG}noSuchKey: 1\n` });
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/kubeadm rejects the settings:\n.*unknown field "noSuchKey"/);
+    expect(kubeadmCalls()).toEqual(["config"]);
+    expect(machine.calls("systemd-run")).toEqual([]);
   });
 
   it("creates no data with an external etcd", () => {
@@ -165,7 +177,7 @@ describe("an interrupted initialization", () => {
     machine.write("/var/lib/etcd/member/of-the-first-try", "");
     machine.forget();
     expect(init()).toEqual(succeeded);
-    expect(kubeadmCalls()).toEqual(["reset", "init"]);
+    expect(kubeadmCalls()).toEqual(["config", "reset", "init"]);
     // The folder may be a mount point: only its contents were deleted.
     expect(machine.list("/var/lib/etcd/member")).toEqual(["complete"]);
     expect(cluster.record("clusterId")).toBe("c1");
@@ -175,7 +187,7 @@ describe("an interrupted initialization", () => {
     machine.write("/etc/kubernetes/manifests/kube-apiserver.yaml", "");
     cluster.answers(endpoint, 500);
     expect(init()).toEqual(succeeded);
-    expect(kubeadmCalls()).toEqual(["reset", "init"]);
+    expect(kubeadmCalls()).toEqual(["config", "reset", "init"]);
   });
 
   it("after kubeadm init continues from there", () => {
@@ -198,7 +210,7 @@ describe("the load balancer", () => {
   });
 
   it("must lead to the new API server", () => {
-    machine.stub("kubeadm", "mkdir -p /etc/kubernetes; touch /etc/kubernetes/kubelet.conf");
+    machine.stub("kubeadm", begun);
     const { code, stderr } = init();
     expect(code).toBe(1);
     expect(stderr).toContain("the API server runs but does not answer through the load balancer");
@@ -212,10 +224,7 @@ describe("the load balancer", () => {
   ])(
     "may be a cloud's that cannot connect a control plane to itself: a failure %s says so",
     (_, end) => {
-      machine.stub(
-        "kubeadm",
-        `mkdir -p /etc/kubernetes; touch /etc/kubernetes/kubelet.conf; ${end}`,
-      );
+      machine.stub("kubeadm", `${begun}; ${end}`);
       expect(init({ BALANCER: "existing" }).stderr).toMatch(
         /^cp1: init: [^]*\n {2}fix: .*AWS.*Azure.*Google.*docs\/topologies\.md/,
       );

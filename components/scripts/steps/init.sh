@@ -63,13 +63,16 @@ kubeadm_has_run() {
 
 # Nobody can have joined a cluster that has no record yet, so starting again loses nothing.
 initialize() {
+  write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
+  # kubeadm init only warns of an unknown key.
+  run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN" \
+    kubeadm config validate --config "$STATE/kubeadm-init.yaml"
   if kubeadm_has_run; then
     note "an initialization was interrupted here: starting again"
     reset_kubeadm
   fi
   install_pki
   [[ $ETCD_TOPOLOGY == external ]] || create_etcd_data
-  write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   # If this host loses power now, another control plane may initialize the cluster: this one must not come back with a second one.
   run_logged systemctl disable kubelet
   note "kubeadm init"

@@ -85,6 +85,9 @@ is_member() {
 }
 
 render_manifests() {
+  # The phases only warn of an unknown key.
+  run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN; nothing was changed" \
+    kubeadm config validate --config "$SETTINGS_FILE"
   rm -rf "$RENDERED"
   install -d -m 0700 "$RENDERED"
   render control-plane all

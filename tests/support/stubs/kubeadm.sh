@@ -77,6 +77,12 @@ case "$*" in
   'reset --force --cri-socket unix:///run/containerd/containerd.sock')
     rm -rf /etc/kubernetes/*.conf /etc/kubernetes/manifests/* /etc/kubernetes/pki
     ;;
+  'config validate --config '*)
+    ! grep -q '^noSuchKey:' "$4" || {
+      echo 'strict decoding error: unknown field "noSuchKey"' >&2
+      exit 1
+    }
+    ;;
   'config images list --config /dev/stdin')
     config=$(cat)
     registry=$(sed -n 's/^imageRepository: //p' <<<"$config")

@@ -1,0 +1,75 @@
+import { isQuantity } from "./scalars";
+
+/** Keys whose Go type is text, but which have only a few values. The empty text always selects the default. */
+export const choices: Readonly<Record<string, readonly string[]>> = {
+  "kubernetes.cluster.encryptionAlgorithm": [
+    ...["RSA-2048", "RSA-3072", "RSA-4096", "ECDSA-P256", "ECDSA-P384"],
+  ],
+  ...Object.fromEntries(
+    ["apiServer", "controllerManager", "scheduler"].map((component) => [
+      `kubernetes.cluster.${component}.extraVolumes.*.pathType`,
+      [
+        ...["Directory", "DirectoryOrCreate", "File", "FileOrCreate"],
+        ...["Socket", "CharDevice", "BlockDevice"],
+      ],
+    ]),
+  ),
+  "kubernetes.kubelet.authorization.mode": ["Webhook", "AlwaysAllow"],
+  "kubernetes.kubelet.cpuManagerPolicy": ["none", "static"],
+  "kubernetes.kubelet.memoryManagerPolicy": ["None", "Static"],
+  "kubernetes.kubelet.topologyManagerPolicy": [
+    ...["none", "best-effort", "restricted", "single-numa-node"],
+  ],
+  "kubernetes.kubelet.topologyManagerScope": ["container", "pod"],
+  "kubernetes.kubelet.hairpinMode": ["promiscuous-bridge", "hairpin-veth", "none"],
+  "kubernetes.kubeProxy.mode": ["iptables", "ipvs", "nftables"],
+};
+
+/** A map that has only a few keys. */
+interface LimitedMap {
+  readonly keys: readonly string[];
+  /** What the values must be, and whether one is. */
+  readonly values?: readonly [wanted: string, isRight: (value: string) => boolean];
+}
+
+const resources: LimitedMap = {
+  keys: ["cpu", "memory", "ephemeral-storage", "pid"],
+  values: ["an amount such as 500m or 1Gi", isQuantity],
+};
+
+const signals = [
+  ...["memory.available", "allocatableMemory.available", "pid.available"],
+  ...["nodefs", "imagefs", "containerfs"].flatMap((one) => [
+    `${one}.available`,
+    `${one}.inodesFree`,
+  ]),
+];
+
+const thresholds: LimitedMap = {
+  keys: signals,
+  values: ["an amount such as 1Gi or 10%", (value) => isQuantity(value) || /^[\d.]+%$/.test(value)],
+};
+
+/** Keys whose Go type is a map of texts, but which have only a few keys. */
+export const limitedMaps: Readonly<Record<string, LimitedMap>> = {
+  "kubernetes.kubelet.systemReserved": resources,
+  "kubernetes.kubelet.kubeReserved": resources,
+  "kubernetes.kubelet.evictionHard": thresholds,
+  "kubernetes.kubelet.evictionSoft": thresholds,
+  "kubernetes.kubelet.evictionMinimumReclaim": thresholds,
+  "kubernetes.kubelet.evictionSoftGracePeriod": { keys: signals },
+};
+
+/** The keys that an entry of a list cannot do without, by the name of the list. */
+export const requiredKeys: Readonly<Record<string, readonly string[]>> = {
+  extraVolumes: ["name", "hostPath", "mountPath"],
+  extraEnvs: ["name"],
+};
+
+/** The options of containerd's runc shim with their types. The CRI plugin passes them on as they are, and the shim ignores others. */
+export const runcOptions: Readonly<Record<string, string>> = {
+  ...{ SystemdCgroup: "boolean", NoPivotRoot: "boolean", NoNewKeyring: "boolean" },
+  ...{ BinaryName: "text", Root: "text", ShimCgroup: "text", TaskApiAddress: "text" },
+  ...{ CriuPath: "text", CriuImagePath: "text", CriuWorkPath: "text" },
+  ...{ IoUid: "integer", IoGid: "integer", TaskApiVersion: "integer" },
+};

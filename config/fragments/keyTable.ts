@@ -1,0 +1,51 @@
+import keys from "./keys.json";
+
+/** A configuration of another program, of which the stack file has a part. */
+export type Fragment = "cluster" | "kubelet" | "kubeProxy" | "containerd";
+
+/** Where each of them is in the stack file. */
+export const fragmentPaths: Readonly<Record<Fragment, string>> = {
+  cluster: "kubernetes.cluster",
+  kubelet: "kubernetes.kubelet",
+  kubeProxy: "kubernetes.kubeProxy",
+  containerd: "containerd.settings",
+};
+
+/** What a program reads at one key of its configuration. */
+export interface Key {
+  /** Such as `kubernetes.kubelet.maxPods`. `*` stands for the entries of a list or a map. */
+  readonly path: string;
+  /** `object` has fixed keys, `map` has any. The others are in tools/fragmentKeys/main.go. */
+  readonly type: string;
+  /** The first and the last minor version of Kubernetes that have the key. */
+  readonly minors: readonly [first: number, last: number];
+  readonly children: Map<string, Key>;
+}
+
+const byPath = new Map<string, Key>();
+
+/** The keys of a configuration. */
+export function keyTable(fragment: Fragment): Key {
+  const root = fragmentPaths[fragment];
+  const known = byPath.get(root);
+  if (known !== undefined) return known;
+  const table = add(root, "object");
+  // The file is sorted, so a key comes after its parent.
+  for (const [path, text] of Object.entries(keys[fragment])) add(`${root}.${path}`, text);
+  return table;
+}
+
+/** The objects that have a key of this name, in all configurations. */
+export function placesOf(name: string): readonly string[] {
+  for (const fragment of Object.keys(fragmentPaths)) keyTable(fragment as Fragment);
+  return [...byPath.values()].filter(({ children }) => children.has(name)).map(({ path }) => path);
+}
+
+function add(path: string, text: string): Key {
+  const [type = "", first = 0, last = Infinity] = text.split(" ");
+  const key: Key = { path, type, minors: [Number(first), Number(last)], children: new Map() };
+  const dot = path.lastIndexOf(".");
+  byPath.get(path.slice(0, dot))?.children.set(path.slice(dot + 1), key);
+  byPath.set(path, key);
+  return key;
+}

@@ -1,0 +1,88 @@
+/** A value as its program reads it, or why it cannot. */
+export type Reading = { readonly value: unknown } | { readonly problem: string };
+
+/** In `{ a: x,y }`, YAML ends the value at the comma, and `y` becomes a key without a value. */
+export const commaAdvice = "if it belongs to a value with a comma, put the value in quotes";
+
+/** kubeadm's YAML has these words for true and false. Pulumi passes most of them as text. */
+const booleans = { true: /^(true|yes|on|y)$/i, false: /^(false|no|off|n)$/i };
+
+const secondsOfUnit: Readonly<Record<string, number>> = {
+  ...{ h: 3600, m: 60, s: 1 },
+  ...{ ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 },
+};
+const durationPart = /(\d+(?:\.\d*)?|\.\d+)(h|ms|m|s|us|µs|ns)/g;
+
+/** The seconds of a duration in Go's notation, such as `1h30m`; `undefined` for anything else. */
+export function secondsOf(value: unknown): number | undefined {
+  if (value === "0") return 0;
+  if (typeof value !== "string" || value.length > 100) return undefined;
+  const parts = [...value.matchAll(durationPart)];
+  if (parts.length === 0 || !/^[+-]?$/.test(value.replace(durationPart, ""))) return undefined;
+  const seconds = parts.map(([, count, unit = ""]) => Number(count) * (secondsOfUnit[unit] ?? 0));
+  return seconds.reduce((sum, one) => sum + one) * (value.startsWith("-") ? -1 : 1);
+}
+
+/** Whether a value is an amount of a resource in Kubernetes' notation, such as `500m` or `1Gi`. */
+export function isQuantity(value: unknown): boolean {
+  const quantity = /^[+-]?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d+)?$/;
+  return typeof value === "number" || (typeof value === "string" && quantity.test(value));
+}
+
+/** Text, also from a number, true or false: for values that programs take as text and parse themselves. */
+export function readText(value: unknown): Reading {
+  if (typeof value === "string") return { value };
+  if (value === null) return { problem: `has no value; ${commaAdvice}` };
+  if (typeof value !== "number" && typeof value !== "boolean") return wrong("text", value);
+  // Digits of such a number are lost already, or it would be written with an exponent.
+  const isInexact =
+    typeof value === "number" &&
+    (Math.abs(value) > Number.MAX_SAFE_INTEGER || /e/.test(`${value}`));
+  return isInexact ? { problem: "put the value in quotes" } : { value: String(value) };
+}
+
+/** A single value of a type of the key table. Another spelling of the same value is converted. */
+export function readScalar(type: string, value: unknown): Reading {
+  switch (type) {
+    case "text":
+      // 3.10 arrives as 3.1, and True as true.
+      if (typeof value === "boolean" || (typeof value === "number" && !Number.isInteger(value))) {
+        return { problem: "must be text; put the value in quotes" };
+      }
+      return readText(value);
+    case "boolean":
+      if (typeof value === "boolean") return { value };
+      if (typeof value === "string" && booleans.true.test(value)) return { value: true };
+      if (typeof value === "string" && booleans.false.test(value)) return { value: false };
+      return wrong("true or false", value);
+    case "integer":
+      return Number.isInteger(numberOf(value))
+        ? { value: numberOf(value) }
+        : wrong("a whole number", value);
+    case "number":
+      return numberOf(value) === undefined ? wrong("a number", value) : { value: numberOf(value) };
+    case "duration":
+      if (value === 0) return { value: "0s" };
+      return secondsOf(value) === undefined
+        ? wrong("a duration such as 90s or 2h", value)
+        : { value };
+    case "quantity":
+      return isQuantity(value) ? { value } : wrong("an amount such as 500m or 1Gi", value);
+    default:
+      return { value };
+  }
+}
+
+/** The problem of a value that has another type. */
+export function wrong(wanted: string, value: unknown): { readonly problem: string } {
+  if (value === null) return { problem: `has no value; must be ${wanted}` };
+  if (typeof value !== "object") return { problem: `must be ${wanted}` };
+  return { problem: `must be ${wanted}, not ${Array.isArray(value) ? "a list" : "a map"}` };
+}
+
+function numberOf(value: unknown): number | undefined {
+  if (typeof value === "number") return value;
+  return typeof value === "string" && /^-?(0|[1-9]\d{0,14})(\.\d+)?$/.test(value)
+    ? Number(value)
+    : undefined;
+}

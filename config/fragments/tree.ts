@@ -1,0 +1,21 @@
+/** Configuration as nested objects. */
+export type Tree = Readonly<Record<string, unknown>>;
+
+/** Whether a value is an object, and not a list. */
+export function isTree(value: unknown): value is Tree {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** The value at a path with dots; `undefined` if there is none. */
+export function valueAt(root: unknown, path: string): unknown {
+  return path.split(".").reduce((value, key) => (isTree(value) ? value[key] : undefined), root);
+}
+
+/** A copy without the key at a path with dots, and without the objects that had nothing else. */
+export function without(tree: Tree, path: string): Tree {
+  if (valueAt(tree, path) === undefined) return tree;
+  const [first = "", ...rest] = path.split(".");
+  const inner = rest.length === 0 ? {} : without(tree[first] as Tree, rest.join("."));
+  if (Object.keys(inner).length > 0) return { ...tree, [first]: inner };
+  return Object.fromEntries(Object.entries(tree).filter(([key]) => key !== first));
+}

@@ -1,0 +1,24 @@
+/** The known key that an unknown one is probably a misspelling of. */
+export function nearestKey(key: string, known: readonly string[]): string | undefined {
+  const limit = Math.max(2, key.length / 3);
+  const nearest = known
+    .filter((candidate) => Math.abs(candidate.length - key.length) <= limit)
+    .map((candidate) => ({ candidate, distance: editDistance(key, candidate) }))
+    .sort((a, b) => a.distance - b.distance)[0];
+  return nearest !== undefined && nearest.distance <= limit ? nearest.candidate : undefined;
+}
+
+/** The Levenshtein distance, ignoring case. */
+function editDistance(a: string, b: string): number {
+  const [left, right] = [a.toLowerCase(), b.toLowerCase()];
+  let row = Array.from({ length: right.length + 1 }, (_, i) => i);
+  for (let i = 1; i <= left.length; i++) {
+    const next = [i];
+    for (let j = 1; j <= right.length; j++) {
+      const substitution = (row[j - 1] ?? 0) + (left[i - 1] === right[j - 1] ? 0 : 1);
+      next.push(Math.min((row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1, substitution));
+    }
+    row = next;
+  }
+  return row[right.length] ?? 0;
+}
