@@ -13,7 +13,16 @@ describe("a node", () => {
     expect(host.has("/var/lib/kubeadm-ha/claim")).toBe(true);
     expect(host.read("/etc/modules-load.d/kubeadm-ha.conf")).toBe("overlay\nbr_netfilter\n");
     expect(host.read("/etc/sysctl.d/99-zz-kubeadm-ha.conf")).toBe(
-      "net.bridge.bridge-nf-call-iptables = 1\nnet.bridge.bridge-nf-call-ip6tables = 1\nnet.ipv4.ip_forward = 1\n",
+      `net.bridge.bridge-nf-call-iptables=1
+net.bridge.bridge-nf-call-ip6tables=1
+net.ipv4.ip_forward=1
+vm.overcommit_memory=1
+vm.panic_on_oom=0
+kernel.panic=10
+kernel.panic_on_oops=1
+kernel.keys.root_maxkeys=1000000
+kernel.keys.root_maxbytes=25000000
+`,
     );
     expect(host.calls("apt-mark").at(-1)).toBe("apt-mark hold kubelet kubeadm kubectl");
     expect(host.read("/tmp/images")?.trim().split("\n")).toEqual([
@@ -22,6 +31,25 @@ describe("a node", () => {
       "registry.k8s.io/pause:3.10.2",
       "ghcr.io/flannel:v1",
     ]);
+  });
+
+  it("has its inotify limits raised and never lowered, also when the kubelet starts", () => {
+    host.stub("sysctl", "case $* in -n*instances) echo 128 ;; -n*watches) echo 1048576 ;; esac");
+    const raised = (): string[] => host.calls("sysctl").filter((call) => / -w fs/.test(call));
+    expect(host.prepare()).toEqual(succeeded);
+    expect(raised()).toEqual(["sysctl -w fs.inotify.max_user_instances=8192"]);
+    expect(host.read("/etc/sysctl.d/99-zz-kubeadm-ha.conf")).not.toContain("inotify");
+    host.forget();
+    const unit = host.read("/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf") ?? "";
+    host.run(["bash", "-c", /^ExecStartPre=-(.*)$/m.exec(unit)?.[1] ?? ""], "");
+    expect(raised()).toEqual(["sysctl -w fs.inotify.max_user_instances=8192"]);
+  });
+
+  it("only needs the network's kernel settings to be writable", () => {
+    host.stub("sysctl", '[[ "$*" == "-w net."* ]]');
+    expect(host.prepare()).toEqual(succeeded);
+    host.stub("sysctl", "exit 1");
+    expect(host.prepare().stderr).toContain("`sysctl -w net.bridge.");
   });
 
   it("is not changed by a second run", () => {

@@ -120,11 +120,15 @@ feature_present() {
   esac
 }
 
+# The kubelet sets the last six itself, except with protectKernelDefaults: then it demands them at each boot.
 set_sysctls() {
-  write_if_changed "$SYSCTLS" 0644 'net.bridge.bridge-nf-call-iptables = 1
-net.bridge.bridge-nf-call-ip6tables = 1
-net.ipv4.ip_forward = 1'
-  run_logged sysctl -p "$SYSCTLS"
+  local network=(net.bridge.bridge-nf-call-{iptables,ip6tables}=1 net.ipv4.ip_forward=1)
+  write_if_changed "$SYSCTLS" 0644 "$(printf '%s\n' "${network[@]}" vm.{overcommit_memory=1,panic_on_oom=0} \
+    kernel.{panic=10,panic_on_oops=1} kernel.keys.root_{maxkeys=1000000,maxbytes=25000000})"
+  run_logged sysctl -w "${network[@]}"
+  # In a container, the others may be read-only.
+  attempt sysctl -p "$SYSCTLS"
+  attempt raise_inotify_limits
 }
 
 # keep_networkd_away: where somebody's configuration of systemd-networkd matches every Ethernet interface, it also manages those of pods,
@@ -156,12 +160,14 @@ turn_swap_off() {
   [[ $(wc -l </proc/swaps) -le 1 ]] || run_or_die "" "free some memory: the contents of the swap must fit into it" swapoff -a
 }
 
-# wait_for_disks: where /etc/fstab has `nofail`, a boot does not wait for a disk.
+# wait_for_disks: where /etc/fstab has `nofail`, a boot does not wait for a disk. The same file raises the limits after a boot.
 wait_for_disks() {
   mkdir -p "${KUBELET_MOUNTS%/*}"
   if write_file "$KUBELET_MOUNTS" 0644; then run_logged systemctl daemon-reload; fi <<<"# Written by kubeadm-ha.
 [Unit]
-RequiresMountsFor=/var/lib/etcd /var/lib/kubelet"
+RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
+[Service]
+ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'"
 }
 
 # In advance, on all hosts at the same time: so the joins are fast.
