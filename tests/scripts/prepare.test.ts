@@ -52,6 +52,15 @@ kernel.keys.root_maxbytes=25000000
     expect(host.prepare().stderr).toContain("`sysctl -w net.bridge.");
   });
 
+  it("with stacked etcd closes a data disk to other users, and waits for it behind a link", () => {
+    host.run(["bash", "-c", "mkdir -pm 755 /data/etcd && ln -s /data/etcd /var/lib/etcd"], "");
+    expect(host.prepare({ KUBEADM_IMAGES: "etcd|pause" })).toEqual(succeeded);
+    expect(host.mode("/data/etcd")).toBe("700");
+    expect(host.read("/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf")).toContain(
+      "RequiresMountsFor=/data/etcd /var/lib/kubelet\n",
+    );
+  });
+
   it("is not changed by a second run", () => {
     host.prepare();
     host.forget();

@@ -170,3 +170,21 @@ describe("a folder that is a mount point", () => {
     expect(host.mode("/var/lib/etcd")).toBe("700");
   });
 });
+
+describe("etcd's data behind a symbolic link", () => {
+  beforeEach(() => {
+    host.makeControlPlane();
+    host.write("/data/etcd/member/snap/db", "");
+    host.run(["bash", "-c", "rm -rf /var/lib/etcd && ln -s /data/etcd /var/lib/etcd"], "");
+  });
+
+  it("are deleted by the teardown, which leaves the link", () => {
+    expect(host.teardown()).toEqual(succeeded);
+    expect([host.list("/data/etcd"), host.has("/var/lib/etcd")]).toEqual([[], true]);
+  });
+
+  it("are deleted by the reset before another join", () => {
+    host.bash("STEP=test; reset_kubeadm");
+    expect(host.list("/data/etcd")).toEqual([]);
+  });
+});

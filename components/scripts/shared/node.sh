@@ -70,7 +70,7 @@ reset_kubeadm() {
   systemctl stop kubelet 2>>"$LOG" || true
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   run_logged kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock
-  if [[ -d /var/lib/etcd ]]; then find /var/lib/etcd -mindepth 1 -delete; fi
+  if [[ -d /var/lib/etcd ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
   remove_links
   rm -rf /var/lib/cni/networks/cbr0 /run/flannel "$STATE"/{stopped-manifests,former-manifests,former-kubelet}

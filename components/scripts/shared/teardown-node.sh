@@ -10,7 +10,8 @@ clean_node() {
   stop_containers
   # The kubelet creates it, and leaves it.
   systemctl stop kubepods.slice 2>>"$LOG" || true
-  unmount_below /var/lib/kubelet/
+  # Mounts are listed under their real paths.
+  unmount_below "$(realpath -m /var/lib/kubelet)/"
   unmount_below /run/netns/cni-
   # The etcd image, after an interrupted preparation.
   unmount_below "$STATE/"

@@ -15,6 +15,8 @@ main() {
   provide_resolv_conf
   turn_swap_off
   wait_for_disks
+  # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
+  if [[ $KUBEADM_IMAGES == *etcd* && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   install_kubernetes
   # A member's kubelet gets them in its turn.
   joined_before || write_kubelet_arguments

@@ -89,11 +89,11 @@ remove_folders() {
   mkdir -p /opt
 }
 
-# empty FOLDER...: deletes their contents; the folders may be mount points.
+# empty FOLDER...: deletes their contents; the folders may be mount points or symbolic links.
 empty() {
   local folder
   for folder; do
-    [[ ! -d $folder ]] || attempt find "$folder" -mindepth 1 -xdev -delete
+    [[ ! -d $folder ]] || attempt find -H "$folder" -mindepth 1 -xdev -delete
   done
 }
 
