@@ -85,3 +85,13 @@ it.each([
   expect(host.preflight({ CONTAINERD_PACKAGE: installed }).code).toBe(0);
   expect(host.preflight({ ROLE: "etcd", CONTAINERD_PACKAGE: "" }).code).toBe(0);
 });
+
+it("refuses a node without the memory cgroup, of either version", () => {
+  const finding = [expect.stringMatching(/^has no memory cgroup, .*cgroup_enable=memory/)];
+  host.write("/sys/fs/cgroup/cgroup.controllers", "cpuset cpu io pids\n");
+  expect(host.findings()).toEqual(finding);
+  expect(host.preflight({ ROLE: "etcd", KUBERNETES_VERSION: "" }).code).toBe(0);
+  host.delete("/sys/fs/cgroup/cgroup.controllers");
+  host.proc("cgroups", "memory\t0\t91\t0\n");
+  expect(host.findings({ CGROUP_V1: "accepted" })).toEqual(finding);
+});

@@ -162,3 +162,19 @@ describe("a default route by another interface than that of the host's address",
     ]);
   });
 });
+
+it("warns of an address from DHCP, except on a worker", () => {
+  host.stub("ip", `PATH=/usr/sbin:/usr/bin ip "$@" | sed 's/scope host/& dynamic/'`);
+  expect(warnings()).toEqual([expect.stringContaining("the address 127.0.0.1 is from DHCP")]);
+  expect(warnings({ ROLE: "worker" })).toEqual([]);
+});
+
+it("names the settings of containerd that a new node loses, unless they are its package's", () => {
+  const file = "/etc/containerd/config.toml";
+  host.write(file, 'version = 2\nroot = "/data"\n# a = 1\n[plugins.gpu]\n  password = "secret"\n');
+  expect(warnings()).toEqual([
+    expect.stringContaining("is replaced, and these settings end: [plugins.gpu] password\n"),
+  ]);
+  host.stub("dpkg-query", `echo " ${file} $(md5sum <${file})"`);
+  expect(warnings()).toEqual([]);
+});

@@ -38,6 +38,7 @@ export class PreflightHost extends Sandbox {
     this.stub("timedatectl", "echo yes");
     this.write("/etc/machine-id", "0123456789abcdef0123456789abcdef\n");
     this.write("/sys/fs/cgroup/cgroup.controllers", "cpu memory\n");
+    this.proc("cgroups", "memory\t4\t90\t1\n");
     this.proc("meminfo", "MemTotal:        4194304 kB\nMemFree: 1 kB\n");
     this.proc("swaps", "Filename Type Size Used Priority\n");
   }

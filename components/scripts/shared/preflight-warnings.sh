@@ -77,3 +77,10 @@ warn_of_containerd() {
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (docs/operations.md); the file is kept as $file.before-kubeadm-ha"
 }
+
+# Certificates and etcd's members have the address. It may be reserved, as in every cloud.
+warn_of_dhcp() {
+  [[ $ROLE == worker || -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
+    warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \
+      "reserve it in the DHCP server (a cloud has done that), or make it static"
+}

@@ -20,6 +20,7 @@ main() {
   check_ports
   check_swap
   check_cgroups
+  check_memory_cgroup
   check_kubelet
   check_containerd
   check_reach
@@ -38,6 +39,7 @@ main() {
   warn_of_name_servers
   warn_of_firewall
   warn_of_clock
+  warn_of_dhcp
   warn_of_containerd
 }
 
@@ -185,6 +187,14 @@ check_reach() {
 check_cgroups() {
   [[ $CGROUP_V1 == accepted || -e /sys/fs/cgroup/cgroup.controllers ]] ||
     finding "uses cgroup v1, on which this Kubernetes does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot (to keep cgroup v1: kubernetes.kubelet.failCgroupV1: false, and SystemVerification in kubernetes.ignorePreflightErrors)"
+}
+
+# No kubelet starts without it, and the firmware of a Raspberry Pi turns it off.
+check_memory_cgroup() {
+  local v2=/sys/fs/cgroup/cgroup.controllers
+  [[ -n $KUBERNETES_VERSION ]] || return 0
+  if [[ -e $v2 ]]; then grep -qw memory $v2; else grep -qE '^memory\s.*1$' /proc/cgroups; fi ||
+    finding "has no memory cgroup, which the kubelet needs; add cgroup_enable=memory to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and reboot"
 }
 
 # An upgrade of a member. A host that is no member gets the wanted version.
