@@ -233,6 +233,21 @@ describe("the operating system's updates", () => {
     expect(update).toMatch(/ Dir::Etc::sourceparts=sources\.list\.d .*update --error-on=any$/);
   });
 
+  it("include containerd.io, whose source the host's own may have or not", () => {
+    const docker = "deb [signed-by=/k.asc] https://download.docker.com/linux/debian bookworm stable\n";
+    const own = "deb http://deb.example.org/debian bookworm main\n";
+    machine.write("/var/lib/kubeadm-ha/containerd.list", docker);
+    machine.write("/etc/apt/sources.list", own);
+    const lists = (): string[] => {
+      machine.forget();
+      plan({ PACKAGES: "yes" });
+      return machine.calls("apt-get").map((call) => /.*sourcelist=(\S+)/.exec(call)?.[1] ?? "");
+    };
+    expect(lists().map((list) => machine.read(list))).toEqual([docker + own, docker + own]);
+    machine.write("/etc/apt/sources.list.d/docker.list", docker);
+    expect(lists()).toEqual(["sources.list", "sources.list"]);
+  });
+
   it("are installed on a drained node, without a reboot if none needs it", () => {
     expect(begin({ PACKAGES: "yes", REBOOT: "no" })).toEqual(succeeded);
     const calls = machine.calls().map((call) => call.split(" ").slice(0, 2).join(" "));

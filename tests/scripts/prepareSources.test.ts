@@ -62,6 +62,9 @@ ${files["/etc/apt/sources.list"]}`,
     expect(host.read("/tmp/sources")).toContain(
       "deb [signed-by=/etc/apt/keyrings/kubeadm-ha-docker.asc] https://download.docker.com/linux/debian bookworm stable\n",
     );
+    expect(host.read("/var/lib/kubeadm-ha/containerd.list")).toBe(
+      "deb [signed-by=/etc/apt/keyrings/kubeadm-ha-docker.asc] https://download.docker.com/linux/debian bookworm stable\n",
+    );
     expect(host.read("/etc/apt/keyrings/kubeadm-ha-docker.asc")).toBe(
       "key of https://download.docker.com/linux/debian/gpg\n",
     );

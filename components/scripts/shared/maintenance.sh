@@ -4,6 +4,8 @@ RUN_MAINTENANCE_AGAIN="run \`npm run maintenance\` again"
 
 # There while this host is out of service for its maintenance; contains whether `--reboot always` is the reason.
 IN_MAINTENANCE=$STATE/maintenance
+# The entry for apt that containerd.io comes from.
+CONTAINERD_SOURCE=$STATE/containerd.list
 # In memory, so a reboot deletes them: `--reboot always` has still to reboot this host; it is going down.
 REBOOT_ASKED=/run/kubeadm-ha/reboot-asked
 REBOOTING=/run/kubeadm-ha/rebooting
@@ -20,13 +22,20 @@ reboot_needed() {
   [[ -e /run/reboot-required || -n $(find /boot -maxdepth 1 -name 'vmlinuz-*' -newerct "@$booted" 2>/dev/null || true) ]]
 }
 
-# host_apt ARGUMENT...: apt-get with the host's own package sources, and its HTTP proxy. `upgrade` leaves held packages, such as the
+# host_apt ARGUMENT...: apt-get with the host's own package sources, that of containerd.io, and its HTTP proxy. `upgrade` leaves held packages, such as the
 # kubelet, as they are.
 host_apt() {
   (
     unset NEEDRESTART_SUSPEND
     PROXY_EXCEPTIONS=localhost use_proxy
-    "${APT[@]}" -o Dir::Etc::sourcelist=sources.list -o Dir::Etc::sourceparts=sources.list.d \
+    list=sources.list
+    # apt refuses two entries of one repository with different keys.
+    if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" &&
+      ! grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}}; then
+      list=/run/kubeadm-ha/sources.list
+      write_if_changed $list 0644 "$(cat "$CONTAINERD_SOURCE" /etc/apt/sources.list 2>/dev/null || true)"
+    fi
+    "${APT[@]}" -o "Dir::Etc::sourcelist=$list" -o Dir::Etc::sourceparts=sources.list.d \
       -o APT::Get::Upgrade-Allow-New=true "$@"
   )
 }

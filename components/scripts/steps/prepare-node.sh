@@ -18,6 +18,7 @@ main() {
   # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
   if [[ $KUBEADM_IMAGES == *etcd* && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   install_kubernetes
+  record_containerd_source
   # A member's kubelet gets them in its turn.
   joined_before || write_kubelet_arguments
   write_registry_mirror
@@ -80,11 +81,24 @@ add_repositories() {
   [[ -z $(missing curl ca-certificates) ]] || packages curl ca-certificates
   add_repository kubeadm-ha "$KUBERNETES_KEY" "$KUBERNETES_REPOSITORY /"
   [[ $CONTAINERD_PACKAGE == containerd.io ]] || return 0
-  local system codename url
+  local source
+  source=$(docker_repository)
+  add_repository kubeadm-ha-docker "${source%% *}/gpg" "$source"
+}
+
+docker_repository() {
   # shellcheck disable=SC1091
-  read -r system codename < <(. /etc/os-release && echo "$ID $VERSION_CODENAME")
-  url=https://download.docker.com/linux/$system
-  add_repository kubeadm-ha-docker "$url/gpg" "$url $codename stable"
+  (. /etc/os-release && echo "https://download.docker.com/linux/$ID $VERSION_CODENAME stable")
+}
+
+# record_containerd_source: for `npm run maintenance`, because the host's own sources do not have containerd.io.
+record_containerd_source() {
+  local keyring=$KEYRINGS/kubeadm-ha-docker.asc
+  if [[ $CONTAINERD_PACKAGE == containerd.io && (-n $APT_SOURCE || -f $keyring) ]]; then
+    write_if_changed "$CONTAINERD_SOURCE" 0644 "${APT_SOURCE:-deb [signed-by=$keyring] $(docker_repository)}"
+  else
+    rm -f "$CONTAINERD_SOURCE"
+  fi
 }
 
 # add_repository NAME KEY-URL SOURCE: the publisher's own. The key is fetched each time, because such keys expire; if that fails, the
