@@ -68,7 +68,8 @@ export class ClusterPki extends pulumi.ComponentResource {
     this.ca = certificates.authority("ca", "kubernetes");
     this.frontProxyCa = certificates.authority("front-proxy-ca", "front-proxy-ca");
     this.etcdAuthority = certificates.authority("etcd-ca", "etcd-ca");
-    this.serviceAccount = certificates.privateKey("service-account");
+    // As kubeadm's default: some identity services of clouds only accept tokens that are signed with RS256.
+    this.serviceAccount = certificates.rsaKey("service-account");
     // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
     const authorities = [this.ca, this.frontProxyCa, this.etcdAuthority];
     const identity = [...authorities.map(({ certificate }) => certificate), this.serviceAccount];

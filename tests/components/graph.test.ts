@@ -140,6 +140,11 @@ describe("changes are ignored", () => {
   });
 });
 
+it("signs service account tokens with RSA, and never replaces the key that a stack has", () => {
+  const { inputs, options } = product.get("tls:index/privateKey:PrivateKey", "service-account");
+  expect([inputs, options.ignoreChanges]).toEqual([{ algorithm: "RSA", rsaBits: 2048 }, ["*"]]);
+});
+
 describe("certificates", () => {
   it("of the CAs can sign, and are valid for ten years", () => {
     for (const name of ["ca", "front-proxy-ca", "etcd-ca"]) {
