@@ -34,7 +34,8 @@ export function flannelManifest(
     "net-conf.json": json({
       Network: cluster.podSubnet,
       EnableNFTables: false,
-      Backend: { Type: flannel.backend },
+      // JSON leaves out an MTU that is not set.
+      Backend: { Type: flannel.backend, MTU: flannel.mtu },
     }),
   };
   return yamlDocuments([

@@ -122,3 +122,10 @@ describe("the endpoint", () => {
     expect(problemsOf(stackFile({}, { endpoint }))).toEqual([]);
   });
 });
+
+it("flannel's MTU is refused with the backend that would ignore it", () => {
+  expect(withNetwork({ cni: { plugin: "flannel", mtu: 1400 } })).toEqual([]);
+  expect(withNetwork({ cni: { plugin: "flannel", backend: "host-gw", mtu: 1400 } })).toEqual([
+    expect.stringMatching(/^network\.cni\.mtu: has no effect with the backend host-gw; /),
+  ]);
+});

@@ -123,3 +123,8 @@ it("replaces its pods if its configuration changes", () => {
   expect(digest(hostGateway)).not.toBe(digest(vxlan));
   expect(digest(flannelManifest({ ...flannel, image: "a/b:v2" }, cluster))).toBe(digest(vxlan));
 });
+
+it("has an MTU only if one is set", () => {
+  expect(vxlan).not.toContain("MTU");
+  expect(flannelManifest({ ...flannel, mtu: 1400 }, cluster)).toMatch(/"vxlan",\s+"MTU": 1400\n/);
+});
