@@ -55,6 +55,23 @@ describe("run_or_die", () => {
     expect(machine.bash(text).stderr).toContain("w1: test: no:\n    done\n");
   });
 
+  it("shows the error of a failed join, and not the kernel's features", () => {
+    const features = Array.from({ length: 20 }, (_, i) => `CONFIG_X${i}: enabled (as module)\n`);
+    const error = "\t[ERROR Port-10250]: Port 10250 is in use\nerror: preflight checks failed\n";
+    machine.write("/said", `KERNEL_VERSION: 6.1\n${features.join("")}${error}`);
+    expect(machine.bash(`${begin}run_or_die no "" bash -c 'cat /said; exit 1'`).stderr).toContain(
+      "no:\n    \t[ERROR Port-10250]: Port 10250 is in use\n    error: preflight checks failed\n  fix",
+    );
+  });
+
+  it("prefers an error to whatever is printed long before and after it", () => {
+    const text = `${begin}run_or_die no "" bash -c 'seq 40; echo "Error: why"; seq 41 80; exit 1'`;
+    const lines = machine.bash(text).stderr.split("\n").slice(1, -2);
+    expect(lines.map((line) => line.trim()).join(" ")).toBe(
+      "37 38 39 40 Error: why 41 42 43 44 78 79 80",
+    );
+  });
+
   it("refers to the runbook if etcd is out of space", () => {
     const text = `${begin}run_logged bash -c 'echo "Error from server: etcdserver: mvcc: database space exceeded"; exit 1'`;
     expect(machine.bash(text).stderr).toMatch(

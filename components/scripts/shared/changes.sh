@@ -56,11 +56,26 @@ run_or_die() {
   lines=$(wc -l <"$LOG")
   if "$@" >>"$LOG" 2>&1; then return; fi
   what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
-  said=$(tail -n "+$((lines + 1))" "$LOG" | sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^OS: |^CGROUPS_/d; /^ +- (SHA|MD5|Filesize)/d' |
-    tail -n 15 | cut -c 1-400 | sed 's/^/    /')
+  said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
   die "$what:
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"
+}
+
+# error_lines < OUTPUT: at most 15. The last lines that are marked as errors come first in the choice, then the output's end, then the lines
+# around the errors. kubeadm's table of the system's features and apt's hashes are left out.
+error_lines() {
+  sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^(OS|KERNEL_VERSION|(CGROUPS|CONFIG)_\w+): |^ +- (SHA|MD5|Filesize)/d' | awk '
+    function take(i) { if (i in line && !(i in taken) && count++ < 15) taken[i] }
+    { line[NR] = $0 }
+    /^[ \t]*(\[(ERROR|ALERT)|[Ee]rror[: ]|[Ff]atal|panic:|E: |dpkg: error)/ { errors[++n] = NR }
+    END {
+      take(NR)
+      for (e = n; e; e--) take(errors[e])
+      for (i = 1; i < (n ? 3 : 15); i++) take(NR - i)
+      for (i = 1; i < 5; i++) for (e = n; e; e--) { take(errors[e] + i); take(errors[e] - i) }
+      for (i = 1; i <= NR; i++) if (i in taken) print line[i]
+    }'
 }
 
 # write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, also when the power fails. Returns 1 if the file
