@@ -100,6 +100,29 @@ describe("verify-load-balancer", () => {
     expect(stderr).toContain(`lb1: verify-load-balancer: no API server answers ${text}\n`);
   });
 
+  it("fails if a peer has the virtual IP too, but not for a machine that has left the stack", () => {
+    statistics({ cp1: "UP", cp10: "UP" });
+    ready("127.0.0.1:8443", "192.0.2.9:8443");
+    machine.stub("systemctl");
+    machine.write("/etc/keepalived/keepalived.conf", "unicast_peer {\n # lb2\n 192.0.2.12\n}\n");
+    const withRival = (answer: string): Outcome => {
+      machine.stub(
+        "ip",
+        `case $* in
+          *"address show"*) echo "2: eth0    inet 192.0.2.9/32 scope global eth0" ;;
+          *"show to 192.0.2.9 "*) echo "192.0.2.9 ${answer}" ;;
+          *"show to 192.0.2.12 "*) echo "192.0.2.12 lladdr 02:00:00:00:00:02 REACHABLE" ;;
+        esac`,
+      );
+      return verify({ VIRTUAL_IP: "192.0.2.9" });
+    };
+    expect(withRival("INCOMPLETE")).toEqual(succeeded);
+    expect(withRival("lladdr 02:00:00:00:00:03 REACHABLE")).toEqual(succeeded);
+    const { code, stderr } = withRival("lladdr 02:00:00:00:00:02 REACHABLE");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/and 192\.0\.2\.12 have the virtual IP .*\n.*allow IP protocol 112/);
+  });
+
   it("starts keepalived if it is stopped, and refuses to share the virtual IP", () => {
     statistics({ cp1: "UP", cp10: "UP" });
     ready("127.0.0.1:8443", "192.0.2.9:8443");

@@ -4,7 +4,6 @@
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${KEEPALIVED_CONFIG?}"
 
 CHECK=$LIBRARY/check-load-balancer
-KEEPALIVED=/etc/keepalived/keepalived.conf
 VRRP_RULES=/etc/keepalived/kubeadm-ha.nft
 # In memory: after a boot the services use the current files anyway.
 RELOAD_NEEDED=/run/kubeadm-ha/reload-needed
@@ -103,19 +102,6 @@ refuse_taken_address() {
   done < <(peers | grep -vxF "$ADDRESS")
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
     "choose a free address; or, if that is a load balancer that this run removes, remove it in a separate run"
-}
-
-# The addresses of keepalived's peers, one a line.
-peers() {
-  awk '/}/ { inside = 0 } inside && $1 != "#" { print $1 } /unicast_peer/ { inside = 1 }' <<<"$KEEPALIVED_CONFIG"
-}
-
-# link_address ADDRESS: of the machine that answers for it in this network, if there is one.
-link_address() {
-  # What this host remembers may be old.
-  run_logged ip -4 neighbour flush to "$1" dev "$INTERFACE"
-  tcp_open "$1" "$PORT" || true
-  ip -4 neighbour show to "$1" dev "$INTERFACE" | awk '$2 == "lladdr" { print $3 }'
 }
 
 configure_virtual_ip() {

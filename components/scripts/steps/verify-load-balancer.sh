@@ -27,6 +27,21 @@ verify_virtual_ip() {
   wait_until 30 "the virtual IP" ready "$VIRTUAL_IP" "$PORT" ||
     die "no API server answers at the virtual IP $VIRTUAL_IP: $(ready "$VIRTUAL_IP" "$PORT" 2>&1)" \
       "journalctl -u keepalived on the load balancers"
+  # Two have it for a moment while it moves.
+  wait_until 20 "a single holder of the virtual IP" holds_alone ||
+    die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
+      "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
+}
+
+# holds_alone: or not at all. Only peers count: one that this run removes has the address until the end.
+holds_alone() {
+  local holder
+  read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$VIRTUAL_IP") || return 0
+  holder=$(link_address "$VIRTUAL_IP" own)
+  [[ -n $holder ]] || return 0
+  for RIVAL in $(peers); do
+    [[ $(link_address "$RIVAL") != "$holder" ]] || return 1
+  done
 }
 
 all_up() {

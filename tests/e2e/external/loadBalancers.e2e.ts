@@ -86,6 +86,16 @@ describe("load balancers, changed while a client writes", () => {
       "lb2: verify-load-balancer: this load balancer also took the virtual IP",
     );
     expect(await holders()).toEqual(["lb1"]);
+    // Also if it already runs.
+    await external.outputOf(
+      "lb2",
+      `systemctl start keepalived
+      address=$(awk '/\\/32 dev/ { print $1 }' /etc/keepalived/keepalived.conf)
+      timeout 30 bash -c "until ip -4 address show to $address | grep -q inet; do sleep 0.2; done"`,
+    );
+    expect(await external.failingUp(verification)).toMatch(
+      /lb2: verify-load-balancer: both this load balancer and \S+ have the virtual IP/,
+    );
     await external.outputOf("lb1", "nft delete table ip test");
     await external.pulumiUp(verification);
     expect(await holders()).toEqual(["lb1"]);
