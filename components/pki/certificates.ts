@@ -68,7 +68,11 @@ export class Certificates {
 
   /** An RSA key of 2048 bits, which is never replaced: a stack that has an ECDSA key under this name keeps it. */
   rsaKey(name: string): tls.PrivateKey {
-    return new tls.PrivateKey(this.named(name), { algorithm: "RSA", rsaBits: 2048 }, this.permanent());
+    return new tls.PrivateKey(
+      this.named(name),
+      { algorithm: "RSA", rsaBits: 2048 },
+      this.permanent(),
+    );
   }
 
   /** A CA that is valid for ten years and never replaced. */

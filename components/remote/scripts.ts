@@ -13,7 +13,8 @@ const folder = join(__dirname, "..", "scripts");
 const ofEveryHost = ["lib", "changes", "packages", "prepare-base", "maintenance", "monitoring"];
 const ofEveryNode = [
   "containerd",
-  "containerd-drop-ins", "inotify",
+  "containerd-drop-ins",
+  "inotify",
   "certificates",
   "node",
   "drain",

@@ -18,31 +18,34 @@ function plugin<P extends string>(name: P): z.ZodLiteral<P> {
     );
 }
 
-const flannel = z.strictObject({
-  plugin: plugin("flannel"),
-  backend: z
-    .enum(["vxlan", "host-gw"])
-    .default("vxlan")
-    .describe("`host-gw` is faster, but all nodes must be in the same layer 2 network."),
-  mtu: z
-    .int()
-    .min(626)
-    .max(65_535)
-    .optional()
-    .describe(
-      "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `npm run maintenance -- --reboot always`.",
-    )
-    .meta({ examples: [1400] }),
-  image: imageReference
-    .default("ghcr.io/flannel-io/flannel:v0.28.10")
-    .describe("flannel's image. It must contain the programs `cp` and `test`."),
-  cniPluginImage: imageReference
-    .default("ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3")
-    .describe("The image that installs flannel's CNI plugin."),
-}).refine(({ backend, mtu }) => mtu === undefined || backend === "vxlan", {
-  path: ["mtu"],
-  error: "has no effect with the backend host-gw; remove it, and set the MTU of the hosts' interfaces",
-});
+const flannel = z
+  .strictObject({
+    plugin: plugin("flannel"),
+    backend: z
+      .enum(["vxlan", "host-gw"])
+      .default("vxlan")
+      .describe("`host-gw` is faster, but all nodes must be in the same layer 2 network."),
+    mtu: z
+      .int()
+      .min(626)
+      .max(65_535)
+      .optional()
+      .describe(
+        "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `npm run maintenance -- --reboot always`.",
+      )
+      .meta({ examples: [1400] }),
+    image: imageReference
+      .default("ghcr.io/flannel-io/flannel:v0.28.10")
+      .describe("flannel's image. It must contain the programs `cp` and `test`."),
+    cniPluginImage: imageReference
+      .default("ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3")
+      .describe("The image that installs flannel's CNI plugin."),
+  })
+  .refine(({ backend, mtu }) => mtu === undefined || backend === "vxlan", {
+    path: ["mtu"],
+    error:
+      "has no effect with the backend host-gw; remove it, and set the MTU of the hosts' interfaces",
+  });
 
 const cni = z
   .discriminatedUnion(

@@ -76,7 +76,13 @@ const complete: SpecInput = {
     podSubnet: "10.244.0.0/16",
     serviceSubnet: "10.96.0.0/12",
     dnsDomain: "cluster.local",
-    cni: { plugin: "flannel", backend: "vxlan", mtu: 1400, image: "a.b/c:v1", cniPluginImage: "a.b/d:v1" },
+    cni: {
+      plugin: "flannel",
+      backend: "vxlan",
+      mtu: 1400,
+      image: "a.b/c:v1",
+      cniPluginImage: "a.b/d:v1",
+    },
     hostsEntries: true,
   },
   mirror: {

@@ -234,7 +234,8 @@ describe("the operating system's updates", () => {
   });
 
   it("include containerd.io, whose source the host's own may have or not", () => {
-    const docker = "deb [signed-by=/k.asc] https://download.docker.com/linux/debian bookworm stable\n";
+    const docker =
+      "deb [signed-by=/k.asc] https://download.docker.com/linux/debian bookworm stable\n";
     const own = "deb http://deb.example.org/debian bookworm main\n";
     machine.write("/var/lib/kubeadm-ha/containerd.list", docker);
     machine.write("/etc/apt/sources.list", own);

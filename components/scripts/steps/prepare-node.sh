@@ -138,7 +138,7 @@ feature_present() {
 
 # The kubelet sets the last six itself, except with protectKernelDefaults: then it demands them at each boot.
 set_sysctls() {
-  local network=(net.bridge.bridge-nf-call-{iptables,ip6tables}=1 net.ipv4.ip_forward=1)
+  local network=(net.bridge.bridge-nf-call-{iptables=1,ip6tables=1} net.ipv4.ip_forward=1)
   write_if_changed "$SYSCTLS" 0644 "$(printf '%s\n' "${network[@]}" vm.{overcommit_memory=1,panic_on_oom=0} \
     kernel.{panic=10,panic_on_oops=1} kernel.keys.root_{maxkeys=1000000,maxbytes=25000000})"
   run_logged sysctl -w "${network[@]}"

@@ -36,6 +36,7 @@ verify_virtual_ip() {
 # holds_alone: or not at all. Only peers count: one that this run removes has the address until the end.
 holds_alone() {
   local holder
+  # shellcheck disable=SC2034 # for link_address
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$VIRTUAL_IP") || return 0
   holder=$(link_address "$VIRTUAL_IP" own)
   [[ -n $holder ]] || return 0
