@@ -86,6 +86,8 @@ async function expectNode(): Promise<void> {
   expect(
     await cp1.outputOf("sysctl -n net.ipv4.ip_forward net.bridge.bridge-nf-call-iptables"),
   ).toBe("1\n1");
+  const limitsOfInotify = "sysctl -n fs.inotify.max_user_instances fs.inotify.max_user_watches";
+  expect(await cp1.outputOf(limitsOfInotify)).toBe("8192\n524288");
   expect(await cp1.outputOf("systemctl is-enabled containerd kubelet")).toBe("enabled\nenabled");
   // systemd keeps restarting a kubelet that fails to start, so only the Node's condition shows that it works.
   await eventually(limits.ready, async () => {

@@ -58,6 +58,19 @@ describe("pulumi up on new hosts", () => {
     expect(found.filter((line) => line.endsWith("join.conf"))).toEqual([]);
   });
 
+  it("accepts a drop-in for containerd only if it keeps our settings", async () => {
+    const said = await stacked.outputOf(
+      "cp1",
+      `source /usr/local/lib/kubeadm-ha/scripts/shared/containerd-drop-ins.sh
+      trap 'rm -f $DROP_INS/test.toml' EXIT
+      grep -v ^imports $CONTAINERD_TOML >$DROP_INS/test.toml
+      check_drop_ins && echo accepted
+      sed -i 's/SystemdCgroup = true/SystemdCgroup = false/' $DROP_INS/test.toml
+      check_drop_ins || echo refused`,
+    );
+    expect(said).toMatch(/^accepted\n.* undoes .*SystemdCgroup.*\nrefused$/);
+  });
+
   it("holds the Kubernetes packages, loads the kernel modules, sets the sysctls and disables swap", async () => {
     for (const host of names) {
       const state = await stacked.outputOf(
