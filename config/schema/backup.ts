@@ -1,5 +1,6 @@
 import { z } from "zod";
 
+import { repositoryMistake } from "./resticRepository";
 import { dnsLabel } from "./values";
 
 /** Hours between two snapshots that divide a day, so that they are created at the same times every day. */
@@ -38,6 +39,10 @@ export const backup = z
         /^(\/|(s3|sftp|rest|azure|b2|gs|swift):)(?!.*:\/\/[^/@]*:[^/@]*@)[A-Za-z0-9._~:/@+=-]+$/,
         "must be a restic repository without a password in it, such as s3:https://s3.example.com/bucket, sftp:user@host:/folder or /folder",
       )
+      .superRefine((repository, context) => {
+        const message = repositoryMistake(repository);
+        if (message !== undefined && context.issues.length === 0) context.addIssue(message);
+      })
       .optional()
       .describe(
         "A restic repository that gets an encrypted copy of every snapshot: an S3-compatible store, an SFTP server, or a folder on a file system that every etcd member has mounted, such as NFS. Its password and keys are in the secret `backupCredentials`.",

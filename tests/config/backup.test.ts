@@ -1,4 +1,4 @@
-import { backupCredentialsProblems } from "../../config/backupCredentials";
+import { backupCredentialsProblems, parseBackupCredentials } from "../../config/backupCredentials";
 import { backup as schema } from "../../config/schema/backup";
 import type { SpecInput } from "../../config/spec";
 import { agent, stackFile } from "../support/stackFile";
@@ -21,6 +21,66 @@ describe("a backup repository", () => {
     const { success } = schema.safeParse({ repository: "rest:https://user:secret@example.com/" });
     expect(success).toBe(false);
     expect(schema.safeParse({ repository: "rest:https://example.com/x" }).success).toBe(true);
+  });
+});
+
+describe("the address of a repository", () => {
+  it.each([
+    ...["/mnt/x", "s3:https://s3.example.com/bucket", "s3:http://minio:9000/bucket/x"],
+    ...["s3:s3.amazonaws.com/bucket", "s3://s3.amazonaws.com/bucket", "s3://minio:9000/bucket"],
+    ...["sftp:a@b:/c", "sftp:b:c", "sftp://a@b:2222//c", "rest:http://b:8000", "azure:b:/"],
+    ...["gs:b:/x", "b2:b", "b2:b:x/y", "swift:b:/x"],
+  ])("%s is accepted", (repository) => {
+    expect(schema.parse({ repository }).repository).toBe(repository);
+  });
+
+  it.each([
+    ...["s3://bucket/x", "s3://bucket", "s3:bucket", "s3:https://s3.example.com"],
+    ...["s3:https://s3.example.com/", "gs://bucket/x", "gs:bucket", "azure://b/x", "b2://b/x"],
+    ...["b2:b/x", "swift:b", "rest:b:8000/x", "rest://b/x", "sftp:a@b/c", "sftp:a@b:~/c"],
+    "sftp:a:password@b:/c",
+  ])("%s is refused with restic's form", (repository) => {
+    const kind = repository.split(":")[0] ?? "";
+    expect(schema.safeParse({ repository }).error?.issues.map(({ message }) => message)).toEqual([
+      expect.stringMatching(new RegExp(`^must name .*, such as ${kind}:`)),
+    ]);
+  });
+
+  it("is not taken from the secret, where it would have no effect", () => {
+    const secret = "RESTIC_PASSWORD=x\nRESTIC_REPOSITORY=/mnt/x\n";
+    expect(problems("/mnt/x", secret)).toEqual([]);
+    expect(problems("/mnt/y", secret)[0]).toContain("RESTIC_REPOSITORY in the secret");
+    expect(backupCredentialsProblems(schema.parse({}), secret)).toHaveLength(1);
+  });
+});
+
+describe("the secret backupCredentials", () => {
+  it.each([
+    ["Tr0ub#dor", "Tr0ub#dor"],
+    ["#first", "#first"],
+    [" two words # a comment", "two words"],
+    ['"a # b" # a comment', "a # b"],
+    [`'a"b'`, 'a"b'],
+    ['"a\\nb"', "a\\nb"],
+    ["a=b$c\r", "a=b$c"],
+    ['"unclosed', '"unclosed'],
+  ])("has the whole password in RESTIC_PASSWORD=%s", (typed, password) => {
+    const secret = `# A=1\n\nexport RESTIC_PASSWORD=${typed}\n  B = 2`;
+    expect(parseBackupCredentials(secret)).toEqual({ RESTIC_PASSWORD: password, B: "2" });
+    expect(problems("/mnt/x", secret)).toEqual([]);
+  });
+
+  it("has a key on several lines, or on one", () => {
+    expect(parseBackupCredentials('A="1\r\n2=\n"\nB="1\\n2"')).toEqual({ A: "1\n2=\n", B: "1\n2" });
+  });
+
+  it.each([
+    ['RESTIC_PASSWORD="hidden"hidden"', "RESTIC_PASSWORD goes on after its closing quote"],
+    ["RESTIC_PASSWORD=x\nKEY=hidden\nhidden\nhidden+1==", "line 3 is not NAME=value"],
+    ["RESTIC_PASSWORD: hidden\nA=1", "line 1 is not NAME=value"],
+  ])("is refused where a part would be dropped, without showing it: %j", (secret, what) => {
+    expect(problems("/mnt/x", secret)).toEqual([expect.stringContaining(what)]);
+    expect(problems("/mnt/x", secret).join()).not.toContain("hidden");
   });
 });
 
