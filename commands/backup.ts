@@ -1,6 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import type { Step, StepParameters } from "../components/remote/steps";
+import { warningsIn, withoutWarnings } from "../components/remote/warnings";
 import type { HostSpec } from "../config/spec";
 import { etcdMembersOf } from "../config/topology";
 import { commonOptions, parseCommandLine, runCommand } from "./commandLine";
@@ -8,6 +10,7 @@ import { Failure } from "./failure";
 import { StackHosts } from "./stackHosts";
 import { backupsIn, backupTable } from "./backupList";
 import { readStack, type Stack } from "./stack";
+import { stateCopyWarning } from "./stateCopy";
 
 const usage = `usage: npm run backup -- [list | rehearse] [--stack NAME] [--config-file FILE]
 
@@ -18,6 +21,20 @@ const usage = `usage: npm run backup -- [list | rehearse] [--stack NAME] [--conf
 
 /** The command's output, a line at a time. */
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
+
+/** Runs a step, and shows its warnings. @returns the rest of what it printed. */
+async function runStep<S extends Step>(
+  hosts: StackHosts,
+  host: string,
+  step: S,
+  parameters: StepParameters[S],
+): Promise<string> {
+  const printed = await hosts.run(host, step, parameters);
+  warningsIn(printed).forEach(warn);
+  return withoutWarnings(printed);
+}
 
 async function main(): Promise<void> {
   const { values, positionals } = parseCommandLine(
@@ -43,13 +60,15 @@ async function create(
   members: readonly HostSpec[],
 ): Promise<void> {
   const { host, printed } = await onFirst(members, ({ name, address }) =>
-    hosts.run(name, "backup", { HOST_NAME: name, ADDRESS: address }),
+    runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
   );
   print(`created the snapshot ${printed.trim()} on ${host.name}`);
   const state = await stack.exportState();
+  const warning = stateCopyWarning(state);
+  if (warning !== undefined) warn(warning);
   const { repository } = stack.settings.spec.backup;
   if (repository !== undefined) {
-    const name = await hosts.run(host.name, "keep-stack", {
+    const name = await runStep(hosts, host.name, "keep-stack", {
       HOST_NAME: host.name,
       STACK: stack.name,
       STATE_EXPORT: state,
@@ -69,12 +88,12 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
   let failed = 0;
   const printed = await Promise.all(
     members.map(({ name }) =>
-      hosts.run(name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
+      runStep(hosts, name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         failed += 1;
         process.stderr.write(`${error.message}\n`);
         // The host's own snapshots, if only the repository does not answer.
-        return error.printed;
+        return withoutWarnings(error.printed);
       }),
     ),
   );
@@ -88,7 +107,7 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
 
 async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
   const { host, printed } = await onFirst(members, ({ name }) =>
-    hosts.run(name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+    runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
   );
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;

@@ -1,5 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
+import { warningsIn } from "./warnings";
+
+export { warningsIn };
+
 let hook: pulumi.ResourceHook | undefined;
 
 /**
@@ -18,11 +22,4 @@ export function warningHook(): pulumi.ResourceHook {
     { ignoreErrors: true },
   );
   return hook;
-}
-
-/** The warnings in what a step has printed, as `warn` of `components/scripts/shared/lib.sh` writes them. */
-export function warningsIn(printed: string): string[] {
-  return [...printed.matchAll(/^warning (.+)\t(.+)$/gm)].map(
-    ([, what, fix]) => `${what}\n  fix: ${fix}`,
-  );
 }
