@@ -1,7 +1,7 @@
 import { backupSettings } from "../../components/render/backup";
 import { backup as schema } from "../../config/schema/backup";
 import { FakeEtcd } from "../support/fakeEtcd";
-import { Sandbox, type Outcome } from "../support/sandbox";
+import { Sandbox, stubBody, type Outcome } from "../support/sandbox";
 
 const folder = "/var/lib/kubeadm-ha/snapshots";
 const address = "192.168.1.21";
@@ -17,6 +17,7 @@ beforeEach(() => {
   machine = new Sandbox();
   etcd = new FakeEtcd(machine);
   etcd.add("cp1", address);
+  machine.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp1\nrole=control-plane\n");
   settings();
 });
 afterEach(() => machine.remove());
@@ -45,6 +46,27 @@ describe("a backup", () => {
     expect(backup().stderr).toContain("could not open connection");
     expect(snapshots()).toContain(before);
     expect(snapshots().filter((name) => name.startsWith("2"))).toEqual([before]);
+  });
+
+  it("is kept without an etcdutl, and the next run that verifies the cluster repeats the warning", () => {
+    machine.delete("/.usr-local/lib/kubeadm-ha/etcdutl");
+    const warning = "warning cp1: backup: this host has no etcdutl";
+    const { code, stdout } = backup();
+    expect([code, stdout]).toEqual([0, expect.stringContaining(warning)]);
+    expect(snapshots()).toEqual([expect.stringMatching(/Z-cp1-r7\.db$/)]);
+    const parameters = { HOST_NAME: "cp1", MEMBERS: `cp1 ${address}\n`, INTERVAL_HOURS: "6" };
+    expect(machine.step("check-backups", parameters).stdout).toContain(warning);
+    machine.write("/.usr-local/lib/kubeadm-ha/etcdutl", stubBody("etcdutl"), 0o755);
+    backup();
+    expect(machine.step("check-backups", parameters).stdout).toBe("");
+  });
+
+  it("that etcdutl cannot check is kept aside, and costs no older one", () => {
+    settings({ keep: 1 });
+    const before = backup().stdout.trim();
+    machine.write("/etcd/revision", "unreadable\n");
+    expect(backup().stderr).toContain("cannot check the new snapshot: Error: snapshot file");
+    expect(snapshots()).toEqual([before, "unchecked.db"]);
   });
 
   it("is not created if it would fill the disk that etcd writes to", () => {
@@ -104,9 +126,9 @@ describe("a repository", () => {
     expect(calls).toEqual([
       "restic cat config --no-lock",
       expect.stringMatching(
-        /^restic --quiet backup --stdin --stdin-filename TIME-cp1-r7.db --host cp1 --tag etcd,bytes-\d+$/,
+        /^restic --quiet backup --stdin --stdin-filename TIME-cp1-r7.db --host cp1 --tag etcd,bytes-\d+,cluster-c1$/,
       ),
-      "restic --quiet forget --tag etcd --group-by  --keep-within 30d --keep-last 20 --prune",
+      "restic --quiet forget --tag etcd,cluster-c1 --group-by  --keep-within 30d --keep-last 20 --prune",
     ]);
     expect(machine.calls().join("\n")).not.toContain("secret");
   });
@@ -150,6 +172,46 @@ describe("a repository", () => {
     expect(stderr).toContain("fix: check backup.repository and the secret backupCredentials");
     expect(snapshots()).toHaveLength(1);
     expect(etcd.record("backup/cp1")).toBeUndefined();
+  });
+
+  /** Lets restic 0.18 repeat a request that the store refuses, until its time is up. */
+  const refuses = (words: string): void =>
+    machine.extendStub(
+      "restic",
+      `if [[ $1 == cat ]]; then
+        printf 'Stat(<config/>) returned error, retrying after %s: Stat: ${words}\\n' 622.8ms 1.2s
+        printf 'Fatal: unable to open config file: context canceled\\nIs there a repository at the following location?\\nx\\n'
+        exit 124
+      fi`,
+    );
+
+  it("is reported in the store's own words, and only a silent one does not answer", () => {
+    refuses("Access Denied.");
+    expect(backup().stderr).toContain("cannot be used:\n    Stat: Access Denied.\n  fix: ");
+    machine.stub("restic", "exit 124");
+    expect(backup().stderr).toContain("does not answer");
+    expect(machine.calls("restic")).not.toContain("restic init");
+  });
+
+  it("gets its bucket at its first use, or the store says why not", () => {
+    refuses("The specified bucket does not exist");
+    expect(backup().code).toBe(0);
+    machine.extendStub("restic", "[[ $1 != init ]] || { echo 'MakeBucket: denied'; exit 1; }");
+    expect(backup().stderr).toContain("bucket does not exist\n    MakeBucket: denied\n");
+  });
+
+  it.each([0, 1])("that deletes nothing costs no backup (restic ends with %d)", (code) => {
+    machine.extendStub(
+      "restic",
+      `[[ $2 != forget ]] || { echo 'unable to remove snapshot/1 from the repository' >&2; exit ${code}; }`,
+    );
+    expect(backup()).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(
+        /^warning cp1: backup: old copies cannot be deleted .*unable to remove.*\t.*\n2.*\.db\n$/,
+      ) as string,
+    });
+    expect(etcd.record("backup/cp1")).toBeDefined();
   });
 
   it("in a folder must be on another file system, which may not be mounted", () => {

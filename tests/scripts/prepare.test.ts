@@ -138,11 +138,38 @@ describe("etcdctl", () => {
     expect(stderr).toMatch(/cp1: prepare-node: .*etcdctl.* failed/);
   });
 
-  it("is also etcdutl, for snapshots, if the image is too old to have that", () => {
-    const images = host.read("/stubs/ctr") ?? "";
-    host.write("/stubs/ctr", images.replace("etcd etcdctl etcdutl", "etcd etcdctl"), 0o755);
-    expect(host.prepare(stacked)).toEqual(succeeded);
-    expect(host.read(program.replace("etcdctl", "etcdutl"))).toBe(host.read(program));
+  describe("of an image without etcdutl", () => {
+    const etcdutl = program.replace("etcdctl", "etcdutl");
+    const restores = "#!/usr/bin/bash\necho --bump-revision\n";
+    const onlySaves = "#!/usr/bin/bash\necho save\n";
+    const prepareWith = (etcdctl: string): void => {
+      host.write("/tmp/etcdctl", etcdctl);
+      host.extendStub(
+        "ctr",
+        `if [[ $* == *"images mount "* ]]; then
+          for name in etcd etcdctl; do install -D /tmp/etcdctl "\${*: -1}/usr/local/bin/$name"; done
+          exit
+        fi`,
+      );
+      expect(host.prepare(stacked)).toEqual(succeeded);
+    };
+
+    it("is also etcdutl if it can restore, as in etcd 3.5", () => {
+      prepareWith(restores);
+      expect(host.read(etcdutl)).toBe(restores);
+    });
+
+    it("is not etcdutl if it cannot, as in etcd 3.6, although an earlier release made it that", () => {
+      host.write(etcdutl, onlySaves, 0o755);
+      prepareWith(onlySaves);
+      expect(host.has(etcdutl)).toBe(false);
+    });
+
+    it("does not replace the etcdutl that the user has copied to the host", () => {
+      host.write(etcdutl, restores, 0o755);
+      prepareWith(onlySaves);
+      expect(host.read(etcdutl)).toBe(restores);
+    });
   });
 
   it("is not installed where no etcd runs: on workers, and beside an external etcd", () => {

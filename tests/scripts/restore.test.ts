@@ -48,6 +48,54 @@ describe("an external etcd", () => {
   const stopParameters = { HOST_NAME: "etcd2", RESTORE: "r1", MEMBERS: memberLines(names) };
   const loseMajority = (): void => ["etcd2", "etcd3"].forEach((name) => etcd.stop(addressOf(name)));
 
+  const revision = (): number => Number(machine.read("/var/lib/etcd/member/revision"));
+  /** Restores the newest snapshot while the host's clock shows this many microseconds. @returns etcd's new revision. */
+  const restoreAt = (clock: number, RESTORE: string): number => {
+    machine.stub("date", `[[ $1 != +%s%6N ]] || exec echo ${clock}\nexec /usr/bin/date "$@"`);
+    expect(fetch({ RESTORE, EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
+    expect(restore({ RESTORE })).toMatchObject({ code: 0, stderr: "" });
+    return revision();
+  };
+
+  it("continues at a revision that grows with the clock, and never gets ahead of it", () => {
+    snapshot(2_000_005_509);
+    expect(restoreAt(1.8e15, "r1")).toBe(1.8e15);
+    expect(restoreAt(1.8e15 + 6e7, "r2")).toBe(1.8e15 + 6e7);
+  });
+
+  it("continues above its members and its earlier restores if the clock is behind", () => {
+    snapshot(7);
+    machine.write("/etcd/revision", `${1.9e15 + 1}\n`);
+    expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1 + 1e9);
+    machine.write("/etcd/revision", "7\n");
+    expect(restoreAt(1.8e15, "r2")).toBe(1.9e15 + 1 + 2e9);
+  });
+
+  it("continues above the snapshots that it knows if the clock is behind", () => {
+    snapshot(7);
+    machine.write(`${snapshots}/20260101T000000Z-etcd1-r1900000000000000.db`, "");
+    expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1e9);
+  });
+
+  it("is not said to be restored from another snapshot for the same reason", () => {
+    snapshot(7);
+    restoreAt(1.8e15, "r1");
+    expect(fetch()).toEqual(succeeded);
+    const { code, stderr } = fetch({ FROM: "/root/older.db" });
+    expect(code).toBe(1);
+    expect(stderr).toContain("was already restored for this restore.reason, from latest");
+    expect(stderr).toContain("fix: to restore from /root/older.db, write another restore.reason");
+  });
+
+  it("is not stopped without an etcdutl, whose absence is no damage of the snapshot", () => {
+    snapshot(7);
+    machine.write("/etcd/old", "");
+    const { stderr } = fetch({ EVEN_IF_HEALTHY: "yes" });
+    expect(stderr).toContain("this host has no etcdutl that can restore Kubernetes");
+    const rehearsal = machine.step("rehearse-restore", { HOST_NAME: "etcd1", FROM: "latest" });
+    expect(rehearsal.stderr).toContain("fix: copy etcdutl from the release archive");
+  });
+
   it("that works is not restored, unless the stack file insists", () => {
     snapshot(7);
     const { code, stderr } = fetch();
@@ -104,10 +152,11 @@ describe("an external etcd", () => {
       "/var/lib/kubeadm-ha/backup.env",
       "RESTIC_REPOSITORY=s3:https://s3.example.com/b\n",
     );
+    machine.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=etcd1\nrole=etcd\n");
     machine.stub(
       "restic",
       `case $* in
-        *snapshots*) echo '[{"paths":["/${name}"],"tags":["etcd","bytes-9"]}]' ;;
+        *snapshots*) echo '[{"paths":["/${name}"],"id":"a1","tags":["etcd","bytes-9","cluster-c1"]}]' ;;
         *dump*) cat /root/copy.db ;;
       esac`,
     );
@@ -115,7 +164,7 @@ describe("an external etcd", () => {
     expect(fetch()).toEqual(succeeded);
     expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe(machine.read("/root/copy.db"));
     expect(fetch({ FROM: "no.db" }).stderr).toContain(
-      "there is no snapshot no.db on this host, and none in the repository; nothing was changed",
+      "there is no snapshot no.db on this host, and none of this cluster in the repository; nothing was changed",
     );
   });
 
@@ -126,6 +175,8 @@ describe("an external etcd", () => {
     machine.run(["mv", second, "/root/other.db"], "");
     loseMajority();
     expect(fetch().code).toBe(0);
+    // The same one again.
+    expect(fetch()).toEqual(succeeded);
     const before = machine.read(first);
     // A damaged one does not replace the first one, which the stack file may name again.
     machine.write("/root/damaged.db", "no snapshot, but as long as its checksum");
@@ -203,11 +254,12 @@ describe("an external etcd", () => {
   });
 
   it("can be restored from the data of its last member", () => {
-    machine.write("/var/lib/etcd/member/snap/db", "newer than any snapshot\n");
+    machine.write("/var/lib/etcd/member/snap/db", "revision 9\n");
     loseMajority();
     expect(fetch({ FROM: "member" }).code).toBe(0);
     expect(restore({ FROM: "member" })).toMatchObject({ code: 0, stderr: "" });
-    expect(machine.read("/var/lib/etcd/member/snap/db")).toBe("newer than any snapshot\n");
+    expect(machine.read("/var/lib/etcd/member/snap/db")).toBe("revision 9\n");
+    expect(revision()).toBeGreaterThan(1.7e15);
   });
 
   it("is stopped on the other hosts, once for each restore", () => {

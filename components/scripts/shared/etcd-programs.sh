@@ -9,10 +9,14 @@ install_etcd_programs() {
   ctr -n k8s.io images unmount --rm "$folder" >>"$LOG" 2>&1 || true
   run_logged ctr -n k8s.io images mount "$image" "$folder"
   for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
-  # Before etcd 3.6 the image has no etcdutl, and etcdctl has its commands.
+  # Older images have no etcdutl. Before etcd 3.6 etcdctl has its commands; otherwise one that the user has put here stays.
   name=$folder/usr/local/bin/etcdutl
-  [[ -e $name ]] || name=$folder/usr/local/bin/etcdctl
-  run_logged install -C -m 0755 "$name" "$LIBRARY/etcdutl"
+  if [[ ! -e $name ]] && can_restore etcdctl; then name=$LIBRARY/etcdctl; fi
+  if [[ -e $name ]]; then
+    run_logged install -C -m 0755 "$name" "$LIBRARY/etcdutl"
+  elif ! can_restore; then
+    rm -f "$LIBRARY/etcdutl"
+  fi
   run_logged ctr -n k8s.io images unmount --rm "$folder"
   rmdir "$folder"
 }

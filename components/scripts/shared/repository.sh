@@ -21,13 +21,38 @@ open_repository() {
   use_sftp_key
   # Without a lock: another member may be deleting old copies.
   said=$(restic_within 60 cat config --no-lock 2>&1) || code=$?
-  ((code != 0)) || return 0
-  # `timeout` has ended it; 137: it had to be killed, as on a file system that does not answer; 125: Ubuntu 26.04.
-  [[ $code != @(124|125|137) ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
+  if ((code == 0)) || { [[ $said == *'wrong password'* ]] && use_former_password; }; then return; fi
+  # 124: `timeout` has ended it; 137: it had to be killed, as on a file system that does not answer; 125: Ubuntu 26.04.
+  if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
+    [[ $said == *'retrying after'* ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
   # `init` fails if there is a repository.
-  { [[ ${1:-} == create ]] && restic_within 60 init >>"$LOG" 2>&1; } || die "the backup repository $RESTIC_REPOSITORY cannot be used:
-$(tail -n 3 <<<"$said" | cut -c 1-300 | sed 's/^/    /')" "$REPOSITORY_HELP"
-  note "created the backup repository"
+  elif [[ ${1:-} == create && $said != *'wrong password'* ]] && said+=$'\n'$(restic_within 60 init 2>&1); then
+    note "created the backup repository"
+    return
+  fi
+  die "the backup repository $RESTIC_REPOSITORY cannot be used:
+$(restic_words <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
+}
+
+# restic_words: the errors on standard input, each once and without stack traces. Newer versions repeat a request that the store refuses
+# until they are ended.
+restic_words() {
+  sed -E 's/.* retrying after \S+ //; /^Is there a repository|context canceled|received, cleaning up|^\t|^\S*$/d' |
+    awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
+}
+
+# use_former_password: earlier releases ended a password at its first `#`, and read `\n` as a line break. Their repositories have that.
+use_former_password() {
+  local former
+  for former in "${RESTIC_PASSWORD%%#*}" "${RESTIC_PASSWORD//\\n/$'\n'}"; do
+    if [[ -n $former && $former != "$RESTIC_PASSWORD" ]] && RESTIC_PASSWORD=$former restic_within 60 cat config --no-lock &>/dev/null; then
+      RESTIC_PASSWORD=$former
+      backup_warning "the password that you have saved does not open the backup repository: it was created with RESTIC_PASSWORD up to its first #, or with a line break for each \\n" \
+        "backups and restores still work; run \`restic key passwd\` with that password, and enter the whole one as the new password"
+      return
+    fi
+  done
+  return 1
 }
 
 # use_sftp_key: restic starts `ssh`, which gets the stack's key. Everything that it sends is encrypted, so any host key is accepted at
@@ -62,6 +87,8 @@ run_restic() {
     restic_within 60 unlock >>"$LOG" 2>&1 || true
     sleep 5
   done
+  # Some versions succeed although the store has deleted nothing.
+  [[ $1 != forget ]] || ! grep 'unable to remove' "$errors" >&2
 }
 
 # send_to_repository KIND FOLDER NAME...: files, each under the path /NAME.
@@ -72,27 +99,39 @@ send_to_repository() {
   done
 }
 
-# forget_old_copies KIND [--prune]: those that are older than REPOSITORY_DAYS, but never the last twenty. With `--prune` their space is
-# released, which may take long.
+# forget_old_copies KIND [--prune]: those of this cluster that are older than REPOSITORY_DAYS, but never the last twenty. With `--prune`
+# their space is released, which may take long. A store may forbid it on purpose, and the backup is good all the same.
 forget_old_copies() {
-  run_or_die "old copies cannot be deleted from the backup repository" "$REPOSITORY_HELP" \
-    run_restic forget --tag "$1" --group-by '' --keep-within "${REPOSITORY_DAYS}d" --keep-last 20 "${@:2}"
+  local said
+  said=$(run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "${REPOSITORY_DAYS}d" --keep-last 20 "${@:2}" 2>&1) ||
+    backup_warning "old copies cannot be deleted from the backup repository: $(restic_words <<<"$said" | tr -s '\t\n' ' ')" \
+      "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
+}
+
+# cluster_id: several clusters may use one repository, so each copy has it as a tag.
+cluster_id() {
+  owner | cut -d ' ' -f 1
 }
 
 # send_file KIND FILE NAME
 send_file() {
   local size
   size=$(stat -c %s "$2")
-  run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size" <"$2"
+  run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size,cluster-$(cluster_id)" <"$2"
 }
 
-# repository_files KIND: a line for each file: name and size in bytes, the oldest first.
-repository_files() {
-  run_restic snapshots --json --tag "$1" |
-    jq -r '.[] | (.paths[0] | ltrimstr("/")) + " " + (.tags[] | select(startswith("bytes-")) | ltrimstr("bytes-"))' | sort
+# read_copies KIND...: sets COPIES, a line for each file, the oldest first: name, size in bytes, restic's id, and `own`, or `unknown` for
+# those of earlier releases, which have no cluster's id. Reads take no lock: it needs write access, and a lost member may have left one.
+read_copies() {
+  local list=/run/kubeadm-ha/restic-list.$$
+  run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"
+  COPIES=$(jq -r --arg own "cluster-$(cluster_id)" '.[] | (.tags | map(select(startswith("cluster-")))[0]) as $cluster
+    | select($cluster == null or $cluster == $own)
+    | "\(.paths[0][1:]) \(.tags[] | select(startswith("bytes-"))[6:]) \(.id) \(if $cluster then "own" else "unknown" end)"' "$list" | sort)
+  rm -f "$list"
 }
 
-# fetch_from_repository NAME FILE
-fetch_from_repository() {
-  run_restic dump --path "/$1" latest "/$1" >"$2"
+# restic_to FILE ARGUMENTS...
+restic_to() {
+  run_restic "${@:2}" >"$1"
 }

@@ -8,28 +8,39 @@ LAST_RESTORE=$STATE/restored
 FETCHED_SNAPSHOT=$STATE/restore.db
 # Which snapshot etcd's data come from.
 RESTORED_DATA=$STATE/restored-data
+# The highest revision of etcd that this host has seen in a restore.
+HIGHEST_REVISION=$STATE/highest-revision
+# Those in the repository, once read_copies has run.
+COPIES=''
 
 # took_part RESTORE
 took_part() {
   contains "$LAST_RESTORE" "$1"
 }
 
+require_etcdutl() {
+  can_restore || die "this host has no etcdutl that can restore Kubernetes; nothing was changed" "$GET_ETCDUTL"
+}
+
 # get_snapshot FROM FILE: a verified one: `latest`, the newest on this host and in the repository; a name; or a path on this host. Sets
-# SNAPSHOT_REVISION. The file is replaced as a whole or not at all: after a failed restore it may be a link to a snapshot of this host, and
-# the user may return to the one that it has.
+# SNAPSHOT_REVISION, and COPIES if it reads the repository. The file is replaced as a whole or not at all: after a failed restore it may
+# be a link to a snapshot of this host, and the user may return to the one that it has.
 get_snapshot() {
   local name=$1 new=$2.new
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`npm run backup -- list\`)"
   rm -f "$new"
   if [[ $name != /* ]]; then
-    [[ -f $SNAPSHOTS/$name ]] || ! load_backup_settings || ! has_repository || open_repository
+    if [[ ! -f $SNAPSHOTS/$name ]] && load_backup_settings && has_repository; then
+      open_repository
+      read_copies etcd
+    fi
     [[ $name != latest ]] || name=$(newest_snapshot)
-    [[ -n $name ]] || die "there is no snapshot of etcd on this host${RESTIC_REPOSITORY:+, and none in the repository}; nothing was changed" \
+    [[ -n $name ]] || die "there is no snapshot of etcd on this host${RESTIC_REPOSITORY:+, and none of this cluster in the repository}; nothing was changed" \
       "\`npm run backup -- list\` shows which host has one: set restore.host"
     [[ ! -f $SNAPSHOTS/$name ]] || name=$SNAPSHOTS/$name
   fi
   if [[ $name != /* ]]; then
-    fetch_snapshot "$name" "$new"
+    fetch_snapshot "$name" "$new" "$1"
   elif [[ ! -f $name ]]; then
     die "there is no file $name on this host; nothing was changed" "copy the snapshot to this host"
   # A link, because the next backup may delete the oldest one.
@@ -37,8 +48,9 @@ get_snapshot() {
     require_space "$STATE" "$(stat -Lc %s "$name")"
     cp "$name" "$new"
   fi
-  if SNAPSHOT_REVISION=$(snapshot_revision "$new"); then
-    mv -f "$new" "$2"
+  if is_whole "$new" && SNAPSHOT_REVISION=$(snapshot_revision "$new"); then
+    # After a failed restore of the same snapshot both are links to it, and `mv` refuses those.
+    if [[ $new -ef $2 ]]; then rm "$new"; else mv -f "$new" "$2"; fi
     note "the snapshot is ${name##*/}, with revision $SNAPSHOT_REVISION"
     return
   fi
@@ -46,15 +58,22 @@ get_snapshot() {
   die "the snapshot ${name##*/} is damaged; nothing was changed" "choose another one for restore.from: \`npm run backup -- list\` shows them"
 }
 
+# fetch_snapshot NAME FILE FROM
 fetch_snapshot() {
-  local size
+  local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
     "\`npm run backup -- list\` shows which host has it: set restore.host"
-  size=$(repository_files etcd | awk -v name="$1" '$1 == name { size = $2 } END { print size }')
-  [[ -n $size ]] || die "there is no snapshot $1 on this host, and none in the repository; nothing was changed" \
+  read -r _ size id whose <<<"$(awk -v name="$1" '$1 == name { line = $0 } END { print line }' <<<"$COPIES")"
+  [[ -n $size ]] || die "there is no snapshot $1 on this host, and none of this cluster in the repository; nothing was changed" \
     "\`npm run backup -- list\` shows all snapshots"
   require_space "$STATE" "$size"
-  run_or_die "$1 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" fetch_from_repository "$1" "$2"
+  run_or_die "$1 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" restic_to "$2" dump --no-lock "$id" "/$1"
+  # etcd's data have the cluster's id, unless the API server encrypts ConfigMaps.
+  if [[ $3 == latest && $whose != own ]] && ! grep -qaF "$(cluster_id)" "$2"; then
+    rm -f "$2"
+    die "the newest snapshot in the repository, $1, seems to be another cluster's; nothing was changed" \
+      "name one of this cluster in restore.from: \`npm run backup -- list\` shows them"
+  fi
 }
 
 # require_space FOLDER BYTES: and 256 MiB more. etcd also allocates 128 MiB for its log, and must not stop because its disk is full.
@@ -73,8 +92,18 @@ require_space_for_old_data() {
   require_space "$STATE" "$COPIED"
 }
 
+# newest_snapshot: a copy without a cluster's id only counts until this cluster has sent one with its id.
 newest_snapshot() {
-  { snapshot_names && { ! has_repository || repository_files etcd | cut -d ' ' -f 1; }; } | sort | tail -n 1
+  { snapshot_names && { grep ' own$' <<<"$COPIES" || echo "$COPIES"; } | cut -d ' ' -f 1; } | sort | tail -n 1
+}
+
+# highest_revision [REVISION...]: of these, of the snapshots that this host knows, and of earlier restores.
+highest_revision() {
+  {
+    printf '%s\n' 0 "$@"
+    [[ ! -f $HIGHEST_REVISION ]] || cat "$HIGHEST_REVISION"
+    { snapshot_names && echo "$COPIES"; } | sed -nE 's/^\S+-r([0-9]+)\.db.*/\1/p'
+  } | sort -n | tail -n 1
 }
 
 # put_data_aside: etcd must be stopped. Its data are deleted only when all of them are in the other folder: as links, or as copies if that
@@ -98,16 +127,29 @@ copy_data() {
   cp -a "$1" "$2" 2>>"$LOG" && find "$2" -type f -exec sync -d {} +
 }
 
-# restore_data FILE [OPTION]: this host becomes the only member of a new etcd cluster. Clients that remember later revisions than those
-# of the snapshot must notice it: revisions continue much higher, and all that is older counts as compacted.
+# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS [OPTION]: the data of a new etcd cluster with one member. Sets NEW_REVISION.
+# Kubernetes' clients ignore all that is older than the last revision they saw, so the new one must be above all that the cluster ever
+# had, also if their data are lost. It is the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
+# If a known revision is higher, a clock is wrong or was, and the new one is a billion above that. Not otherwise: it would be ahead of
+# the clock of the next restore.
+unpack_snapshot() {
+  local old known fix="choose another one for restore.from: \`npm run backup -- list\` shows them"
+  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$fix"
+  known=$(highest_revision "$old")
+  NEW_REVISION=$(date +%s%6N)
+  ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
+  run_or_die "the snapshot cannot be restored" "$fix" \
+    "$LIBRARY/etcdutl" snapshot restore "$1" "${@:5}" --data-dir "$2" --bump-revision $((NEW_REVISION - old)) --mark-compacted \
+    --name "$3" --initial-cluster "$3=https://$4" --initial-advertise-peer-urls "https://$4" --initial-cluster-token "restored-$NEW_REVISION"
+}
+
+# restore_data FILE [OPTION]: this host becomes the only member of a new etcd cluster.
 restore_data() {
   local new=$ETCD_DATA/new
   install -d -m 0700 "$ETCD_DATA"
   rm -rf "$new"
-  run_or_die "the snapshot cannot be restored" "choose another one for restore.from: \`npm run backup -- list\` shows them" \
-    "$LIBRARY/etcdutl" snapshot restore "$1" "${@:2}" --data-dir "$new" --bump-revision 1000000000 --mark-compacted \
-    --name "$HOST_NAME" --initial-cluster "$HOST_NAME=https://$ADDRESS:2380" \
-    --initial-advertise-peer-urls "https://$ADDRESS:2380" --initial-cluster-token "restored-$(date +%s)"
+  unpack_snapshot "$1" "$new" "$HOST_NAME" "$ADDRESS:2380" "${@:2}"
+  write_if_changed "$HIGHEST_REVISION" 0600 "$NEW_REVISION"
   : >"$new/member/${COMPLETE_DATA##*/}"
   mv -T "$new/member" "$ETCD_DATA/member"
   rm -rf "$new"

@@ -3,6 +3,21 @@
 SNAPSHOTS=$STATE/snapshots
 # Written with the certificates, because it has passwords. Empty if backups are disabled.
 BACKUP_SETTINGS_FILE=$STATE/backup.env
+# What the last backup on this host has warned of, for check-backups.
+BACKUP_WARNINGS=$STATE/backup-warnings
+GET_ETCDUTL="copy etcdutl from the release archive of your etcd (3.5.10 or later) to $LIBRARY/etcdutl on every etcd member"
+
+# can_restore [PROGRAM]: does etcdutl have the commands that we need? Without them etcdctl prints its help, and succeeds.
+# shellcheck disable=SC2120 # etcd-programs.sh names one
+can_restore() {
+  [[ $("$LIBRARY/${1:-etcdutl}" snapshot restore --help 2>&1) == *--bump-revision* ]]
+}
+
+# backup_warning WHAT FIX: the warning of a backup that systemd runs would only be in the journal.
+backup_warning() {
+  if [[ $STEP == backup ]]; then warn "$@" >>"$BACKUP_WARNINGS"; fi
+  warn "$@"
+}
 
 # load_backup_settings: fails if backups are disabled.
 load_backup_settings() {
@@ -34,13 +49,20 @@ create_snapshot() {
   refuse_full_disk "$1"
   ETCDCTL_SECONDS=1800 run_or_die "etcd creates no snapshot" "see that the etcd member at $1 is healthy" \
     etcdctl_at "$1" --command-timeout=30m snapshot save "$new"
-  if ! revision=$(snapshot_revision "$new"); then
+  if ! is_whole "$new"; then
     rm -f "$new"
     die "the new snapshot of etcd is damaged; it was deleted, and the older ones were kept" "check the disk and etcd's log on $HOST_NAME"
+  elif ! can_restore; then
+    revision=$(member_revision "$1" || echo 0)
+  elif ! revision=$(snapshot_revision "$new"); then
+    mv -f "$new" "$SNAPSHOTS/unchecked.db"
+    die "etcdutl cannot check the new snapshot: $(tail -n 1 "$LOG" | cut -c 1-300)" \
+      "check the disk and etcd's log on $HOST_NAME; the snapshot was kept as $SNAPSHOTS/unchecked.db, and so were the older ones"
   fi
   SNAPSHOT=$(date -u +%Y%m%dT%H%M%SZ)-$HOST_NAME-r$revision.db
   sync -d "$new"
   mv -f "$new" "$SNAPSHOTS/$SNAPSHOT"
+  rm -f "$SNAPSHOTS/unchecked.db"
   note "created $SNAPSHOT"
   delete_old_snapshots
 }
@@ -63,15 +85,19 @@ refuse_full_disk() {
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
 }
 
-# snapshot_revision FILE: etcd's revision in a snapshot that is not damaged. etcd appends a SHA-256, which `snapshot status` does not
-# check.
+# is_whole FILE: etcd appends a SHA-256 to a snapshot, which `snapshot status` does not check.
+is_whole() {
+  [[ $(head -c -32 "$1" | sha256sum) == "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')  -" ]]
+}
+
+# snapshot_revision FILE: fails if the database is damaged. jq would round a large revision, or print it with an exponent.
 snapshot_revision() {
-  local wanted sum status
-  wanted=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')
-  sum=$(head -c -32 "$1" | sha256sum)
-  [[ ${sum%% *} == "$wanted" ]] || return 1
-  status=$("$LIBRARY/etcdutl" snapshot status "$1" -w json 2>>"$LOG") || return 1
-  jq -er .revision <<<"$status"
+  "$LIBRARY/etcdutl" snapshot status "$1" -w json 2>>"$LOG" | grep -oP '"revision":\K\d+'
+}
+
+# member_revision ADDRESS: the member there also answers without a majority.
+member_revision() {
+  etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field Revision | grep .
 }
 
 # delete_old_snapshots: more than SNAPSHOTS_KEPT, or than fit into SNAPSHOTS_MIB. The newest one stays.

@@ -11,13 +11,15 @@ main() {
   if [[ -n ${INVOCATION_ID:-} ]]; then wait_until 150 "the etcd member" serves "$ADDRESS" || true; fi
   serves "$ADDRESS" || die "the etcd member on this host does not serve: no snapshot was created" \
     "see that etcd is healthy (docs/operations.md, \"Is the cluster healthy?\")"
+  rm -f "$BACKUP_WARNINGS"
   create_snapshot "$ADDRESS"
+  can_restore || backup_warning "this host has no etcdutl: only the snapshot's checksum was checked, and a restore needs etcdutl" "$GET_ETCDUTL"
   if has_repository; then
     open_repository create
     send_to_repository etcd "$SNAPSHOTS" "$SNAPSHOT"
-    forget_old_copies etcd --prune
   fi
   # For check-backups. A full etcd does not accept it, and the backup is good all the same.
   etcdctl_at "$ADDRESS" put "kubeadm-ha/backup/$HOST_NAME" "$(date +%s) $SNAPSHOT" >>"$LOG" 2>&1 || true
+  if has_repository; then forget_old_copies etcd --prune; fi
   printf '%s\n' "$SNAPSHOT"
 }

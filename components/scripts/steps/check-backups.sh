@@ -1,10 +1,12 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# Warns if the newest backup of etcd is older than three intervals. Every run that verifies the cluster runs this step.
+# Warns if the newest backup of etcd is older than three intervals, and repeats the warnings of this host's last backup. Every run that
+# verifies the cluster runs this step.
 # MEMBERS has a line for each host with an etcd member: name address.
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
 main() {
   local newest age
+  [[ ! -f $BACKUP_WARNINGS ]] || cat "$BACKUP_WARNINGS"
   ETCD_HOSTS=$MEMBERS
   find_healthy_member || return 0
   newest=$(newest_backup "$HEALTHY_MEMBER")

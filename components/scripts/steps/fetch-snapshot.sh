@@ -6,13 +6,14 @@
 
 main() {
   ETCD_HOSTS=$MEMBERS
-  if took_part "$RESTORE" || is_restored "$RESTORE"; then return; fi
+  if took_part "$RESTORE" || is_restored "$RESTORE"; then
+    refuse_another_source
+    return
+  fi
   [[ $EVEN_IF_HEALTHY == yes || -z ${HEALTHY_MEMBER:-} ]] ||
     die "etcd works: a majority of its members is healthy; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"
-  [[ $("$LIBRARY/etcdutl" snapshot restore --help 2>&1) == *--bump-revision* ]] ||
-    die "etcdutl on this host is too old to restore Kubernetes; nothing was changed" \
-      "copy etcdutl 3.5.10 or later from etcd's release archive to $LIBRARY/etcdutl"
+  require_etcdutl
   local snapshot=$ETCD_DATA/member/snap/db
   if [[ $FROM == member ]]; then
     has_data || die "this host has no etcd data; nothing was changed" \
@@ -24,4 +25,22 @@ main() {
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
   require_space "$ETCD_DATA" $(($(stat -c %s "$snapshot") - COPIED))
+  # shellcheck disable=SC2046 # numbers
+  write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(revisions_of_members))"
+}
+
+# refuse_another_source: each reason restores once, so another `from` alone would do nothing.
+refuse_another_source() {
+  local id from
+  [[ -f $RESTORED_DATA ]] || return 0
+  read -r id from _ <"$RESTORED_DATA"
+  [[ $id != "$RESTORE" || $from == "$FROM" ]] || die "etcd was already restored for this restore.reason, from $from; nothing was changed" \
+    "to restore from $FROM, write another restore.reason; otherwise remove the section \`restore\`"
+}
+
+revisions_of_members() {
+  local address
+  while read -r _ address _; do
+    if tcp_open "$address" 2379; then member_revision "$address" || true; fi
+  done <<<"${MEMBERS%$'\n'}"
 }

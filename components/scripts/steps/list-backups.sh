@@ -7,5 +7,6 @@ main() {
   [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf "$HOST_NAME %f %s\n"
   load_backup_settings && has_repository || return 0
   open_repository
-  { repository_files etcd && repository_files stack; } | sed 's/^/repository /'
+  read_copies etcd stack
+  awk 'NF { print "repository", $1, $2 }' <<<"$COPIES"
 }

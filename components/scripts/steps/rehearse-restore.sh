@@ -10,13 +10,13 @@ CLIENT=127.0.0.1:12379 PEER=127.0.0.1:12380
 main() {
   local certificate=/etc/kubernetes/pki/etcd/server
   [[ -f $certificate.crt ]] || certificate=/etc/etcd/pki/server
+  require_etcdutl
   trap clean_up EXIT
   rm -rf "$FOLDER"
   install -d -m 0700 "$FOLDER"
   get_snapshot "$FROM" "$FOLDER/snapshot.db"
   require_space "$FOLDER" "$(stat -c %s "$FOLDER/snapshot.db")"
-  run_or_die "the snapshot cannot be restored" "create a new one: \`npm run backup\`" "$LIBRARY/etcdutl" snapshot restore "$FOLDER/snapshot.db" \
-    --data-dir "$FOLDER/data" --name rehearsal --initial-cluster "rehearsal=https://$PEER" --initial-advertise-peer-urls "https://$PEER"
+  unpack_snapshot "$FOLDER/snapshot.db" "$FOLDER/data" rehearsal "$PEER"
   "$LIBRARY/etcd" --name rehearsal --data-dir "$FOLDER/data" \
     --listen-client-urls "https://$CLIENT" --advertise-client-urls "https://$CLIENT" --listen-peer-urls "https://$PEER" \
     --client-cert-auth --trusted-ca-file "$PKI/etcd/ca.crt" --cert-file "$certificate.crt" --key-file "$certificate.key" \

@@ -55,6 +55,7 @@ countdown() {
 case "$*" in
   'endpoint status -w fields')
     printf '"MemberID" : %s\n"Leader" : %s\n' "${own%%, *}" "$(cat /etcd/leader 2>/dev/null || echo 0)"
+    printf '"Revision" : %s\n' "$(cat /etcd/revision 2>/dev/null || echo 7)"
     printf '"DBSize" : %s\n' "$(cat /etcd/size 2>/dev/null || echo 1048576)"
     printf '"Version" : "%s"\n' "$(cat "/etcd/version/$address" 2>/dev/null || echo 3.7.3)"
     exit

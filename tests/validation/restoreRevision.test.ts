@@ -1,0 +1,75 @@
+import { ensure } from "../../lab/build/recipe";
+import { etcd } from "../../lab/build/recipes/programs";
+import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
+import { lines } from "../../lab/output";
+import { Sandbox } from "../support/sandbox";
+
+const machine = new Sandbox();
+
+// An hour: a build with an empty cache depends on the machine.
+beforeAll(async () => {
+  const report = lines();
+  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
+  await requireGo();
+  machine.mount((await ensure([etcd], report)).get(etcd.name) ?? "", "/opt/etcd");
+  machine.write("/var/lib/kubeadm-ha/backup.env", "SNAPSHOTS_KEPT=9\nSNAPSHOTS_MIB=99\n");
+  // One certificate is the CA's, the server's and the client's.
+  onHost(`ln -s /opt/etcd/* $LIBRARY/
+    mkdir -p $PKI/etcd /etc/etcd/pki /run/kubeadm-ha && cd $PKI/etcd
+    openssl req -config /dev/null -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout client.key -out client.crt \\
+      -subj /CN=etcd -addext subjectAltName=IP:127.0.0.1 2>>$LOG
+    cp client.crt ca.crt; cp client.crt /etc/etcd/pki/server.crt; cp client.key /etc/etcd/pki/server.key`);
+}, 3600 * 1000);
+afterAll(() => machine.remove());
+
+/** Runs bash text with the shared scripts. `start` starts etcd, which ends with the text. @returns its last line. */
+function onHost(text: string): string {
+  const { code, stdout, stderr } =
+    machine.bash(`HOST_NAME=cp1 ADDRESS=127.0.0.1 STEP=test LOG=/tmp/log; : >$LOG
+    start() {
+      $LIBRARY/etcd --name cp1 --data-dir $ETCD_DATA --listen-client-urls https://$ADDRESS:2379 --advertise-client-urls https://$ADDRESS:2379 \\
+        --listen-peer-urls http://$ADDRESS:2380 --cert-file $PKI/etcd/client.crt --key-file $PKI/etcd/client.key >/tmp/etcd.log 2>&1 &
+      trap "kill $!; wait" EXIT
+      wait_until 300 etcd etcdctl_at $ADDRESS endpoint health
+    }
+    ${text}`);
+  expect([code, stderr]).toEqual([0, ""]);
+  return stdout.trim().split("\n").at(-1) ?? "";
+}
+
+const write = "etcdctl_at $ADDRESS put /registry/pods/$RANDOM x";
+const snapshot = (): string =>
+  onHost(`start; ${write}; load_backup_settings; create_snapshot $ADDRESS; echo $SNAPSHOT`);
+
+/** Restores on a host that remembers nothing of earlier restores. @returns etcd's revision after a write. */
+function restore(from: string): number {
+  return Number(
+    onHost(`RESTORE=$RANDOM FROM=${from}
+      rm -rf $HIGHEST_REVISION $REPLACED_DATA
+      [[ $FROM == member ]] || (get_snapshot $FROM $FETCHED_SNAPSHOT)
+      replace_data; start; ${write}; member_revision $ADDRESS`),
+  );
+}
+
+it("etcd's revision grows with every restore, and its snapshots have it exactly", () => {
+  const [older, newer] = [snapshot(), snapshot()];
+  const begin = Date.now() * 1000;
+  const revisions = [newer, older, older, "member"].map(restore);
+  expect(snapshot()).toMatch(new RegExp(`-r${(revisions.at(-1) ?? 0) + 1}\\.db$`));
+  revisions.push(restore("latest"));
+  // Above the clock of the restore before, and not ahead of that of the next.
+  const all = [begin, ...revisions, Date.now() * 1000];
+  expect(all).toEqual([...new Set(all)].sort((a, b) => a - b));
+});
+
+it("a rehearsal restores as a restore does, and starts etcd with the data", () => {
+  const revision = /-r(\d+)\.db$/.exec(snapshot())?.[1] ?? "";
+  const { code, stdout } = machine.step("rehearse-restore", { HOST_NAME: "cp1", FROM: "latest" });
+  expect([code, stdout]).toEqual([
+    0,
+    expect.stringMatching(`^revision ${revision}\n +\\d+ pods\n$`),
+  ]);
+  expect(machine.read("/var/log/kubeadm-ha/rehearse-restore.log")).toContain(
+    "bumping latest revision",
+  );
+});
