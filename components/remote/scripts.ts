@@ -33,7 +33,7 @@ const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
   "control-plane": [
     ...[...ofEveryHost, ...ofEtcdMembers, ...ofEveryNode, "cluster", "check-upgrade"],
     ...["control-plane-files", "former-manifests", "etcd-programs"],
-    ...["join-control-plane", "static-pods", "kubeadm-certificates"],
+    ...["join-control-plane", "static-pods", "kubeadm-certificates", "kubeadm-upgrade"],
     // It may have been a load balancer in a first run that failed.
     ...["teardown-load-balancer", "teardown-node", "teardown-control-plane"],
   ],

@@ -158,7 +158,7 @@ describe("a release of etcd", () => {
 
   it.each([
     ["3.6.10", "3.7.3", "3.6.11"],
-    ["3.5.25", "3.6.16", "3.5.26"],
+    ["3.5.31", "3.6.16", "3.5.32"],
   ])("is refused if etcd's upgrade guide does: %s to %s", (from, to, lowest) => {
     runs(from);
     expectRefused(
@@ -169,7 +169,7 @@ describe("a release of etcd", () => {
 
   it.each([
     ["3.6.11", "3.7.3"],
-    ["3.5.26", "3.6.16"],
+    ["3.5.32", "3.6.16"],
     ["3.5.9", "3.5.35"],
     ["3.7.3", "3.7.10"],
   ])("is accepted: %s to %s", (from, to) => {

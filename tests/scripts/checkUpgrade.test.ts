@@ -133,6 +133,28 @@ it("compares the oldest of etcd's members", () => {
   expect(problems()).toEqual([expect.stringMatching(/^etcd has 3\.6\.8, and upgrades to 3\.7/)]);
 });
 
+describe("another release of etcd alone", () => {
+  const withTag = (imageTag: string): Outcome =>
+    check({ KUBEADM_CONFIG: imagesConfiguration("1.37.2", { etcd: { local: { imageTag } } }) });
+
+  it.each([
+    ["3.5.31", "3.6.5-0", "etcd has 3.5.31, and upgrades to 3.6 are safe from 3.5.32 on"],
+    ["3.5.35", "3.7.3-0", "etcd has 3.5.35, and upgrades to 3.7 are safe from 3.6.11 on"],
+    ["3.7.3", "3.6.11-0", "etcd has 3.7.3, and cannot go back to 3.6.11"],
+  ])("is refused from %s to %s", (release, tag, message) => {
+    running("1.37.2", release);
+    const { code, stderr } = withTag(tag);
+    expect(code).toBe(1);
+    expect(stderr).toContain(`etcd cannot get this release:\n    ${message}`);
+  });
+
+  it("is accepted where that is safe, also while a member is down", () => {
+    running("1.37.2", "3.5.32");
+    etcd.stop(addressOf("cp3"));
+    expect(withTag("3.6.5-0")).toEqual(checked);
+  });
+});
+
 it("refuses an API server that would be older than the kubelets", () => {
   expect(problems({ MEMBERS: members.replace(/(cp3 \S+) key\/1/, "$1 -") })).toEqual([
     expect.stringMatching(/^cp3: is in maintenance, but its API server runs/),

@@ -119,6 +119,47 @@ describe("certificates that kubeadm has issued", () => {
   });
 });
 
+describe("an API server, whose certificate for itself ends some time after its start,", () => {
+  const timer = (): Outcome => host.step("renew-certificates", { HOST_NAME: "cp1" });
+  const running = (version: string): void => {
+    const manifests = "/etc/kubernetes/manifests/*.yaml /host/pods/* /cluster/nodes/cp1/version";
+    host.run(["bash", "-c", `sed -i s/1.37.2/${version}/ ${manifests} /host/packages/*`], "");
+  };
+
+  it("restarts with the renewal of its other certificate before 1.36, once", () => {
+    running("1.35.4");
+    host.setCertificates({ apiserver: "2027-01-01" });
+    expect(host.update({ kubernetesVersion: "1.35.4" })).toEqual(succeeded);
+    expect(host.update({ kubernetesVersion: "1.35.4" })).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver"]);
+  });
+
+  it.each([
+    ["1.30.3", "apiserver", ["kube-apiserver"]],
+    ["1.30.3", "apiserver-etcd-client", []],
+    ["1.36.0", "apiserver", []],
+  ])("of %s: when the timer renews %s, it restarts %j", (version, name, restarted) => {
+    running(version);
+    host.setCertificates({ [name]: "2020-01-01" });
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual(restarted);
+  });
+
+  it("restarts in that certificate's last 30 days, although kubeadm's are valid for longer", () => {
+    running("1.32.3");
+    const asked = "s_client -connect 192.168.1.21:6443 -servername apiserver-loopback-client";
+    host.extendStub("openssl", `[[ $* != "${asked}" ]] || exec cat /loopback.crt`);
+    // It does not answer.
+    expect(timer()).toEqual(succeeded);
+    host.write("/loopback.crt", certificate(32));
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual([]);
+    host.write("/loopback.crt", certificate(29));
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver"]);
+  });
+});
+
 describe("the timer on a control plane", () => {
   const run = (): Outcome => host.step("renew-certificates", { HOST_NAME: "cp1" });
   const inDays = (days: number): string =>

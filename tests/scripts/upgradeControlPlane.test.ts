@@ -46,6 +46,45 @@ describe("a new version", () => {
     expect(snapshots()).toEqual([]);
   });
 
+  it("of etcd alone begins with a snapshot, too, on the first control plane only", () => {
+    const etcd = { cluster: { etcd: { local: { imageTag: "3.7.3-0" } } } };
+    begin("cp1");
+    expect(host.update(etcd)).toEqual(succeeded);
+    expect(snapshots()).toHaveLength(1);
+    const recorded = host.read("/cluster/kubeadm-config") ?? "";
+    host.remove();
+
+    begin("cp2");
+    host.write("/cluster/kubeadm-config", recorded);
+    expect(host.update(etcd)).toEqual(succeeded);
+    expect(host.started()).toContain("etcd");
+    expect(snapshots()).toEqual([]);
+  });
+
+  it("of the kubelet starts with its own API server: the others are still older", () => {
+    const file = "/etc/kubernetes/kubelet.conf";
+    const balanced = "    server: https://api.example.com:6443\n";
+    begin("cp1");
+    host.write(file, balanced);
+    expect(host.update()).toEqual(succeeded);
+    expect(host.read(file)).toBe(balanced);
+    host.extendStub("systemctl", `[[ $* != "restart kubelet" ]] || cp ${file} /tmp/at-restart`);
+    expect(host.update(patch)).toEqual(succeeded);
+    expect(host.read("/tmp/at-restart")).toBe(`    server: https://${addressOf("cp1")}:6443\n`);
+  });
+
+  it("of kubeadm brings its roles and bindings, once, also where the upgrade is over", () => {
+    const token = "[{ ttl: 1s }]\n";
+    begin("cp1");
+    expect(host.update()).toEqual(succeeded);
+    expect(host.update()).toEqual(succeeded);
+    expect(host.read("/cluster/tokens")).toBe(token);
+    expect(host.started()).toEqual([]);
+    host.write("/host/kubeadm-version", "v1.37.3\n");
+    expect(host.update(patch)).toEqual(succeeded);
+    expect(host.read("/cluster/tokens")).toBe(token + token);
+  });
+
   it("renews all certificates, as kubeadm's own upgrade does, without another restart", () => {
     begin("cp1");
     host.setCertificates({ "scheduler.conf": "2090-01-01", "etcd-server": "2090-01-01" });

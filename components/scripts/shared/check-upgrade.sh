@@ -10,9 +10,12 @@ check_upgrade() {
     die "control planes have Kubernetes $recorded already, and cannot go back to an older minor version" \
       "set kubernetes.version to $recorded or later; no node was upgraded"
   kubelets=$(kubelet_versions)
-  [[ -n $kubelets && $kubelets != "$KUBERNETES_VERSION" ]] || return 0
+  if [[ $recorded == "$KUBERNETES_VERSION" ]]; then
+    check_etcd_release
+    return
+  fi
   # One that was interrupted goes on: what is unhealthy may be waiting for that. This is the first host that an upgrade changes.
-  if [[ $recorded == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
+  if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
@@ -31,14 +34,38 @@ check_upgrade() {
 $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
 }
 
+# check_etcd_release: when only stacked etcd gets another one. Its members need not be healthy: the change may be their repair.
+check_etcd_release() {
+  local problems
+  [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes || return 0
+  find_stacked_etcd
+  problems=$(etcd_release_problem)
+  [[ -z $problems ]] || die "etcd cannot get this release:
+$problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no node was changed"
+}
+
+# etcd_release_changes: compared with kubeadm's record.
+etcd_release_changes() {
+  [[ $(KUBEADM_CONFIG=$(recorded_settings) etcd_release) != "$(etcd_release)" ]]
+}
+
+# etcd_release: the wanted one, or nothing for a tag that is no version. The new kubeadm is installed on this host already.
+etcd_release() {
+  kubeadm_images | sed -nE 's|.*/etcd:v?([0-9]+\.[0-9]+\.[0-9]+).*|\1|p'
+}
+
 # was_interrupted: this very upgrade, on this host. A change of settings has other manifests.
 was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
 
-# recorded_version: of Kubernetes, by kubeadm's record, which each updated control plane writes.
+# recorded_settings: kubeadm's record, which each updated control plane writes.
+recorded_settings() {
+  kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
+}
+
 recorded_version() {
-  kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}' | sed -n 's/^kubernetesVersion: v//p'
+  recorded_settings | sed -n 's/^kubernetesVersion: v//p'
 }
 
 # ignored CHECK: by kubernetes.ignorePreflightErrors.
@@ -95,24 +122,29 @@ control_planes_left_behind() {
   done <<<"${MEMBERS%$'\n'}"
 }
 
-# stacked_etcd_problems: the new kubeadm is installed on this host already, and knows its release of etcd.
 stacked_etcd_problems() {
-  local wanted running='' name client alarms minor lowest
-  wanted=$(kubeadm_images | sed -nE 's|.*/etcd:v?([0-9.]+).*|\1|p')
+  local name client alarms
   while read -r _ _ name _ client _; do
-    if serves "$(host_of "$client")"; then
-      running+=$(etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version)$'\n'
-    else
-      problem "$name: its etcd member is not healthy"
-    fi
+    serves "$(host_of "$client")" || problem "$name: its etcd member is not healthy"
   done <<<"$(etcd_members)"
   alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG")
   [[ -z $alarms ]] || problem "etcd reports ${alarms//$'\n'/, }"
+  etcd_release_problem
+}
+
+etcd_release_problem() {
+  local wanted running client minor lowest
+  wanted=$(etcd_release)
   # The oldest, after an upgrade of etcd that was interrupted.
-  running=$(sort -V <<<"${running%$'\n'}" | head -n 1)
+  running=$(while read -r _ _ _ _ client _; do
+    etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
+  done <<<"$(etcd_members)" | sort -V | sed -n 1p)
+  [[ -n $wanted && -n $running ]] || return 0
   minor=$(minor_of "$wanted")
   lowest=$(lowest_etcd_before "$minor")
-  if (($(minor_of "$running") != minor)) && older "$running" "$lowest"; then
+  if (($(minor_of "$running") > minor)); then
+    problem "etcd has $running, and cannot go back to $wanted: set kubernetes.cluster: { etcd: { local: { imageTag: $running-0 } } }"
+  elif (($(minor_of "$running") < minor)) && older "$running" "$lowest"; then
     problem "etcd has $running, and upgrades to 3.$minor are safe from $lowest on: with the old Kubernetes version,\
  run \`pulumi up\` once with kubernetes.cluster: { etcd: { local: { imageTag: $lowest-0 } } }"
   fi

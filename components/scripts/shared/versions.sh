@@ -13,7 +13,7 @@ minor_of() {
 # lowest_etcd_before MINOR: the release of the minor version before it from which upgrades are safe (etcd's upgrade guides).
 lowest_etcd_before() {
   case $1 in
-    6) printf 3.5.26 ;;
+    6) printf 3.5.32 ;;
     7) printf 3.6.11 ;;
     *) printf 3.0.0 ;;
   esac

@@ -6,5 +6,6 @@ main() {
   [[ -f /etc/kubernetes/admin.conf ]] || return 0
   renew_certificates $(($(date +%s) + 30 * 24 * 3600))
   renew_kubelet_certificate
+  if api_server_must_restart; then end_containers kube-apiserver; fi
   restart_with_renewed_certificates
 }

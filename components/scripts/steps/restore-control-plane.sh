@@ -35,6 +35,7 @@ restore() {
     die "the Kubernetes API does not answer through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, and journalctl -u kubelet on this host"
   record_settings
+  update_kubeadm_rbac
   accept_replaced_machines
 }
 

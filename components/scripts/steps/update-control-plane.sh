@@ -27,6 +27,7 @@ main() {
   return_to_etcd
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
   render_manifests
+  update_kubeadm_rbac
   add_certificate_names
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
@@ -38,6 +39,7 @@ main() {
   restart_with_renewed_certificates "${RESTARTED[@]}"
   # kubeadm's own record: nodes that join later read it.
   upload_config kubeadm
+  [[ $version == "$KUBERNETES_VERSION" ]] || use_own_api_server
   update_kubelet_and_record
   rm -rf "$RENDERED" "$SETTINGS_FILE"
 }
@@ -113,7 +115,7 @@ update_static_pods() {
   local name changed=()
   RESTARTED=()
   for name in "${STATIC_PODS[@]}"; do
-    if has_changed "$name"; then changed+=("$name"); fi
+    if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
   if ((${#changed[@]} > 0)); then
@@ -155,10 +157,10 @@ replace_static_pods() {
 # prepare_restart NAME...: the API and etcd must go on without this host.
 prepare_restart() {
   local others
-  if [[ $ETCD_TOPOLOGY == stacked && $(recorded_version) != "$KUBERNETES_VERSION" ]]; then
-    # Only the first control plane finds the old version in this record.
+  # Only the first control plane finds the old versions in kubeadm's record.
+  if [[ $ETCD_TOPOLOGY == stacked ]] && { [[ $(recorded_version) != "$KUBERNETES_VERSION" ]] || etcd_release_changes; }; then
     find_stacked_etcd
-    snapshot_before "the upgrade to $KUBERNETES_VERSION"
+    snapshot_before "the upgrade"
   fi
   others=$(other_control_planes)
   if [[ -z $others ]]; then

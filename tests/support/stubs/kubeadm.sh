@@ -90,9 +90,10 @@ case "$*" in
     for name in kube-apiserver kube-controller-manager kube-scheduler kube-proxy; do
       echo "${registry:-registry.k8s.io}/$name:$version"
     done
+    tag=$(sed -n 's/^    imageTag: //p' <<<"$config")
     # Only there CoreDNS has a separate folder.
     if [[ -z $registry ]]; then dns=coredns/coredns; else dns=coredns; fi
-    printf "${registry:-registry.k8s.io}/%s\n" "$dns:v1.14.6" pause:3.10.2 etcd:3.7.0-0
+    printf "${registry:-registry.k8s.io}/%s\n" "$dns:v1.14.6" pause:3.10.2 "etcd:${tag:-3.7.0-0}"
     ;;
   *)
     echo "unexpected call: kubeadm $*" >&2

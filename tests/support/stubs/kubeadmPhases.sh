@@ -5,6 +5,8 @@
 #   /cluster/kube-proxy        the DaemonSet's template. Another one restarts kube-proxy, which /cluster/kube-proxy-restarts records
 #   /cluster/certificates      a line `NAME EXPIRY missing|external|local` for each certificate of this host
 #   /cluster/kubeadm-rejects   the configuration is wrong, with this text
+#   /cluster/tokens            the bootstrap tokens that were asked for
+#   /host/kubeadm-version      its own; v1.37.2 by default
 #   /host/old-kubeadm          it renders into new folders, as up to 1.31
 # Rendered manifests have what the steps read and compare: image, arguments, and where the kubelet checks the component.
 set -euo pipefail
@@ -63,7 +65,8 @@ case "$*" in
     reject_configuration
     version=$(document ClusterConfiguration | sed -n 's/^kubernetesVersion: //p')
     servers=$(document ClusterConfiguration | sed -n 's/^ *- \(https:.*:2379\)$/\1/p' | paste -sd,)
-    render apiServer kube-apiserver "kube-apiserver:$version" --etcd-servers="${servers:-https://127.0.0.1:2379}"
+    address=$(document InitConfiguration | sed -n 's/^ *advertiseAddress: //p')
+    render apiServer kube-apiserver "kube-apiserver:$version" --advertise-address="$address" --etcd-servers="${servers:-https://127.0.0.1:2379}"
     render controllerManager kube-controller-manager "kube-controller-manager:$version"
     render scheduler kube-scheduler "kube-scheduler:$version"
     ;;
@@ -86,11 +89,13 @@ case "$*" in
     done
     mkdir -p "$folder"
     printf '[req]\ndistinguished_name=name\n[name]\n' >/tmp/openssl.cnf
-    openssl req -config /tmp/openssl.cnf -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kube-apiserver \
+    openssl req -config /tmp/openssl.cnf -x509 -days 365 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kube-apiserver \
       -addext "subjectAltName=$alternative" -keyout "$folder/apiserver.key" -out "$folder/apiserver.crt" 2>/dev/null
     ;;
   'init phase upload-config kubeadm --config '*) document ClusterConfiguration >/cluster/kubeadm-config ;;
   'init phase upload-config kubelet --config '*) document KubeletConfiguration >/cluster/kubelet-config ;;
+  'version -o short') cat /host/kubeadm-version 2>/dev/null || echo v1.37.2 ;;
+  'init phase bootstrap-token --skip-token-print --config '*) sed -n 's/^bootstrapTokens: //p' >>/cluster/tokens ;;
   'init phase addon kube-proxy --config '*)
     text=$(cat)
     config=- document KubeProxyConfiguration <<<"$text" >/cluster/kube-proxy-config
