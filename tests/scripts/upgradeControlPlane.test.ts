@@ -73,6 +73,14 @@ describe("a new version", () => {
     expect(host.read("/tmp/at-restart")).toBe(`    server: https://${addressOf("cp1")}:6443\n`);
   });
 
+  it("of the kubelet may restart the static pods: they must work before the next control plane's turn", () => {
+    begin("cp1");
+    host.extendStub("kubeadm", `[[ $* != *--skip-phases=* ]] || rm /etcd/up/${addressOf("cp1")}`);
+    const { code, stderr } = host.update(patch);
+    expect(code).toBe(1);
+    expect(stderr).toContain("etcd does not work with the new kubelet");
+  });
+
   it("of kubeadm brings its roles and bindings, once, also where the upgrade is over", () => {
     const token = "[{ ttl: 1s }]\n";
     begin("cp1");

@@ -41,6 +41,9 @@ main() {
   upload_config kubeadm
   [[ $version == "$KUBERNETES_VERSION" ]] || use_own_api_server
   update_kubelet_and_record
+  # A new kubelet may restart all containers, as that of 1.31 does.
+  [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
+    die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
   rm -rf "$RENDERED" "$SETTINGS_FILE"
 }
 
