@@ -92,8 +92,13 @@ function criToolsPackage(context: BuildContext): Package {
     name: "cri-tools",
     version: versions.criTools,
     description: "Command-line utility for interacting with a container runtime",
-    files: (root) =>
-      install(path.join(context.of(criTools), "crictl"), path.join(root, "usr/bin/crictl"), 0o755),
+    files(root) {
+      install(path.join(context.of(criTools), "crictl"), path.join(root, "usr/bin/crictl"), 0o755);
+      // Without this file crictl prints a warning, whose words `kubeadm reset` takes for the IDs of pods.
+      mkdirSync(path.join(root, "etc"));
+      const endpoint = "runtime-endpoint: unix:///run/containerd/containerd.sock\n";
+      writeFileSync(path.join(root, "etc/crictl.yaml"), endpoint);
+    },
   };
 }
 
