@@ -1,3 +1,6 @@
+import { coerce } from "semver";
+
+import { badEtcdRelease } from "./etcdReleases";
 import { valueAt } from "./fragments/tree";
 import type { HostSpec, Spec } from "./spec";
 import { dedicatedLoadBalancersOf, etcdMembersOf, hostsOf, majorityOf, nodesOf } from "./topology";
@@ -7,7 +10,7 @@ const manyNodes = 100;
 
 /** What a valid stack file could do better: each with the way to improve it. */
 export function adviceOf(spec: Spec): readonly string[] {
-  return [...zoneAdvice(spec), ...sizeAdvice(spec), ...pastedAdvice(spec)];
+  return [...zoneAdvice(spec), ...sizeAdvice(spec), ...pastedAdvice(spec), ...etcdAdvice(spec)];
 }
 
 /** About zones whose failure would stop the Kubernetes API. */
@@ -69,5 +72,16 @@ function pastedAdvice({ name, kubernetes }: Spec): readonly string[] {
           "kubernetes.kubelet.failSwapOn does not keep swap on: kubeadm-ha turns it off on all nodes.\n  fix: remove this setting",
         ]
       : []),
+  ];
+}
+
+/** About a release of stacked etcd that loses data. It is not refused, because a cluster may run it already. */
+function etcdAdvice(spec: Spec): readonly string[] {
+  const tag = valueAt(spec.kubernetes.cluster, "etcd.local.imageTag");
+  const version = typeof tag === "string" ? coerce(tag)?.version : undefined;
+  const reason = version === undefined ? undefined : badEtcdRelease(version);
+  if (reason === undefined) return [];
+  return [
+    `etcd ${version} is not safe: ${reason}.\n  fix: set kubernetes.cluster.etcd.local.imageTag to a later patch release`,
   ];
 }

@@ -60,3 +60,10 @@ it("advises dedicated etcd hosts from 100 nodes on", () => {
   expect(advice({ workers: 97 })).toEqual([expect.stringMatching(/^The cluster has 100 nodes\./)]);
   expect(advice({ workers: 97, etcd: 3 })).toEqual([]);
 });
+
+it("warns of a release of stacked etcd that loses data", () => {
+  const withTag = (imageTag: string): readonly string[] =>
+    advice({}, { kubernetes: { version: "1.37.2", cluster: { etcd: { local: { imageTag } } } } });
+  expect(withTag("3.6.2-0")).toEqual([expect.stringMatching(/^etcd 3\.6\.2 is not safe: after a/)]);
+  expect([...withTag("3.6.11-0"), ...withTag("latest")]).toEqual([]);
+});
