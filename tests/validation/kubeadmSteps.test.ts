@@ -1,0 +1,144 @@
+import path from "node:path";
+
+import { minor } from "semver";
+
+import { scriptsPath } from "../../components/remote/scripts";
+import { drainRbac } from "../../components/render/drainRbac";
+import { initConfiguration } from "../../components/render/kubeadm";
+import { ensure } from "../../lab/build/recipe";
+import { releasePrograms } from "../../lab/build/recipes/releasePrograms";
+import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
+import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { lines } from "../../lab/output";
+import { kubeadmCluster } from "../support/kubeadmCluster";
+import { RunningControlPlane } from "../support/runningControlPlane";
+import { addressOf } from "../support/runningNode";
+import { Sandbox, succeeded } from "../support/sandbox";
+
+const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
+const versions = releases.map(({ version }) => version);
+const folders = new Map<string, string>();
+let machine: Sandbox;
+
+// Hours: a build with an empty cache depends on the machine.
+const buildTime = 2 * 3600 * 1000;
+
+beforeAll(async () => {
+  const report = lines();
+  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
+  await requireGo();
+  const built = await ensure(releases.map(releasePrograms), report);
+  for (const release of releases) {
+    folders.set(release.version, path.join(built.get(releasePrograms(release).name) ?? "", "bin"));
+  }
+}, buildTime);
+
+beforeEach(() => (machine = new Sandbox()));
+afterEach(() => machine.remove());
+
+function configuration(version: string): string {
+  const cluster = kubeadmCluster({ kubernetesVersion: version });
+  return initConfiguration(cluster, { name: "cp1", address: addressOf("cp1") });
+}
+
+/** Runs bash text with the real kubeadm of a version, and with what the steps of control planes share. @returns its output. */
+function withKubeadm(version: string, text: string): string {
+  machine.mount(folders.get(version) ?? "", "/programs");
+  machine.write("/kubeadm.yaml", configuration(version));
+  const { code, stdout, stderr } = machine.bash(`PATH=/programs:$PATH; ${text}`);
+  expect(code === 0 ? "" : `${stdout}${stderr}failed`).toBe("");
+  return stdout;
+}
+
+it.each(versions)("an update renders the manifests that kubeadm %s has installed", (version) => {
+  withKubeadm(
+    version,
+    `kubeadm init phase control-plane all --config /kubeadm.yaml
+    kubeadm init phase etcd local --config /kubeadm.yaml
+    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked')
+    SETTINGS_FILE=/kubeadm.yaml render_manifests`,
+  );
+  const names = machine.list("/etc/kubernetes/manifests");
+  expect(names).toHaveLength(4);
+  for (const name of names) {
+    expect(machine.read(`/var/lib/kubeadm-ha/rendered-manifests/${name}`)).toBe(
+      machine.read(`/etc/kubernetes/manifests/${name}`),
+    );
+  }
+});
+
+describe("the phases of `kubeadm upgrade apply`", () => {
+  const upgradeNode = /^kubeadm upgrade node --skip-phases=(\S+)$/;
+  /** The calls of our upgrade that do the work of each phase. The checks of `preflight` are our own: checkUpgrade.test.ts. */
+  const ours: Readonly<Record<string, readonly RegExp[]>> = {
+    "control-plane": [/ phase control-plane all /, / phase etcd local /, / certs renew admin.conf/],
+    "upload-config/kubeadm": [/ phase upload-config kubeadm /],
+    "upload-config/kubelet": [/ phase upload-config kubelet /],
+    "kubelet-config": [upgradeNode],
+    "bootstrap-token": [/ phase bootstrap-token /],
+    "addon/coredns": [/ phase addon coredns /],
+    "addon/kube-proxy": [/ phase addon kube-proxy /],
+    "post-upgrade": [upgradeNode],
+  };
+  let calls: readonly string[];
+
+  beforeAll(() => {
+    const host = new RunningControlPlane();
+    host.download("1.37.3");
+    host.write("/cluster/coredns-image", "registry.k8s.io/coredns/coredns:v1.12.1");
+    host.cluster.setDaemon("kube-system", "kube-proxy", {});
+    host.write("/cluster/kube-proxy", "v1.37.2");
+    host.write("/cluster/kube-proxy-config", "");
+    try {
+      expect(host.update({ kubernetesVersion: "1.37.3" })).toEqual(succeeded);
+      const addons = { HOST_NAME: "cp1", CNI_MANIFEST: "", DRAIN_RBAC: drainRbac() };
+      expect(host.step("addons", { ...addons, KUBEADM_CONFIG: configuration("1.37.3") })).toEqual(
+        succeeded,
+      );
+      calls = host.calls("kubeadm");
+    } finally {
+      host.remove();
+    }
+  });
+
+  /** The phases that a command's help lists, such as `addon/coredns`, without those that only group others. */
+  function phasesOf(version: string, command: string): string[] {
+    const table = withKubeadm(version, `kubeadm ${command} --help`).split("```")[1] ?? "";
+    let parent = "";
+    const all = (table.match(/^ *\S+/gm) ?? []).map((name) =>
+      name.startsWith(" ") ? parent + name.trim() : (parent = name),
+    );
+    return all.filter((name) => !all.some((other) => other.startsWith(`${name}/`)));
+  }
+
+  // Before 1.32 the command has no phases.
+  it.each(versions.filter((one) => minor(one) >= 32))("of %s are all done", (version) => {
+    expect(phasesOf(version, "upgrade apply")).toEqual(["preflight", ...Object.keys(ours)]);
+    const skipped = calls.flatMap((call) => upgradeNode.exec(call)?.[1]?.split(",") ?? []);
+    const ofNodes = phasesOf(version, "upgrade node").filter((name) => !skipped.includes(name));
+    for (const [phase, patterns] of Object.entries(ours)) {
+      for (const pattern of patterns) expect(calls).toContainEqual(expect.stringMatching(pattern));
+      if (patterns.includes(upgradeNode)) expect(ofNodes).toContain(phase);
+    }
+  });
+});
+
+it.each(kubernetesReleases.map(({ version }) => version))(
+  "kubeadm %s lets API servers reach kubelets after our update, with a token that expires at once",
+  (version) => {
+    const log = withKubeadm(
+      version,
+      `export KUBEADM_INIT_DRYRUN_DIR=/etc/kubernetes
+      mkdir -p /etc/kubernetes
+      for phase in ca apiserver; do kubeadm init phase certs $phase --config /kubeadm.yaml; done
+      kubeadm init phase kubeconfig admin --config /kubeadm.yaml
+      cluster_record() { :; }
+      write_cluster_record() { :; }
+      run_logged() { "$@" --dry-run; }
+      KUBEADM_CONFIG=$(</kubeadm.yaml) ADMIN_CONF=/etc/kubernetes/admin.conf update_kubeadm_rbac`,
+    );
+    expect(log).toContain("name: kubeadm:apiserver-kubelet-client\n");
+    const expiry = Buffer.from(/expiration: (\S+)/.exec(log)?.[1] ?? "", "base64").toString();
+    expect(Date.parse(expiry)).toBeLessThanOrEqual(Date.now() + 1000);
+  },
+);
