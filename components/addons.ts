@@ -1,8 +1,10 @@
 import type { remote } from "@pulumi/command";
 
+import type { Spec } from "../config/spec";
 import type { ClusterInitialization } from "./clusterInitialization";
 import type { ControlPlaneNode } from "./controlPlaneNode";
 import { runStep } from "./remote/command";
+import { clusterProofParameters } from "./render/clusterProof";
 import { drainRbac } from "./render/drainRbac";
 import { initConfiguration } from "./render/kubeadm";
 
@@ -14,10 +16,12 @@ import { initConfiguration } from "./render/kubeadm";
  */
 export function installAddons(
   name: string,
+  spec: Spec,
   cluster: ClusterInitialization,
   controlPlanes: readonly ControlPlaneNode[],
 ): remote.Command {
   const { firstControlPlane: first } = cluster;
+  const { DNS_ADDRESS, DNS_DOMAIN } = clusterProofParameters(spec);
   return runStep(
     `${name}-addons`,
     "addons",
@@ -26,6 +30,8 @@ export function installAddons(
       CNI_MANIFEST: cluster.podNetwork,
       KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, first),
       DRAIN_RBAC: drainRbac(),
+      DNS_ADDRESS,
+      DNS_DOMAIN,
     },
     {
       parent: cluster,

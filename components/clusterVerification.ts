@@ -4,13 +4,13 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
-import { addressIn } from "../config/schema/values";
 import type { Spec } from "../config/spec";
 import type { ClusterNode } from "./clusterNode";
 import { parseHealth, type Health } from "./health";
 import type { ClusterInitialization } from "./clusterInitialization";
 import { runStep } from "./remote/command";
 import { outputOf } from "./remote/ownOutput";
+import { clusterProofParameters } from "./render/clusterProof";
 import { containerdConfig } from "./render/containerd";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 import { labelsOf, taintsOf } from "./render/nodeMetadata";
@@ -26,9 +26,6 @@ export interface ClusterVerificationArgs {
   /** The verification of an external etcd, which prints its members' ids; none with stacked etcd. */
   readonly etcd: remote.Command | undefined;
 }
-
-/** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
-const dnsAddressIndex = 10;
 
 /**
  * What comes after the joins: Nodes and etcd members become equal to the stack file, then the cluster is verified. The run fails if
@@ -69,16 +66,17 @@ export class ClusterVerification extends pulumi.ComponentResource {
         runsAgainFor: membership,
       },
     );
+    const { ENDPOINT, DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK } = clusterProofParameters(spec);
     const verified = runStep(
       `${name}-verify`,
       "verify",
       host.target,
       {
         KUBERNETES_VERSION: spec.kubernetes.version,
-        ENDPOINT: cluster.kubeadm.endpoint,
-        DNS_ADDRESS: addressIn(spec.network.serviceSubnet, dnsAddressIndex),
-        DNS_DOMAIN: spec.network.dnsDomain,
-        POD_NETWORK: spec.network.cni.plugin === "none" ? "none" : "verify",
+        ENDPOINT,
+        DNS_ADDRESS,
+        DNS_DOMAIN,
+        POD_NETWORK,
         NODES: pulumi.concat(
           ...nodes.map(
             ({ host: { name: node, address, role, mode }, uid }) =>

@@ -5,6 +5,7 @@ import type { Spec } from "../config/spec";
 import type { EtcdCluster } from "./etcdCluster";
 import type { Host } from "./hosts/host";
 import { runStep } from "./remote/command";
+import { containerdConfig } from "./render/containerd";
 import { apiServerNames, type KubeadmCluster } from "./render/kubeadmCluster";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 
@@ -59,6 +60,7 @@ export function updateControlPlanes(
         parent,
         runsAgainFor: {
           FILES: args.shownFiles,
+          CONTAINERD_CONFIG: containerdConfig(spec.containerd.settings),
           // Members that joined in a failed run change nothing else here if they have left the stack file again.
           REMOVED: etcd?.membersRemoved ?? "",
         },

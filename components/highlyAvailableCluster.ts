@@ -118,7 +118,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
       const args = { spec: node, host: hosts.get(node), cluster, previous };
       controlPlanes.push(new ControlPlaneNode(args, parent));
     }
-    const addons = installAddons(name, cluster, controlPlanes);
+    const addons = installAddons(name, spec, cluster, controlPlanes);
     const { kubernetes } = spec;
     const workers = await inBatches(
       spec.workers,
@@ -129,6 +129,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
           host: hosts.get(node),
           cluster,
           kubernetes,
+          containerd: spec.containerd,
           addons,
           updatesAfter,
         };

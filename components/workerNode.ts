@@ -4,12 +4,14 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Spec } from "../config/spec";
 import { ClusterNode, type ClusterNodeArgs } from "./clusterNode";
 import { runStep } from "./remote/command";
-import { kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
+import { containerdConfig } from "./render/containerd";
+import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
 import { yamlDocument } from "./render/yaml";
 
 /** What a {@link WorkerNode} needs. */
 export interface WorkerArgs extends ClusterNodeArgs {
   readonly kubernetes: Spec["kubernetes"];
+  readonly containerd: Spec["containerd"];
   /** See `installAddons`. */
   readonly addons: remote.Command;
   /** The worker whose update must have ended before that of this one begins. */
@@ -18,11 +20,11 @@ export interface WorkerArgs extends ClusterNodeArgs {
 
 /** A worker: it joins as soon as the control planes are up to date, at the same time as all others. */
 export class WorkerNode extends ClusterNode {
-  /** Its kubelet has the version and the settings of the stack file. */
+  /** Its kubelet and containerd have the version and the settings of the stack file. */
   readonly updated: remote.Command;
 
   constructor(args: WorkerArgs, opts: pulumi.ComponentResourceOptions) {
-    const { host, cluster, kubernetes, addons, updatesAfter } = args;
+    const { host, cluster, kubernetes, containerd, addons, updatesAfter } = args;
     host.installCertificates("certificates-worker", cluster.workerCertificates, {
       // The host may have to join again.
       runsAgainFor: { RESTORED: cluster.restoreId },
@@ -41,8 +43,12 @@ export class WorkerNode extends ClusterNode {
       },
       {
         parent: this,
-        // The settings themselves are in the cluster.
-        runsAgainFor: { KUBELET_CONFIG: yamlDocument(kubeletConfiguration(kubernetes.kubelet)) },
+        // The kubelet's settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
+        runsAgainFor: {
+          KUBELET_CONFIG: yamlDocument(kubeletConfiguration(kubernetes.kubelet)),
+          CONTAINERD_CONFIG: containerdConfig(containerd.settings),
+          IMAGES: imagesConfiguration(kubernetes.version, kubernetes.cluster),
+        },
         dependsOn: [this.joined, addons, updatesAfter?.updated],
       },
     );

@@ -65,7 +65,7 @@ export class Hosts {
       { parent, dependsOn: results.apply(() => preflights), ignoreChanges: ["*"] },
     );
 
-    // In a cluster that exists, one node shows first whether its containerd works with new settings.
+    // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
     const first = hosts.filter((host) => host.name === firstName && host.wasPrepared);
     const tried = first.map((host) => host.prepare(ready));

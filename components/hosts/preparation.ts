@@ -50,8 +50,8 @@ const nodePackages = [
 const rolePackages: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": [],
   etcd: ["ca-certificates", "curl", "jq", "openssl"],
-  // `host` asks the cluster's DNS, and `npm run drill` disconnects a control plane with nftables.
-  "control-plane": [...nodePackages, "bind9-host", "nftables"],
+  // `host` and `ping` test the cluster's network, and `npm run drill` disconnects a control plane with nftables.
+  "control-plane": [...nodePackages, "bind9-host", "iputils-ping", "nftables"],
   worker: nodePackages,
 };
 const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "socat"];

@@ -53,6 +53,8 @@ export interface KubernetesSteps {
     /** kubeadm's complete configuration. */
     KUBEADM_CONFIG: string;
     DRAIN_RBAC: string;
+    DNS_ADDRESS: string;
+    DNS_DOMAIN: string;
   };
   "check-members": {
     HOST_NAME: string;

@@ -74,6 +74,15 @@ export interface OperationSteps {
     /** Empty without one. */
     VIRTUAL_IP: string;
   };
+  /** See `clusterProofParameters`. */
+  probe: {
+    HOST_NAME: string;
+    ENDPOINT: string;
+    DNS_ADDRESS: string;
+    DNS_DOMAIN: string;
+    POD_NETWORK: "verify" | "none";
+    NODE_NAMES: string;
+  };
   "begin-drill": {
     HOST_NAME: string;
     ACTION: "kill" | "stop" | "isolate";

@@ -18,8 +18,9 @@ const ofEveryNode = [
   "certificates",
   "node",
   "drain",
-  "update-kubelet",
+  "kubelet",
 ];
+const ofNodeUpdates = ["update-node", "former-node", "node-proof"];
 /** What hosts that may have an etcd member have, stacked or external. */
 const ofEtcdMembers = [
   ...["ports", "members", "etcdctl", "versions"],
@@ -34,10 +35,11 @@ const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
     ...[...ofEveryHost, ...ofEtcdMembers, ...ofEveryNode, "cluster", "check-upgrade"],
     ...["control-plane-files", "former-manifests", "etcd-programs"],
     ...["join-control-plane", "static-pods", "kubeadm-certificates", "kubeadm-upgrade"],
+    ...[...ofNodeUpdates, "cluster-proof", "control-plane-proof", "first-node"],
     // It may have been a load balancer in a first run that failed.
     ...["teardown-load-balancer", "teardown-node", "teardown-control-plane"],
   ],
-  worker: [...ofEveryHost, ...ofEveryNode, "worker", "teardown-node"],
+  worker: [...ofEveryHost, ...ofEveryNode, ...ofNodeUpdates, "ports", "worker", "teardown-node"],
 };
 
 /** Steps for backups of etcd, and those that restore one. The last four are run by `npm run backup`. */
@@ -81,7 +83,7 @@ const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
     ...(["prepare-node", "certificates-control-plane", "join", "teardown"] as const),
     ...statusAndDrillSteps,
     ...(["update-control-plane", "renew-certificates"] as const),
-    ...(["init", "check-members", "addons", "reconcile-members", "verify"] as const),
+    ...(["init", "check-members", "addons", "reconcile-members", "verify", "probe"] as const),
     "restore-control-plane",
     ...backupSteps,
     "write-metrics",

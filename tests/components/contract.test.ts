@@ -7,17 +7,21 @@ const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worke
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
-  "prepare-node": ["update-kubelet", "containerd"],
+  "prepare-node": ["kubelet", "containerd"],
   join: ["join-control-plane"],
   "check-members": ["check-upgrade"],
   "update-control-plane": [
     "kubeadm-certificates",
     "join-control-plane",
-    "update-kubelet",
+    "update-node",
+    "kubelet",
     "drain",
     "former-manifests",
   ],
-  "update-worker": ["update-kubelet", "drain"],
+  "update-worker": ["update-node", "kubelet", "drain"],
+  addons: ["cluster-proof"],
+  verify: ["cluster-proof"],
+  probe: ["cluster-proof"],
   "reconcile-members": ["drain"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
   preflight: ["peers", "preflight-warnings"],
@@ -41,6 +45,8 @@ it("reads the types as they are, intersections too", () => {
     "CNI_MANIFEST",
     "KUBEADM_CONFIG",
     "DRAIN_RBAC",
+    "DNS_ADDRESS",
+    "DNS_DOMAIN",
   ]);
   expect(typed.get("prepare-load-balancer")).toEqual(
     expect.arrayContaining(["APT_SOURCE", "PACKAGES"]),

@@ -81,11 +81,12 @@ describe("a change in the stack file", () => {
     );
   });
 
-  it("of containerd's settings prepares all nodes, and verifies them", async () => {
+  it("of containerd's settings prepares all nodes, updates them in turn, and verifies them", async () => {
     const containerd = { settings: { max_concurrent_downloads: 5 } };
     const after = await plan(stackFile(shape, { ...agent, kubernetes: { version }, containerd }));
     expect(changedCommands(before, after).sort()).toEqual([
-      ...["cp1-prepare", "cp2-prepare", "verify", "w1-prepare"],
+      ...["cp1-prepare", "cp1-update", "cp2-prepare", "cp2-update"],
+      ...["verify", "w1-prepare", "w1-update"],
     ]);
   });
 

@@ -28,10 +28,12 @@ function install(
     CNI_MANIFEST: manifest,
     KUBEADM_CONFIG: initConfiguration(settings, { name: "cp1", address: addressOf("cp1") }),
     DRAIN_RBAC: drainRbac(),
+    DNS_ADDRESS: "127.0.0.10",
+    DNS_DOMAIN: "cluster.local",
   });
 }
 const addons = (): string[] =>
-  host.calls("kubeadm").flatMap((call) => /phase addon (\S+)/.exec(call)?.[1] ?? []);
+  host.calls("kubeadm").flatMap((call) => /phase addon (\S+) --config/.exec(call)?.[1] ?? []);
 
 it("lets kubelets drain their own nodes", () => {
   expect(install()).toEqual(succeeded);
@@ -52,15 +54,77 @@ describe("the pod network", () => {
     const { code, stderr } = install({}, calico);
     expect(code).toBe(1);
     expect(stderr).toContain(
-      "cp1: addons: flannel is the cluster's pod network, and the stack file has another one\n",
+      "cp1: addons: flannel is the cluster's pod network, and the stack file has another one, or none\n",
     );
     expect(stderr).toContain("`kubectl delete namespace kube-flannel`");
     expect(host.cluster.applied()).not.toContain("calico");
   });
+
+  it("cannot leave the stack file while our flannel runs; the user's own may run", () => {
+    host.cluster.setDaemon("kube-flannel", "kube-flannel-ds", {});
+    expect(install()).toEqual(succeeded);
+    host.write("/cluster/annotations", '{"kubeadm-ha/configuration":"1"}');
+    expect(install().stderr).toContain("flannel is the cluster's pod network");
+  });
+});
+
+describe("new settings of a DaemonSet", () => {
+  const network = (image: string): string =>
+    `{"kind":"DaemonSet","metadata":{"namespace":"net","name":"cni"},"spec":{"template":{"image":"${image}"}}}\n`;
+  const deletions = (): string[] =>
+    host.calls("kubectl").filter((call) => / delete pod /.test(call));
+  /** Whether the other nodes were let go with this image. */
+  const reachedOthers = (image: string): boolean => host.cluster.applied().includes(network(image));
+  beforeEach(() => {
+    expect(install({}, network("v1"))).toEqual(succeeded);
+    host.forget();
+  });
+
+  it("restart nothing if they are the same", () => {
+    expect(install({}, network("v1"))).toEqual(succeeded);
+    expect(deletions()).toEqual([]);
+    expect(host.read("/cluster/objects")).toBe(network("v1"));
+  });
+
+  it("are tried on this node while the others wait, and then reach all", () => {
+    expect(install({}, network("v2"))).toEqual(succeeded);
+    expect(deletions()).toHaveLength(1);
+    expect(host.read("/cluster/daemon")).toMatch(/"v2".*"OnDelete"/);
+    expect(host.read("/cluster/objects")).toBe(network("v2"));
+  });
+
+  it.each([
+    ["broken", "the pod cni-x does not stay up: E1226 no such mode"],
+    ["useless", "a new Service cannot be reached from cp1"],
+  ])("that are %s are taken back, and reach no other node", (image, error) => {
+    const { code, stderr } = install({}, network(image));
+    expect(code).toBe(1);
+    expect(stderr).toContain(
+      `cp1: addons: pod-network does not work with the new settings: ${error}`,
+    );
+    expect(stderr).toContain("this node has its former settings back");
+    expect(host.read("/cluster/daemon")).toContain('"v1"');
+    expect(host.read("/cluster/objects")).not.toContain("OnDelete");
+    expect(reachedOthers(image)).toBe(false);
+  });
+
+  it("are taken back by the next run if this one was killed", () => {
+    host.killAfter("kubectl", " delete pod ");
+    expect(install({}, network("broken")).code).toBe(137);
+    expect(install({}, network("broken")).code).toBe(1);
+    expect(host.read("/cluster/daemon")).toContain('"v1"');
+  });
+
+  it("may repair a network that one node alone cannot repair", () => {
+    host.cluster.breaks("services-cp1");
+    expect(install({}, network("v2"))).toEqual(succeeded);
+    expect(reachedOthers("v2")).toBe(true);
+  });
 });
 
 it("updates the other nodes while one is down", () => {
-  const patches = (): string[] => host.calls("kubectl").filter((call) => call.includes(" patch "));
+  const patches = (): string[] =>
+    host.calls("kubectl").filter((call) => call.includes(" patch daemonset "));
   host.cluster.setDaemon("kube-flannel", "kube-flannel-ds", {});
   expect(install({}, flannel)).toEqual(succeeded);
   expect(patches()).toEqual([]);
@@ -112,6 +176,18 @@ describe("kube-proxy", () => {
   it("gets a new version, which restarts it once", () => {
     expect(install({ version: "1.37.3" })).toEqual(succeeded);
     expect(restarts()).toBe(1);
+  });
+
+  it("keeps its settings on all nodes if the first does not work with new ones", () => {
+    const current = {
+      kind: "DaemonSet",
+      metadata: { namespace: "kube-system", name: "kube-proxy" },
+    };
+    host.write("/cluster/objects", JSON.stringify(current));
+    const { stderr } = install({ kubeProxy: { mode: "broken" } });
+    expect(stderr).toMatch(/kube-proxy does not work with the new settings: .* E1226 no such mode/);
+    expect(addons()).toEqual([]);
+    expect(restarts()).toBe(0);
   });
 
   it("is not installed where the pod network replaces it", () => {

@@ -51,6 +51,28 @@ describe("settings that a component does not work with", () => {
     expect(host.update(bad).stderr).toContain("with the new settings: E1218 no such folder");
   });
 
+  it.each([
+    ["scheduler", "idle", "kube-scheduler", "the scheduler places no new pod"],
+    [
+      "controllerManager",
+      "idle",
+      "kube-controller-manager",
+      "the controller manager creates no pod",
+    ],
+    ["scheduler", "flaps", "kube-scheduler", "it does not stay up"],
+  ])("are also those with which it answers: %s --%s", (part, flag, name, error) => {
+    const before = host.manifest(name);
+    const { stderr } = host.update(argument(part, flag, "true"));
+    expect(stderr).toContain(`${name} does not work with the new settings: ${error}`);
+    expect(host.manifest(name)).toBe(before);
+    expectNothingLeft();
+  });
+
+  it("are not assumed in a cluster that did not work before: they may be its repair", () => {
+    host.cluster.breaks("scheduler");
+    expect(host.update(good)).toEqual(succeeded);
+  });
+
   it("take the others with them: all that have changed go back together", () => {
     const { cluster: scheduler } = good;
     const { cluster: etcd } = argument("etcd", "broken", "bad value");
@@ -91,7 +113,7 @@ describe("the kubelet", () => {
     const { code, stderr } = host.update({ kubelet: { broken: "maxPods is negative" } });
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /^cp1: .*: the kubelet does not work with the new settings: E1218 maxPods is negative\n.*\n$/,
+      /^cp1: .*: the node does not work with the new settings: kubelet does not stay up: E1218 maxPods is negative\n.*\n$/,
     );
     expect(host.read("/var/lib/kubelet/config.yaml")).toBe(before);
     expect(recorded()).toBe(before);

@@ -2,6 +2,7 @@ import type { StepParameters } from "../../components/remote/steps";
 import type { Role } from "../../config/topology";
 import { FakeCluster } from "../support/fakeCluster";
 import { FakeEtcd } from "../support/fakeEtcd";
+import { makeProvable } from "../support/provableHost";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
 const addresses = { cp1: "192.168.1.21", cp2: "192.168.1.22", cp3: "192.168.1.23" };
@@ -29,7 +30,10 @@ beforeEach(() => {
   for (const name of ["kube-controller-manager", "kube-scheduler"]) {
     machine.write(`/etc/kubernetes/manifests/${name}.yaml`, "");
   }
-  for (const name of ["systemctl", "systemd-run", "ctr", "dpkg-query"]) machine.stub(name);
+  for (const name of ["systemd-run", "ctr", "dpkg-query"]) machine.stub(name);
+  machine.stub("systemctl", "[[ $1 != show ]] || echo ActiveState=active");
+  machine.stub("journalctl");
+  makeProvable(machine);
   machine.write("/boot/vmlinuz-old", "");
   // Kernels were installed in the past, unless a test says so.
   machine.proc("stat", "cpu 1 2\nbtime 9999999999\n");
@@ -102,6 +106,16 @@ describe("a control plane", () => {
     ["API server", () => cluster.answers(`${addresses.cp1}:6443`, 500), "kube-apiserver does not"],
     ["scheduler", () => cluster.stopsAnswering("127.0.0.1:10259"), "kube-scheduler does not work"],
     ["node", () => cluster.addNode("cp1", { ready: "False" }), "its node is not Ready"],
+    [
+      "pod network",
+      () => machine.write("/host/containerd", "no_network"),
+      "a new pod does not start",
+    ],
+    [
+      "containerd",
+      () => machine.stub("systemctl", "[[ $1 != show ]] || echo ActiveState=activating"),
+      "containerd does not stay up",
+    ],
   ])("whose %s does not work again stays out of service", (_, fail, message) => {
     begin();
     reboot();

@@ -34,6 +34,19 @@ describe("containerd", () => {
     expect(restarts()).toBe(1);
   });
 
+  it("of a member keeps its settings until the node's turn, unless they return before", () => {
+    const wanted = "/var/lib/kubeadm-ha/containerd-wanted.toml";
+    host.prepare();
+    host.write("/var/lib/kubeadm-ha/joined", "c1\n");
+    host.forget();
+    const before = host.read(file);
+    const CONTAINERD_CONFIG = containerdConfig({ stream_idle_timeout: "1h" });
+    expect(host.prepare({ CONTAINERD_CONFIG })).toEqual(succeeded);
+    expect(host.read(wanted)).toContain('stream_idle_timeout = "1h"');
+    expect(host.prepare()).toEqual(succeeded);
+    expect([host.read(file), host.has(wanted), restarts()]).toEqual([before, false, 0]);
+  });
+
   it("has its former configuration kept for the teardown", () => {
     host.write(file, "# the user's own\n");
     host.prepare();

@@ -27,16 +27,50 @@ describe("the kubelet's settings", () => {
     expect(host.list("/etc/kubernetes/tmp")).toEqual([]);
   });
 
-  it("that it does not work with are replaced by the former ones; the message has its own error", () => {
-    host.write("/cluster/kubelet-config", "broken: invalid configuration: maxPods\n");
+  it.each([
+    ["broken: invalid maxPods", "kubelet does not stay up: E1218 invalid maxPods"],
+    ["late: it has ended", "kubelet does not stay up: E1218 it has ended"],
+    [
+      "pressure: kubelet has disk pressure",
+      "takes no new pods: DiskPressure=True (kubelet has disk",
+    ],
+    ["unreachable: tls: internal error", "does not reach the kubelet: tls: internal error"],
+    ["maxPods: 1", "no room for another pod"],
+  ])("that the node does not work with are replaced by the former ones: %s", (setting, error) => {
+    host.write("/cluster/kubelet-config", `${setting}\n`);
     const { code, stderr } = update();
     expect(code).toBe(1);
-    expect(stderr).toBe(
-      "w1: update-worker: the kubelet does not work with the new settings: E1218 invalid configuration: maxPods\n" +
-        "  fix: correct kubernetes.kubelet or kubernetes.kubeletArguments in the stack file, then run `pulumi up` again; this node has its former settings back\n",
-    );
+    expect(stderr).toMatch(/^w1: update-worker: the node does not work with the new settings: /);
+    expect(stderr).toContain(error);
+    expect(stderr).toContain("this node has its former settings back");
     expect(host.read(config)).toBe("cgroupDriver: systemd\n");
     expect(host.kubeletRestarts()).toBe(2);
+    expect(host.has("/etc/kubernetes/manifests/kubeadm-ha-probe.yaml")).toBe(false);
+  });
+
+  it("are taken back if the kubelet ends pods that ran, and not for those that had failed before", () => {
+    host.write("/cluster/own-pods", "Failed shop/old OutOfcpu\n");
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    expect(update()).toEqual(succeeded);
+    host.write("/cluster/kubelet-config", "maxPods: 300\n");
+    host.extendStub(
+      "systemctl",
+      "[[ $1 != restart ]] || echo 'Failed shop/db OutOfcpu' >/cluster/own-pods",
+    );
+    expect(update().stderr).toContain("has ended a pod that ran before: shop/db OutOfcpu\n  fix");
+  });
+
+  it("reach a node that was full before, where a test pod would displace one of the user's", () => {
+    host.write("/host/kubelet", "maxPods: 1\n");
+    host.write("/cluster/kubelet-config", "maxPods: 1\nother: 1\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.has("/etc/kubernetes/manifests")).toBe(false);
+  });
+
+  it("say so if the node does not work with the former ones either", () => {
+    host.write(config, "broken: the disk has failed\n");
+    host.write("/cluster/kubelet-config", "broken: too\n");
+    expect(update().stderr).toMatch(/E1218 too\n.*nor with its former .*the disk has failed/);
   });
 
   it("reach it in the next run if this one was killed before the restart", () => {
@@ -48,6 +82,68 @@ describe("the kubelet's settings", () => {
     expect(host.kubeletRestarts()).toBe(1);
     expect(update()).toEqual(succeeded);
     expect(host.kubeletRestarts()).toBe(1);
+  });
+});
+
+describe("another policy of the CPU manager", () => {
+  const policy = "cpuManagerPolicy: static\n";
+  const checkpoint = (): string | undefined => host.read("/var/lib/kubelet/cpu_manager_state");
+
+  it("drains the node with a kubelet that runs, and starts without the checkpoint", () => {
+    host.extendStub("kubectl", '[[ $* != *" drain "* || ! -e /host/crashes ]] || exit 1');
+    host.write("/cluster/kubelet-config", policy);
+    expect(update()).toEqual(succeeded);
+    expect(drains()).toHaveLength(1);
+    expect([host.read(config), checkpoint(), host.isCordoned()]).toEqual([
+      policy,
+      "static\n",
+      false,
+    ]);
+  });
+
+  it("is taken back with its checkpoint if the node does not work then", () => {
+    host.write("/cluster/kubelet-config", `${policy}late: it has ended\n`);
+    expect(update().stderr).toMatch(/E1218 it has ended\n.*former settings back/);
+    expect([checkpoint(), host.isCordoned(), host.has("/host/crashes")]).toEqual([
+      "\n",
+      false,
+      false,
+    ]);
+  });
+
+  it("leaves the node working as it was if it cannot be drained", () => {
+    host.write("/cluster/nodes/w1/undrainable", "");
+    host.write("/cluster/kubelet-config", policy);
+    expect(update().stderr).toContain("w1 could not be drained");
+    expect([checkpoint(), host.isCordoned(), host.has("/host/crashes")]).toEqual([
+      "\n",
+      false,
+      false,
+    ]);
+  });
+});
+
+describe("containerd's settings", () => {
+  const wanted = "/var/lib/kubeadm-ha/containerd-wanted.toml";
+  const file = "/etc/containerd/config.toml";
+
+  it("restart it once, and it is not restarted for those of the kubelet", () => {
+    host.write(wanted, "other = 1\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.read("/host/containerd")).toBe("other = 1\n");
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.calls().filter((call) => call === "systemctl restart containerd")).toHaveLength(1);
+  });
+
+  it.each([
+    ["broken", "containerd does not serve the kubelet"],
+    ["no_network", "a new pod does not start"],
+  ])("that the node does not work with are replaced by the former ones: %s", (setting, error) => {
+    const before = host.read(file);
+    host.write(wanted, `${setting} = true\n`);
+    expect(update().stderr).toMatch(new RegExp(`${error}.*\n.*former settings back`));
+    expect([host.read(file), host.read("/host/containerd")]).toEqual([before, before]);
   });
 });
 
@@ -107,9 +203,36 @@ describe("a new version of the kubelet", () => {
   it("that does not start is reported with its own error", () => {
     host.download("1.37.3");
     host.write("/cluster/kubelet-config", "broken: unknown flag\n");
-    expect(update("1.37.3").stderr).toContain(
-      "the kubelet 1.37.3 does not work: E1218 unknown flag",
+    expect(update("1.37.3").stderr).toMatch(/with the kubelet 1.37.3: .* E1218 unknown flag\n/);
+  });
+
+  it.each(["1.37.2", "1.37.14"])(
+    "that does not work gives way to the former one, and that to %s",
+    (next) => {
+      host.download("1.37.13");
+      expect(update("1.37.13").stderr).toContain("this node has its former settings back");
+      expect([host.version(), host.has("/host/crashes")]).toEqual(["v1.37.2", false]);
+      host.delete("/var/lib/kubeadm-ha/kubelet-packages");
+      host.download(next);
+      expect(update(next)).toEqual(succeeded);
+      expect([host.version(), host.read("/host/packages/kubelet")]).toEqual([
+        `v${next}`,
+        `${next}\n`,
+      ]);
+      expect(host.list("/etc/systemd/system/kubelet.service.d")).toEqual([]);
+    },
+  );
+
+  it("loses the flag that only kubeadm 1.35 would remove", () => {
+    const flags = "/var/lib/kubelet/kubeadm-flags.env";
+    host.cluster.addNode("w1", { version: "1.34.3" });
+    host.write(
+      flags,
+      'KUBELET_KUBEADM_ARGS="--node-ip=192.168.1.101 --pod-infra-container-image=r/pause:3.10"\n',
     );
+    host.download("1.37.3");
+    expect(update("1.37.3")).toEqual(succeeded);
+    expect(host.read(flags)).toBe('KUBELET_KUBEADM_ARGS="--node-ip=192.168.1.101"\n');
   });
 });
 

@@ -1,5 +1,5 @@
 import type { StepParameters } from "../../components/remote/steps";
-import { dns, endpoint, VerifiedCluster } from "../support/verifiedCluster";
+import { endpoint, VerifiedCluster } from "../support/verifiedCluster";
 
 let host: VerifiedCluster;
 beforeEach(() => (host = new VerifiedCluster()));
@@ -27,13 +27,12 @@ it("prints a summary of a cluster that works, with the time", () => {
   expect(verifiedAt).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
   expect(Date.parse(verifiedAt)).toBeGreaterThan(begin - 1000);
   expect(Date.parse(verifiedAt)).toBeLessThanOrEqual(Date.now());
-  expect(host.cluster.applied()).toContain('image: "registry/pause:3.10.2"');
 });
 
-it("verifies no nodes and pods if the stack has no pod network", () => {
+it("starts no pods if the stack has no pod network", () => {
   host.cluster.addNode("w1", { ready: "False" });
   host.stopDns();
-  host.setPods([]);
+  host.write("/cluster/probes", "cp1\ncp2\ncp3\nw1\n");
   const { code, stdout } = host.verify({ POD_NETWORK: "none" });
   expect(code).toBe(0);
   expect(JSON.parse(stdout)).toMatchObject({ nodes: 4, podNetwork: false });
@@ -74,7 +73,7 @@ describe("an API that fails during the verification", () => {
       `if [[ $* == *"${request}"* ]]; then echo EOF >/cluster/down; rm -f /cluster/api/${endpoint}; fi`,
     );
 
-  it.each(["wait --for", "desiredNumberScheduled", "status.phase=Running"])(
+  it.each(["wait --for", "desiredNumberScheduled", "-l run="])(
     "is reported, and not what the step has waited for: %s",
     (request) => {
       failsAt(request);
@@ -119,34 +118,24 @@ describe("stacked etcd", () => {
   });
 });
 
-describe("a pod", () => {
-  it("must run on every node", () => {
-    host.write("/cluster/probes", "cp1 127.0.0.1\ncp2 127.0.0.1\ncp3 127.0.0.1\nw1 \n");
-    expect(failure()).toContain(
-      "a pod cannot start on every node:\n    cp1 Running\n    cp2 Running\n    cp3 Running\n    w1 Failed Evicted\n",
-    );
-  });
-
-  it("must be reachable on every node", () => {
-    host.setPods(["cp1", "cp2", "cp3", "w1"], "192.0.2.1");
-    // Its packets are dropped, as by a firewall between the hosts.
-    host.extendStub("timeout", "[[ $* != *192.0.2.1* ]] || exit 124");
-    expect(failure()).toContain("the pod 192.0.2.1 on cp1 cannot be reached from cp1\n");
-  });
+it("fails if the cluster does not work", () => {
+  host.cluster.breaks("scheduler");
+  expect(failure()).toContain("cp1: verify: the scheduler places no new pod\n");
+  expect(failure({ POD_NETWORK: "none" })).toContain("the scheduler places no new pod\n");
 });
 
-describe("the cluster's DNS", () => {
-  it("is asked for the API's name", () => {
-    host.verify();
-    expect(host.calls("host")).toEqual([
-      `host -t A -W 2 kubernetes.default.svc.cluster.local. ${dns}`,
-    ]);
-  });
+it("reports one API server that a kubelet refuses, even if the load balancer uses others", () => {
+  host.cluster.breaks("server-192.168.1.23:6443", "Forbidden (user=kube-apiserver-kubelet-client)");
+  expect(failure()).toMatch(/^cp1: verify: through cp3: .* kubelet on cp3: Forbidden/);
+});
 
-  it("must resolve it", () => {
-    host.stopDns();
-    expect(failure()).toContain(
-      `cp1: verify: CoreDNS at ${dns} does not resolve kubernetes.default.svc.cluster.local\n`,
-    );
+it("lets the nodes read the logs of their test pods, and of no other", () => {
+  host.verify();
+  const rules = host.run(["jq", ".rules[]?", "/cluster/probe-role"], "").stdout;
+  expect(JSON.parse(rules)).toEqual({
+    apiGroups: [""],
+    resources: ["pods/log"],
+    verbs: ["get"],
+    resourceNames: ["", "-cp1", "-cp2", "-cp3", "-w1"].map((end) => `kubeadm-ha-probe${end}`),
   });
 });

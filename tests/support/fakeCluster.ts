@@ -19,7 +19,8 @@ export interface FakeNode {
  */
 export class FakeCluster {
   constructor(private readonly machine: Sandbox) {
-    for (const name of ["kubectl", "curl"]) machine.stub(name, stubBody(name));
+    machine.stub("kubectl", stubBody("kubectlProofs") + stubBody("kubectl"));
+    machine.stub("curl", stubBody("curl"));
     machine.stub("kubeadm", stubBody("kubeadmPhases") + stubBody("kubeadm"));
     machine.write("/cluster/applied", "");
     machine.write("/cluster/kubeadm-config", "kubernetesVersion: v1.37.2\n");
@@ -44,6 +45,11 @@ export class FakeCluster {
   /** Lets every request to the API fail with an error. */
   isDown(error: string): void {
     this.machine.write("/cluster/down", error);
+  }
+
+  /** Lets a part of the cluster fail, with an error: see stubs/kubectlProofs.sh. */
+  breaks(part: string, error = ""): void {
+    this.machine.write(`/cluster/faults/${part}`, error);
   }
 
   /** Lets the next requests fail as those to an API server that is still starting. */

@@ -1,5 +1,9 @@
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
+
 import { FakeCluster } from "./fakeCluster";
 import { FakeEtcd } from "./fakeEtcd";
+import { makeProvable } from "./provableHost";
 import { Sandbox, stubBody } from "./sandbox";
 
 /** The address of a control plane: cp1, cp2 or cp3. */
@@ -22,7 +26,8 @@ export class RunningNode extends Sandbox {
     this.stub("ctr", stubBody("kubelet"));
     this.stub("systemd-run");
     this.stub("apt-mark");
-    this.stub("journalctl", "sed -n 's/^broken: /E1218 /p' /var/lib/kubelet/config.yaml");
+    this.stub("journalctl", "cat /host/journal");
+    makeProvable(this);
     this.stub("dpkg-query", 'echo "installed $(cat "/host/packages/${*: -1}" 2>/dev/null)-1.1"');
     this.stub(
       "apt-get",
@@ -36,7 +41,12 @@ export class RunningNode extends Sandbox {
     this.write("/host/pods/.folder", "");
     this.write("/host/ids/.folder", "");
     this.write("/host/started", "");
-    for (const name of ["kubelet", "kubectl"]) this.write(`/host/packages/${name}`, "1.37.2\n");
+    for (const name of ["kubelet", "kubectl"]) {
+      this.write(`/host/packages/${name}`, "1.37.2\n", 0o755);
+    }
+    // The program's text is its version.
+    symlinkSync("/host/packages/kubelet", join(this.root, "stubs/kubelet"));
+    this.write("/var/lib/kubelet/cpu_manager_state", "\n");
     this.write("/etc/kubernetes/kubelet.conf", "");
     this.write("/var/lib/kubelet/config.yaml", "cgroupDriver: systemd\n");
     this.write("/etc/default/kubelet", "");

@@ -1,6 +1,7 @@
 import type { StepParameters } from "../../components/remote/steps";
 import { FakeCluster } from "./fakeCluster";
 import { FakeEtcd } from "./fakeEtcd";
+import { makeProvable } from "./provableHost";
 import { Sandbox, type Outcome } from "./sandbox";
 
 /** Where the load balancer of {@link VerifiedCluster} is. */
@@ -40,11 +41,11 @@ export class VerifiedCluster extends Sandbox {
       this.cluster.answers(`${nodes[name]}:6443`);
       this.etcd.add(name, nodes[name]);
     }
-    this.write(
-      "/etc/containerd/config.toml",
-      '[plugins]\n  sandbox_image = "registry/pause:3.10.2"\n',
+    makeProvable(this);
+    this.stub(
+      "ctr",
+      'if [[ $3 == tasks ]]; then echo "sandbox 4711 RUNNING"; else echo sandbox; fi',
     );
-    this.stub("host", 'echo "$5 has address 10.96.0.1"');
     this.setPods(names);
   }
 

@@ -12,6 +12,11 @@ kube() {
   retry_api kubectl --kubeconfig "$ADMIN_CONF" --request-timeout=20s "$@"
 }
 
+# apply_objects MANIFEST: fields that an earlier one had, and this one lacks, are removed.
+apply_objects() {
+  run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
+}
+
 # api_get PATH: what the API answers through the load balancer within two seconds, without retries.
 api_get() {
   timeout 2 kubectl --kubeconfig "$ADMIN_CONF" get --raw "$1"

@@ -3,6 +3,8 @@
 CERTS_D=/etc/containerd/certs.d
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 FORMER_CONFIG=$STATE/containerd-former.toml
+# What a member gets in its turn (update-node.sh).
+WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
 # The settings that we have written, which may go when they leave the stack file.
 OUR_KEYS=$STATE/containerd-keys
 
@@ -22,11 +24,15 @@ configure_containerd() {
   text=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$config" 2>>"$LOG" || true && echo "${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}")
   said=$(check_drop_ins "$text") || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
   keep_original "$config"
+  rm -f "$WANTED_CONTAINERD_TOML"
+  if joined_before && ! has_settings "$text" && [[ -f $config ]] && has_cri; then
+    write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
+    text=$(<"$config")
+  fi
   # Left by an interrupted run.
   if [[ -f $restart ]]; then changed=yes; fi
   run_logged touch "$restart"
-  # `root` stays as it is, and whoever adds a drop-in restarts containerd.
-  cmp -s <(grep -svE '^(imports|root) *=' "$config") <(grep -vE '^(imports|root) *=' <<<"$text") || changed=yes
+  has_settings "$text" || changed=yes
   if [[ $changed == yes ]]; then toml_keys <<<"$text" >>"$OUR_KEYS"; fi
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   guard_containerd
@@ -34,17 +40,22 @@ configure_containerd() {
   run_logged systemctl enable containerd
   if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
-    write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text")"
+    write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && { [[ ! -f $WANTED_CONTAINERD_TOML ]] || toml_keys <"$WANTED_CONTAINERD_TOML"; })"
     rm -f "$FORMER_CONFIG" "$restart"
     return
   fi
-  said=$(journalctl -u containerd -o cat -n 200 | grep -E '^containerd: |failed to load plugin.*cri' | tail -n 1) || true
+  said=$(containerd_error)
   [[ -f $FORMER_CONFIG ]] || die "containerd does not serve the kubelet: $said" "journalctl -u containerd"
   mv -f "$FORMER_CONFIG" "$config"
   restart_containerd
   rm -f "$restart"
   die "containerd rejects its new configuration: $said" \
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
+}
+
+# has_settings TEXT: would containerd need no restart for it? `root` stays as it is, and whoever adds a drop-in restarts containerd.
+has_settings() {
+  cmp -s <(grep -svE '^(imports|root) *=' "$CONTAINERD_TOML") <(grep -vE '^(imports|root) *=' <<<"$1")
 }
 
 # refuse_lost_settings: what somebody has added to our file. Of the file that a new host brings, the preflight warns.

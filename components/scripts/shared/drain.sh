@@ -1,5 +1,8 @@
 # Draining a node, and whether its kubelet runs. `kube` has the rights of the administrator, or on a worker those of its kubelet.
 
+# While it exists, it was one of our steps that has made the node unschedulable.
+CORDONED=$STATE/cordoned
+
 # lease_of NODE: when its kubelet last renewed its lease, and for how many seconds that holds; nothing where there is none.
 lease_of() {
   kube -n kube-node-lease get lease "$1" --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
@@ -36,6 +39,27 @@ drain() {
 ${held:-$(tail -n 3 <<<"$said" | cut -c 1-300 | sed 's/^/    /')}" \
     "let these pods run elsewhere (more replicas, other nodes), give them more time (kubernetes.rollout.drainSeconds),\
  or delete their PodDisruptionBudget for now; then $RUN_AGAIN"
+}
+
+drain_this_node() {
+  local cordoned
+  # `drain` leaves out a node that is not Ready, as it may be for a moment after a restart of its kubelet.
+  wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || true
+  cordoned=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.unschedulable}')
+  # What the user has made unschedulable stays so.
+  [[ $cordoned == true ]] || write_if_changed "$CORDONED" 0600 yes
+  # In a process of its own: if it fails, it has said why.
+  if ! (drain "$HOST_NAME"); then
+    end_cordon
+    exit 1
+  fi
+}
+
+# end_cordon: if it is ours, also that of an interrupted run.
+end_cordon() {
+  [[ -f $CORDONED ]] || return 0
+  run_logged kube uncordon "$HOST_NAME"
+  rm -f "$CORDONED"
 }
 
 # has_no_volumes NODE: if its kubelet ends before it reports that, Kubernetes attaches them elsewhere only after six minutes.

@@ -12,12 +12,9 @@ keep_former_manifests() {
   done
 }
 
+# return_to_former_manifests FAILED ERROR
 return_to_former_manifests() {
-  local failed said
-  failed=$(failing_static_pod)
-  # It has begun to work just now.
-  [[ -n $failed ]] || return 0
-  said=$(last_error "$failed")
+  local failed=$1 said=$2
   note "$failed does not work with the new settings; returning to the former ones"
   replace_with_former_manifests "$failed"
   wait_for_static_pods ||

@@ -1,12 +1,14 @@
 # After the control planes: what the cluster itself runs. The pod network, kube-proxy and CoreDNS get the version and the settings of the
-# stack file, and kubelets may drain their own nodes.
-: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${DRAIN_RBAC:?}"
+# stack file, and kubelets may drain and prove their own nodes.
+: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${DRAIN_RBAC:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 
 # While it is updated: kube-proxy's configuration before.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
+  refuse_flannel
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
+  allow_node_proofs
   update_kube_proxy
   update_coredns
   [[ -z $CNI_MANIFEST ]] || install_pod_network
@@ -24,21 +26,27 @@ ignore_nodes_that_are_down() {
   done
 }
 
-install_pod_network() {
+# Two pod networks at once work on no node, and flannel leaves its interfaces and configuration on each. In a stack without a pod network,
+# a flannel that lacks our annotation is the user's.
+refuse_flannel() {
   local flannel
-  flannel=$(kube -n kube-flannel get daemonset kube-flannel-ds --ignore-not-found -o name)
-  # Two pod networks at once work on no node, and flannel leaves its interfaces and configuration on each.
-  [[ $CNI_MANIFEST == *kube-flannel* || -z $flannel ]] ||
-    die "flannel is the cluster's pod network, and the stack file has another one" \
-      "set network.cni back, or remove flannel first, which disconnects all pods: \`kubectl delete namespace kube-flannel\`,\
+  [[ $CNI_MANIFEST != *kube-flannel* ]] || return 0
+  flannel=$(kube -n kube-flannel get daemonset kube-flannel-ds --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
+  [[ -n $flannel && (-n $CNI_MANIFEST || $flannel == *kubeadm-ha/configuration*) ]] || return 0
+  die "flannel is the cluster's pod network, and the stack file has another one, or none" \
+    "set network.cni back, or remove flannel first, which disconnects all pods: \`kubectl delete namespace kube-flannel\`,\
  delete /etc/cni/net.d/10-flannel.conflist on every node, reboot the nodes one after the other, then $RUN_AGAIN"
-  run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$CNI_MANIFEST"
+}
+
+install_pod_network() {
+  try_on_this_node pod-network network.cni "$CNI_MANIFEST"
+  apply_objects "$CNI_MANIFEST"
 }
 
 # A cluster may do without kube-proxy, because its pod network replaces it. kubeadm replaces the whole DaemonSet, with the annotation of its
 # last restart, which would restart it again: so this is only done for other settings than those in the cluster's record.
 update_kube_proxy() {
-  local installed wanted
+  local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
   # The configuration's last document is that of kube-proxy.
@@ -46,6 +54,9 @@ update_kube_proxy() {
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
   # After an interrupted run it is there already.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
+  manifest=$(kubeadm init phase addon kube-proxy --print-manifest --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG") ||
+    die "kubeadm rejects the settings of kube-proxy: $(tail -n 3 "$LOG")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
+  try_on_this_node kube-proxy kubernetes.kubeProxy "$manifest"
   install_addon kube-proxy
   # It reads its configuration only when it starts.
   [[ $(kube_proxy_config) == "$(<"$FORMER_KUBE_PROXY_CONFIG")" ]] || run_logged kube -n kube-system rollout restart daemonset/kube-proxy

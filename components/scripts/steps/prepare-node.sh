@@ -22,8 +22,6 @@ main() {
   # A member's kubelet gets them in its turn.
   joined_before || write_kubelet_arguments
   write_registry_mirror
-  # Without its sandbox image a node starts no pod: a member's containerd only gets one that is there.
-  if joined_before && systemctl is-active -q containerd; then pull_images; fi
   configure_containerd
   run_logged systemctl enable kubelet
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
@@ -53,7 +51,7 @@ weekly() {
   printf '%s *-*-* 03:00:00' "${days[sum % 7]}"
 }
 
-# A member's kubelet is upgraded in its turn (update-kubelet.sh): here its packages are only downloaded.
+# A member's kubelet is upgraded in its turn (update-node.sh): here its packages are only downloaded.
 install_kubernetes() {
   local own=("${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION-*}") wanted
   wanted=("$CONTAINERD_PACKAGE" "${own[@]}")

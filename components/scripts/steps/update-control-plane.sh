@@ -40,7 +40,7 @@ main() {
   # kubeadm's own record: nodes that join later read it.
   upload_config kubeadm
   [[ $version == "$KUBERNETES_VERSION" ]] || use_own_api_server
-  update_kubelet_and_record
+  update_node_and_record
   # A new kubelet may restart all containers, as that of 1.31 does.
   [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
@@ -75,12 +75,12 @@ restore_api() {
 }
 
 # The kubelet reads its settings from the cluster's record. If it does not work with them, no other node may get them.
-update_kubelet_and_record() {
+update_node_and_record() {
   FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
-  # Not `if ! (update_kubelet)`: bash would ignore errors in it.
+  # Not `if ! (update_node)`: bash would ignore errors in it.
   trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$FORMER_RECORD"' EXIT
   upload_config kubelet
-  update_kubelet
+  update_node
   trap - EXIT
 }
 
@@ -122,6 +122,7 @@ update_static_pods() {
   done
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
   if ((${#changed[@]} > 0)); then
+    remember_control_plane
     prepare_restart "${changed[@]}"
     note "restarting with new settings: ${changed[*]}"
     keep_former_manifests "${changed[@]}"
@@ -132,7 +133,7 @@ update_static_pods() {
   fi
   # Also after an interrupted run, which has replaced them and not seen them work.
   [[ -d $FORMER_MANIFESTS ]] || return 0
-  wait_for_static_pods || return_to_former_manifests
+  prove_control_plane || return_to_former_manifests "$FAILED" "$FAULT"
   rm -rf "$FORMER_MANIFESTS"
 }
 

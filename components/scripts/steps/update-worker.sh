@@ -1,7 +1,7 @@
-# Brings a worker to the Kubernetes version and the kubelet settings of the stack file, after all control planes. The
-# settings are in the cluster.
+# Brings a worker to the Kubernetes version and the settings of the stack file, after all control planes. The kubelet's
+# settings are in the cluster, and prepare-node has brought containerd's.
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 
 main() {
-  update_kubelet
+  update_node
 }

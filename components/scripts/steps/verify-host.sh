@@ -18,7 +18,8 @@ main() {
     done
   fi
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then
-    require 180 "its node is not Ready" "kubectl describe node $HOST_NAME, and journalctl -u kubelet on this host" node_works
+    require 180 "its node is not Ready" "kubectl describe node $HOST_NAME, and journalctl -u kubelet on this host" node_reports
+    prove_node || die "not healthy after its maintenance: $FAULT" "journalctl -u kubelet on this host; then $RUN_MAINTENANCE_AGAIN"
   fi
 }
 
@@ -28,7 +29,7 @@ require() {
 }
 
 # After a short reboot the API has the former state until the kubelet reports again.
-node_works() {
+node_reports() {
   local lease
   lease=$(lease_of "$HOST_NAME") && renews_lease "$HOST_NAME" "$lease" && node_ready "$HOST_NAME"
 }

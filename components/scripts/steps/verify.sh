@@ -1,13 +1,9 @@
-# Verifies that the cluster works: Nodes, API servers, etcd members, a pod on every node, DNS.
+# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-proof.sh).
 # NODES has a line for each wanted node: name address role uid mode; the uid is - for a host in maintenance that has never joined.
 # Nodes that are down or in maintenance are left out: if this run had to change one, it has failed before.
 # Prints a small JSON summary, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${ETCD_MEMBERS?}"
-
-PROBE=kubeadm-ha-verify
-# Nodes without room for its pod.
-FULL=''
 
 main() {
   local names control_planes away
@@ -17,14 +13,13 @@ main() {
   control_planes=$(awk '$3 == "control-plane" { print $1 "/" $2 }' <<<"$NODES")
   verify_api_servers "$control_planes"
   verify_versions
-  if [[ $POD_NETWORK == none ]]; then
-    note "no pod network is configured: nodes and pods are not verified"
-  else
+  if [[ $POD_NETWORK != none ]]; then
     verify_nodes_ready "$names"
     verify_daemons
-    verify_pods "$names"
-    verify_dns
   fi
+  require_cluster_works "$(awk '$5 != "maintenance" { print $1 }' <<<"$NODES")"
+  verify_kubelet_clients "$control_planes"
+  allow_node_proofs
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready.
   local etcd_members=$ETCD_MEMBERS
   if [[ -z $etcd_members ]]; then
@@ -46,7 +41,7 @@ summarize() {
   down=$(grep -vxF "$(in_maintenance)" <<<"$unavailable" | paste -sd ' ') || true
   [[ -z $down ]] || warn "down, and so not verified: $down" \
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
-  [[ -z $FULL ]] || warn "no room for a test pod, and so not verified: ${FULL//$'\n'/ }" "raise kubernetes.kubelet: { maxPods }, or add a worker"
+  warn_of_full_nodes
   cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name |
     grep -vxF "$unavailable" | paste -sd ' ') || true
   [[ -z $cordoned ]] || warn "cordoned, so no new pods start there: $cordoned" \
@@ -90,18 +85,21 @@ verify_api_servers() {
       die "the API server of ${server%/*} (${server#*/}:6443) is not ready" \
         "curl -k 'https://${server#*/}:6443/readyz?verbose' says which check fails"
   done
-  verify_endpoint
+  require_endpoint
 }
 
-verify_endpoint() {
-  wait_until 30 "the load balancer" api_answers "$ENDPOINT" /readyz ||
-    die "the API does not answer through the load balancer at $ENDPOINT" "check the load balancer's journal, and the API servers"
+# Each API server has its own certificate for kubelets, and the load balancer may have chosen the same one for the whole proof.
+verify_kubelet_clients() {
+  local server
+  for server in $1; do
+    is_left_out "${server%/*}" || prove_kubelet_client "${server%/*}" "${server#*/}" || die "through ${server%/*}: $FAULT" "$FIX"
+  done
 }
 
 # wait_in_api SECONDS WHAT COMMAND...: wait_until for a command that asks the API. If the API has failed meanwhile, that is the error.
 wait_in_api() {
   wait_until "$@" && return
-  verify_endpoint
+  require_endpoint
   return 1
 }
 
@@ -173,68 +171,4 @@ etcd_equals() {
   local members
   members=$(etcd_members | grep -vF "${2:-nobody}") || return 1
   [[ $(awk '$2 == "started" && $6 == "false" { print $3 }' <<<"$members" | sort) == "$1" && $(wc -l <<<"$members") == "$(wc -l <<<"$1")" ]]
-}
-
-# A Ready node may be unable to start a pod, or to reach one elsewhere. The pod uses the sandbox image, which every node has; a closed
-# port that refuses the connection shows that its network works.
-verify_pods() {
-  local image pods
-  image=$(sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' /etc/containerd/config.toml)
-  run_logged kube -n kube-system delete daemonset "$PROBE" --ignore-not-found --cascade=foreground
-  run_logged kube apply -f - <<<"$(probe_manifest "$image")"
-  wait_in_api 120 "a pod on every node" probe_pods_run "$1" || die "a pod cannot start on every node:
-$(pod_states "kube-system/$PROBE")" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)"
-  pods=$(probe_pods)
-  local node address
-  while read -r node address _; do
-    wait_until 60 "the pod network to $node" reaches "$node" "$address" || die \
-      "the pod $address on $node cannot be reached from $HOST_NAME" \
-      "check that the hosts reach each other as flannel needs it: vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off"
-  done <<<"$pods"
-  run_logged kube -n kube-system delete daemonset "$PROBE" --wait=false
-}
-
-probe_manifest() {
-  cat <<EOF
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: {name: $PROBE, namespace: kube-system}
-spec:
-  selector: {matchLabels: {app: $PROBE}}
-  template:
-    metadata: {labels: {app: $PROBE}}
-    spec:
-      terminationGracePeriodSeconds: 0
-      enableServiceLinks: false
-      automountServiceAccountToken: false
-      tolerations: [{operator: Exists}]
-      containers: [{name: pause, image: "$1", imagePullPolicy: IfNotPresent}]
-EOF
-}
-
-probe_pods() {
-  kube -n kube-system get pods -l "app=$PROBE" --field-selector status.phase=Running \
-    -o 'jsonpath={range .items[*]}{.spec.nodeName} {.status.podIP}{"\n"}{end}' | sed '/^$/d'
-}
-
-probe_pods_run() {
-  local served
-  FULL=$(pod_states "kube-system/$PROBE" | awk '/Too many pods/ { print $1 }')
-  served=$(probe_pods | awk 'NF == 2 { print $1 }')
-  ! grep -qvxF "$served"$'\n'"$FULL" <<<"$(without_left_out "$1")"
-}
-
-reaches() {
-  ! is_silent "$2" 9 || is_left_out "$1"
-}
-
-verify_dns() {
-  wait_until 90 "the cluster's DNS" dns_answers ||
-    die "CoreDNS at $DNS_ADDRESS does not resolve kubernetes.default.svc.$DNS_DOMAIN" \
-      "kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
-}
-
-# `host` also succeeds if the answer has no address.
-dns_answers() {
-  [[ $(host -t A -W 2 "kubernetes.default.svc.$DNS_DOMAIN." "$DNS_ADDRESS") == *" has address "* ]]
 }

@@ -96,6 +96,10 @@ case "$*" in
   'init phase upload-config kubelet --config '*) document KubeletConfiguration >/cluster/kubelet-config ;;
   'version -o short') cat /host/kubeadm-version 2>/dev/null || echo v1.37.2 ;;
   'init phase bootstrap-token --skip-token-print --config '*) sed -n 's/^bootstrapTokens: //p' >>/cluster/tokens ;;
+  'init phase addon kube-proxy --print-manifest --config '*)
+    echo '{"kind":"DaemonSet","metadata":{"namespace":"kube-system","name":"kube-proxy"},"spec":{"template":{}}}'
+    document KubeProxyConfiguration | jq -Rsc '{kind: "ConfigMap", metadata: {namespace: "kube-system", name: "kube-proxy"}, data: {config: .}}'
+    ;;
   'init phase addon kube-proxy --config '*)
     text=$(cat)
     config=- document KubeProxyConfiguration <<<"$text" >/cluster/kube-proxy-config

@@ -5,8 +5,7 @@
 #   /cluster/alive/NAME      its kubelet renews the lease after the lease was read so many times
 #   /cluster/pods            `get pods -A -o json`          /cluster/budgets         `get poddisruptionbudgets -A -o json`
 #   /cluster/daemons/NAMESPACE/NAME   a DaemonSet: a line `NODE True|False` for each of its pods
-#   /cluster/unscheduled     verify's pods that wait: their node, and why
-#   /cluster/probes          verify's pods                  /cluster/coredns         the nodes of CoreDNS's pods
+#   /cluster/coredns         the nodes of CoreDNS's pods
 #   /cluster/metrics         of the API servers             /cluster/kubeadm-config, kube-proxy-config, coredns-image: see kubeadmPhases.sh
 #   /cluster/applied         everything that was applied
 #   /cluster/down            the API does not answer; the error
@@ -19,15 +18,21 @@ fail() {
 }
 
 # The options before the command.
-kubeconfig='' namespace=''
+kubeconfig='' namespace='' server=''
 while (($# > 0)); do
   case $1 in
     --kubeconfig) kubeconfig=$2 && shift 2 ;;
-    --request-timeout=* | --server=*) shift ;;
+    --request-timeout=*) shift ;;
+    --server=*) export server=$1 && shift ;;
     -n) namespace=$2 && shift 2 ;;
     *) break ;;
   esac
 done
+# The tests' manifests with DaemonSets are in JSON.
+if [[ $* == 'patch --local '* ]]; then
+  jq . 2>/dev/null || true
+  exit
+fi
 [[ -e $kubeconfig ]] || fail "error: stat $kubeconfig: no such file or directory"
 if [[ $* == 'config view --raw -o jsonpath={range .clusters[*]}{.cluster.certificate-authority-data};{end}' ]]; then
   sed -n 's/^ *certificate-authority-data: //p' "$kubeconfig" | tr '\n' ';'
@@ -63,6 +68,7 @@ set_entries() {
   done
 }
 
+answer_proof "$@"
 case "$namespace $*" in
   *' get configmap kubeadm-ha -o go-template='*)
     field=${*: -1}
@@ -167,11 +173,12 @@ case "$namespace $*" in
   *' get daemonset '*'--ignore-not-found -o name')
     [[ ! -e /cluster/daemons/$namespace/$3 ]] || echo "daemonset.apps/$3"
     ;;
+  *' get daemonset '*annotations*)
+    [[ ! -e /cluster/daemons/$namespace/$3 ]] || echo "$3 $(cat /cluster/annotations 2>/dev/null)"
+    ;;
   *' get daemonset '*desiredNumberScheduled*) wc -l <"/cluster/daemons/$namespace/$3" ;;
   *' get pods --no-headers -o custom-columns='*)
     for daemon in "/cluster/daemons/$namespace"/*; do sed -E "s|^(\S+).*|${daemon##*/}-x \1 Running <none> CrashLoopBackOff|" "$daemon"; done
-    awk '{ print "kubeadm-ha-verify-x", $1, (NF > 1 ? "Running <none> <none>" : "Failed Evicted <none>") }' /cluster/probes
-    [[ ! -e /cluster/unscheduled ]] || sed 's/^/kubeadm-ha-verify-x /' /cluster/unscheduled
     ;;
   *' get pods -o jsonpath='*' {.spec.nodeName} '*)
     for daemon in "/cluster/daemons/$namespace"/*; do sed "s|^|${daemon##*/}-x |" "$daemon"; done
@@ -179,7 +186,6 @@ case "$namespace $*" in
   *' get pods -A --field-selector spec.nodeName='*' -o json') cat /cluster/pods ;;
   *' get poddisruptionbudgets -A -o json') cat /cluster/budgets ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
-  *' get pods -l app=kubeadm-ha-verify '*) cat /cluster/probes 2>/dev/null || true ;;
   *' get pods -l k8s-app=kube-dns '*) cat /cluster/coredns 2>/dev/null || true ;;
   *' rollout restart deployment/coredns') ;;
   *' rollout restart daemonset/kube-proxy') echo "restartedAt: $RANDOM" | tee -a /cluster/kube-proxy >>/cluster/kube-proxy-restarts ;;

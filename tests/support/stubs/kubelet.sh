@@ -1,12 +1,15 @@
 #!/usr/bin/bash
 # systemctl and ctr on a node: a kubelet, and the containers of its static pods.
 #   /host/name, /host/address     the node's
-#   /host/kubelet                 the kubelet runs
+#   /host/kubelet                 the kubelet runs, with this configuration
 #   /host/packages/NAME           an installed version
 #   /host/pods/NAME               a static pod's running container: its manifest. /host/ids/NAME: its id
 #   /host/started                 the static pods whose containers were started, a name a line
 # A component whose manifest has `--broken=TEXT` logs that and does not work. So does a kubelet with `broken: TEXT` in its configuration.
-# With the argument `--broken=TEXT`, a kubelet does not work either.
+# With the argument `--broken=TEXT`, a kubelet does not work either, nor in the version 1.37.13. With `late: TEXT` it ends after some seconds,
+# and with another `cpuManagerPolicy` than in its checkpoint at once; it renews its lease first. A static pod with `--flaps` starts again and again.
+#   /host/containerd              the configuration that containerd has started with. With `broken` it has no CRI
+#   /host/journal                 the kubelet's errors
 set -euo pipefail
 
 name=$(</host/name)
@@ -55,24 +58,47 @@ sync_pods() {
 }
 
 start_kubelet() {
-  touch /host/kubelet
-  if grep -qE '^broken: |--broken=' /var/lib/kubelet/config.yaml /etc/default/kubelet; then
+  local program=/host/packages/kubelet policy checkpoint=/var/lib/kubelet/cpu_manager_state
+  cp /var/lib/kubelet/config.yaml /host/kubelet
+  rm -f /host/looks /host/crashes
+  sed -nE 's/^(broken|late): /E1218 /p' /var/lib/kubelet/config.yaml >/host/journal
+  [[ ! -e /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf ]] || program=/usr/local/lib/kubeadm-ha/former-kubelet/kubelet
+  if grep -qE '^broken: |--broken=|^1.37.13$' /var/lib/kubelet/config.yaml /etc/default/kubelet "$program"; then
     rm -f "/cluster/alive/$name"
+    touch /host/crashes
     return
   fi
   echo 0 >"/cluster/alive/$name"
-  printf 'v%s' "$(</host/packages/kubelet)" >"/cluster/nodes/$name/version"
+  printf 'v%s' "$(<"$program")" >"/cluster/nodes/$name/version"
+  policy=$(sed -n 's/^cpuManagerPolicy: //p' /var/lib/kubelet/config.yaml)
+  [[ -e $checkpoint ]] || echo "$policy" >"$checkpoint"
+  if [[ $(<"$checkpoint") != "$policy" ]]; then
+    echo 'E1218 "Failed to start ContainerManager" err="could not restore state from checkpoint"' >/host/journal
+    touch /host/crashes
+  fi
   sync_pods
+}
+
+kubelet_state() {
+  echo >>/host/looks
+  if grep -q '^late: ' /var/lib/kubelet/config.yaml && (($(wc -l </host/looks) > 3)); then touch /host/crashes; fi
+  if [[ -e /host/crashes ]]; then echo ActiveState=activating; else echo ActiveState=active; fi
 }
 
 case "${0##*/} $*" in
   'systemctl start kubelet') [[ -e /host/kubelet ]] || start_kubelet ;;
   'systemctl restart kubelet') start_kubelet ;;
   'systemctl stop kubelet') rm -f /host/kubelet ;;
+  'systemctl show --property=ActiveState,InvocationID kubelet') kubelet_state ;;
+  'systemctl show --property=ActiveState,InvocationID containerd') echo ActiveState=active ;;
+  'systemctl restart containerd') cp /etc/containerd/config.toml /host/containerd ;;
   'systemctl '*) ;;
+  'ctr --connect-timeout 2s plugins ls') grep -qs broken /host/containerd || echo 'io.containerd.grpc.v1 cri linux/amd64 ok' ;;
+  'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.name"=='*) ;;
   'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.namespace"==kube-system,labels."io.kubernetes.container.name"=='*)
     pod=${!#}
     pod=${pod##*==}
+    if grep -qs -e --flaps "/host/pods/$pod"; then start_pod "$pod"; fi
     # A container that has ended is listed, too.
     echo "$pod-0"
     cat "/host/ids/$pod" 2>/dev/null || true

@@ -1,0 +1,43 @@
+# What it means that a control plane works with new static pods: they serve and stay up, and the cluster does its work through this API
+# server. A proof that fails sets FAILED to the component, and FAULT to its error.
+
+# A change may be the repair of a cluster that does not work, and then one control plane may not be enough.
+ACTED_BEFORE=yes
+
+remember_control_plane() {
+  works kube-apiserver && PATIENCE=30 control_plane_acts || ACTED_BEFORE=no
+}
+
+# A component may end once for another reason: a leader does, if its API server was away for too long.
+prove_control_plane() {
+  local _ begin before lease
+  for _ in first second; do
+    if ! wait_for_static_pods; then
+      FAILED=$(failing_static_pod)
+      [[ -z $FAILED ]] || fault "$(last_error "$FAILED")" || return 1
+    fi
+    begin=$SECONDS before=$(static_containers)
+    if [[ $ACTED_BEFORE == yes ]]; then
+      lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
+      control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
+      wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
+    fi
+    while ((SECONDS - begin < 10)); do sleep 1; done
+    FAILED=$(grep -vxF "$(static_containers)" <<<"$before" | awk '{ print $1; exit }') || true
+    [[ -n $FAILED ]] || return 0
+  done
+  fault "it does not stay up: $(last_error "$FAILED")"
+}
+
+control_plane_acts() {
+  local THROUGH=("--server=https://$ADDRESS:6443") result=0
+  prove_controllers '{}' "$HOST_NAME" && FAILED=kube-apiserver && prove_kubelets "$HOST_NAME" || result=1
+  remove_probes
+  return "$result"
+}
+
+# static_containers: a line for each static pod, with the id of its container.
+static_containers() {
+  local name
+  for name in "${STATIC_PODS[@]}"; do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs)"; done
+}

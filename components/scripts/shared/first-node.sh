@@ -1,0 +1,110 @@
+# Kubernetes takes a DaemonSet from node to node as soon as a pod has started, whatever it does then. So new settings of kube-proxy and the
+# pod network are tried on this node first.
+
+# try_on_this_node NAME SETTING MANIFEST: if the manifest changes DaemonSets that exist, or their ConfigMaps. It leaves them waiting: the
+# caller applies the manifest, and the other nodes follow. If this node does not work, they get their former settings back.
+try_on_this_node() {
+  local file=$STATE/former-$1.json objects former now worked=yes
+  objects=$(kubectl patch --local --type merge -p '{}' -o json -f - <<<"$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
+    die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
+  # After an interrupted run they are there already.
+  if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
+  [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
+  write_if_changed "$file" 0600 "$former"
+  apply_objects "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
+  now=$(installed_settings "$objects")
+  if [[ $(effective <<<"$now") != "$(effective <<<"$former")" ]]; then
+    note "trying the new settings of $1 on this node"
+    # The change may be the repair of a network that does not work, and then one node is not enough.
+    PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked=no
+    if ! { restart_daemons "$now" && { [[ $worked == no ]] || prove_cluster "$HOST_NAME" "$HOST_NAME"; }; }; then
+      give_up_daemons "$1" "$2" "$former" "$file"
+    fi
+    remove_probes
+  fi
+  rm -f "$file"
+}
+
+# installed_settings OBJECTS: the DaemonSets and ConfigMaps among them as the cluster has them, a line each.
+installed_settings() {
+  local wanted
+  wanted=$(jq -c 'select(.kind == "DaemonSet" or .kind == "ConfigMap")' <<<"$1")
+  [[ -z $wanted ]] || kube get --ignore-not-found -o json -f - <<<"$wanted" |
+    jq -c '(.items[]? // .) | select(.kind != "List") | del(.status) | .metadata |= {name, namespace, labels, annotations}'
+}
+
+# effective < OBJECTS: what of them reaches a pod.
+effective() {
+  jq -cS '[.kind, .metadata.name, .data, .spec.template]'
+}
+
+# restart_daemons OBJECTS: the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
+restart_daemons() {
+  local begin
+  end_daemons "$1"
+  wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
+  begin=$SECONDS
+  while ((SECONDS - begin < 10)); do sleep 1; done
+  daemons_run "$1" || fault "$(daemon_error "$1")"
+}
+
+# end_daemons OBJECTS: sets ENDED_DAEMONS to their number.
+end_daemons() {
+  local namespace pod
+  ENDED_DAEMONS=0
+  while read -r namespace pod _; do
+    [[ -n $pod ]] || continue
+    attempt kube -n "$namespace" delete pod "$pod" --ignore-not-found --timeout=120s
+    ENDED_DAEMONS=$((ENDED_DAEMONS + 1))
+  done <<<"$(own_daemons "$1")"
+}
+
+# own_daemons OBJECTS: a line for each pod of their DaemonSets on this node: its namespace, its name, and `ready` or what keeps it from
+# that. One that had to be started again does not count as ready.
+own_daemons() {
+  kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
+    jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" '.items[]
+    | select("\(.metadata.namespace)/\(.metadata.ownerReferences[0].name)" | IN($daemons | splits("\n")))
+    | select(.metadata.deletionTimestamp | not)
+    | [(.status.initContainerStatuses, .status.containerStatuses)[]?] as $containers
+    | "\(.metadata.namespace) \(.metadata.name) " + (if any($containers[]; .restartCount > 0) then "does not stay up"
+      elif any(.status.conditions[]?; .type == "Ready" and .status == "True") then "ready"
+      else "is not ready \([$containers[].state.waiting.message | values] | first // "")" end)'
+}
+
+# daemons_have_started OBJECTS: well or badly.
+daemons_have_started() {
+  daemons_run "$1" || [[ $(own_daemons "$1") == *"does not stay up"* ]]
+}
+
+# daemons_run OBJECTS: as many as there were. A DaemonSet may be for other nodes only.
+daemons_run() {
+  local pods
+  pods=$(own_daemons "$1") && awk -v ended="$ENDED_DAEMONS" 'NF { all++; ready += $3 == "ready" } END { exit ready < all || all < ended }' <<<"$pods"
+}
+
+# daemon_error OBJECTS: of the first pod that does not work, or else of any, with the last error in its log.
+daemon_error() {
+  local pods namespace pod condition said
+  pods=$(own_daemons "$1" 2>>"$LOG") || true
+  read -r namespace pod condition < <(grep -v ' ready$' <<<"$pods" || echo "$pods")
+  if [[ -z $pod ]]; then
+    printf 'its DaemonSet has no pod here'
+    return
+  fi
+  said=$(kube -n "$namespace" logs "$pod" --all-containers --tail=200 2>>"$LOG" | grep -E '^[EF][0-9]{4} |[Ee]rror|ERROR|FATAL|panic' | tail -n 1) || true
+  printf '%.600s' "the pod $pod ${condition/#ready/runs}${said:+: $said}"
+}
+
+# give_up_daemons NAME SETTING FORMER FILE
+give_up_daemons() {
+  local why=$FAULT
+  [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")
+  note "$why; returning to the former settings"
+  remove_probes
+  run_logged kube replace --field-manager=kubeadm-ha -f - <<<"$3"
+  rm -f "$4"
+  restart_daemons "$3" || why+=$'\n'"    and with the former settings: $FAULT"
+  die "$1 does not work with the new settings: $why" \
+    "correct $2 in the stack file, then $RUN_AGAIN; this node has its former settings back, and no other node was changed"
+}

@@ -1,0 +1,59 @@
+# While an update changes a node, it keeps the last settings of the kubelet and containerd that worked, and in an upgrade the kubelet itself.
+
+FORMER_NODE_FILES=$STATE/former-kubelet
+# The former package cannot be installed again: each minor version has its own repository.
+FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
+# After a failed upgrade, systemd runs the former kubelet instead of the installed one.
+FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
+
+node_files() {
+  printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML"
+}
+
+keep_node_files() {
+  local file
+  rm -rf "$FORMER_NODE_FILES.new"
+  install -d -m 0700 "$FORMER_NODE_FILES.new"
+  run_logged touch "$KUBELET_ARGUMENTS_FILE"
+  for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
+  run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
+}
+
+# keep_former_kubelet: after an interrupted or failed upgrade it is there already.
+keep_former_kubelet() {
+  [[ ! -f $FORMER_KUBELET ]] || return 0
+  run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
+  run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
+}
+
+# differs_from_former FILE...: does one?
+differs_from_former() {
+  local file former
+  for file; do
+    former=$FORMER_NODE_FILES/${file##*/}
+    [[ ! -f $former ]] || cmp -s "$former" "$file" || return 0
+  done
+  return 1
+}
+
+return_former_node() {
+  local file
+  for file in $(node_files); do
+    if differs_from_former "$file"; then run_logged cp -p "$FORMER_NODE_FILES/${file##*/}" "$file"; fi
+  done
+  [[ -f $FORMER_KUBELET ]] || return 0
+  write_if_changed "$FORMER_KUBELET_UNIT" 0644 "[Service]
+ExecStart=
+ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBELET_KUBEADM_ARGS \$KUBELET_EXTRA_ARGS"
+  run_logged systemctl daemon-reload
+}
+
+# run_installed_kubelet: from its next start on.
+run_installed_kubelet() {
+  rm -f "$FORMER_KUBELET_UNIT"
+  run_logged systemctl daemon-reload
+}
+
+forget_former_node() {
+  rm -rf "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
+}

@@ -1,0 +1,41 @@
+# The kubelet's packages and its arguments.
+
+KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
+# The kubelet's unit reads the user's arguments from here, and kubeadm's from there.
+KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
+KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
+
+# write_kubelet_arguments: leaves the file alone if it has none of ours and needs none.
+write_kubelet_arguments() {
+  local file=$KUBELET_ARGUMENTS_FILE
+  [[ -n $KUBELET_ARGUMENTS ]] || is_ours "$file" || return 0
+  keep_original "$file"
+  write_if_changed "$file" 0644 "# Written by kubeadm-ha.
+KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS"
+}
+
+# install_kubelet: from the packages that prepare-node has downloaded, with kubectl. It still runs with the old version.
+install_kubelet() {
+  [[ -n $(missing "kubelet=$KUBERNETES_VERSION-*" "kubectl=$KUBERNETES_VERSION-*") ]] || return 0
+  compgen -G "$KUBELET_PACKAGES/*.deb" >/dev/null ||
+    die "the packages of the kubelet $KUBERNETES_VERSION are missing in $KUBELET_PACKAGES" \
+      "run \`pulumi up --replace '**Command::*-$HOST_NAME-prepare'\`, which downloads them"
+  if dpkg_interrupted; then finish_packages; fi
+  run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages \
+    "$KUBELET_PACKAGES"/*.deb
+  run_logged retry_apt apt-mark hold kubelet kubectl
+}
+
+# kubelet_version: the one that runs, without a leading v.
+kubelet_version() {
+  local version
+  version=$(kube get node "$HOST_NAME" -o 'jsonpath={.status.nodeInfo.kubeletVersion}')
+  printf '%s' "${version#v}"
+}
+
+# Kubelets from 1.35 on refuse this flag. Only kubeadm 1.35 removes it, which a node that was in maintenance may have skipped.
+remove_old_kubelet_flag() {
+  local minor=${KUBERNETES_VERSION#*.}
+  ((${minor%.*} < 35)) || [[ ! -f $KUBEADM_FLAGS_FILE ]] ||
+    run_logged sed -i -E 's/ ?--pod-infra-container-image=[^ "]*//' "$KUBEADM_FLAGS_FILE"
+}

@@ -1,0 +1,159 @@
+# What it means that a node works: its kubelet and containerd stay up, a new pod starts on it and has a network, and an API server reaches
+# its kubelet. A node proves that by itself, with a static pod, because a worker's credential may create no other pod.
+# Every proof returns 1 if it fails, and FAULT says why: its caller may have something to undo first.
+
+NODE_PROBE=kubeadm-ha-probe
+NODE_PROBE_FILE=/etc/kubernetes/manifests/$NODE_PROBE.yaml
+# A kubelet looks for a shortage every ten seconds, and reports what it found up to ten seconds later.
+STAYS_UP_SECONDS=25
+# The kubelet's errors count from this time on, in seconds since 1970.
+printf -v WATCHED_SINCE '%(%s)T' -1
+FAULT=''
+PODS_BEFORE=''
+WAS_FULL=no
+
+# fault TEXT: ends a proof.
+fault() {
+  FAULT=$1
+  return 1
+}
+
+# remember_pods: before a change, so that the proof does not blame the change for what was so before.
+remember_pods() {
+  PODS_BEFORE=$(own_pods) || true
+  if is_full "$PODS_BEFORE"; then WAS_FULL=yes; fi
+}
+
+# prove_node: after a start of the kubelet or containerd.
+prove_node() {
+  local lease pods refused pressure
+  lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
+  services_stay_up || return 1
+  wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
+  pressure=$(bad_conditions 2>>"$LOG" | grep Pressure) || true
+  [[ -z $pressure ]] || fault "the node takes no new pods: $pressure" || return 1
+  pods=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
+  refused=$(grep -E '^Failed \S+ (OutOf|\S*Admission)' <<<"$pods" | grep -vxF "$PODS_BEFORE" | head -n 1) || true
+  [[ -z $refused ]] || fault "the kubelet has ended a pod that ran before: ${refused#* }" || return 1
+  # The kubelet would end one of the user's pods to make room for a static one.
+  if ! is_full "$pods"; then
+    prove_new_pod
+  elif [[ $WAS_FULL == yes ]]; then
+    note "no room for a test pod, as before the change: only the kubelet and containerd were verified"
+  else
+    fault "the node has no room for another pod (maxPods)"
+  fi
+}
+
+# A kubelet renews its lease, and its Node stays Ready, even while it exits a second after each start.
+services_stay_up() {
+  local begin=$SECONDS service
+  local -A first=()
+  for service in containerd kubelet; do first[$service]=$(life_of "$service"); done
+  while :; do
+    for service in containerd kubelet; do
+      [[ $(life_of "$service") == "${first[$service]}" && ${first[$service]} == *ActiveState=active* ]] ||
+        fault "$service does not stay up: $("${service}_error")" || return 1
+    done
+    ((SECONDS - begin < STAYS_UP_SECONDS)) || return 0
+    sleep 1
+  done
+}
+
+# life_of SERVICE: changes when it ends or starts again.
+life_of() {
+  systemctl show --property=ActiveState,InvocationID "$1"
+}
+
+prove_new_pod() {
+  local id network=true result=0
+  id=$(date +%s%N)
+  # The pod network comes after the first control plane's update, or is the user's to install.
+  [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]] || network=false
+  # The kubelet ignores a file whose name begins with a dot, and so never reads half of this one.
+  write_if_changed "${NODE_PROBE_FILE%/*}/.$NODE_PROBE" 0600 "$(probe_pod "$(sandbox_image)" | jq --arg name "$NODE_PROBE" --arg id "$id" \
+    --argjson network "$network" '{apiVersion: "v1", kind: "Pod", spec: (. + {hostNetwork: ($network | not)}),
+      metadata: {name: $name, namespace: "kube-system", labels: {run: $id}}}')"
+  run_logged mv -f "${NODE_PROBE_FILE%/*}/.$NODE_PROBE" "$NODE_PROBE_FILE"
+  check_new_pod "$id" "$network" || result=1
+  rm -f "$NODE_PROBE_FILE"
+  return "$result"
+}
+
+# check_new_pod ID HAS-NETWORK
+check_new_pod() {
+  wait_until 120 "a new pod" new_pod_runs "$1" || fault "a new pod does not start: $(kubelet_error "$NODE_PROBE")" || return 1
+  if [[ $2 == true ]]; then
+    wait_until 30 "the new pod's network" refuses "$NEW_POD_ADDRESS" || fault "a new pod has no network: $NEW_POD_ADDRESS does not answer" || return 1
+    wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || fault "the node is not Ready: $(bad_conditions)" || return 1
+  fi
+  wait_until 60 "an API server to reach the kubelet" probe_logs ||
+    fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)"
+}
+
+# new_pod_runs ID: sets NEW_POD_ADDRESS. The API may still have the pod of an earlier proof.
+new_pod_runs() {
+  NEW_POD_ADDRESS=$(kube -n kube-system get pods -l "run=$1" --field-selector "spec.nodeName=$HOST_NAME,status.phase=Running" \
+    -o 'jsonpath={.items[*].status.podIP}') && [[ -n $NEW_POD_ADDRESS ]]
+}
+
+probe_logs() {
+  kube -n kube-system logs "$NODE_PROBE-$HOST_NAME"
+}
+
+# refuses ADDRESS: a test pod listens on no port, so a refusal shows that packets get there and back.
+refuses() {
+  ! is_silent "$1" 9
+}
+
+# probe_pod IMAGE: the specification of a test pod.
+probe_pod() {
+  jq -n --arg image "$1" '{terminationGracePeriodSeconds: 0, enableServiceLinks: false, automountServiceAccountToken: false,
+    tolerations: [{operator: "Exists"}], containers: [{name: "pause", image: $image, imagePullPolicy: "IfNotPresent"}]}'
+}
+
+# sandbox_image: the one image that every node has.
+sandbox_image() {
+  sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' /etc/containerd/config.toml
+}
+
+# own_pods: a line for each: its phase, its name, and why it has failed.
+own_pods() {
+  kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" \
+    -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.status.reason}{"\n"}{end}'
+}
+
+# is_full PODS: as own_pods lists them.
+is_full() {
+  local room used
+  room=$(kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG") || return 1
+  used=$(grep -v "/$NODE_PROBE-" <<<"$1" | grep -cE '^(Running|Pending) ') || true
+  # The API writes 1000 as 1k.
+  ((used >= ${room/k/000}))
+}
+
+# bad_conditions: of this node, a line each.
+bad_conditions() {
+  kube get node "$HOST_NAME" -o 'jsonpath={range .status.conditions[*]}{.type}={.status} ({.message}){"\n"}{end}' |
+    grep -E '^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)' || true
+}
+
+# kubelet_error [ABOUT]: why it ended, or else its last error. Errors that contain the text come first.
+kubelet_error() {
+  last_line kubelet "${1:+^E.*$1|}command failed|Failed to start |^panic|^F[0-9]{4} " '^E[0-9]{4} '
+}
+
+containerd_error() {
+  last_line containerd '^containerd: |^panic|failed to load plugin.*cri' 'level=(error|fatal)'
+}
+
+# last_line SERVICE PATTERN...: of its journal, for the first pattern that finds one.
+last_line() {
+  local journal pattern line
+  journal=$(journalctl -u "$1" --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG") || true
+  for pattern in "${@:2}"; do
+    line=$(grep -E "$pattern" <<<"$journal" | tail -n 1 | cut -c 1-500) || true
+    [[ -z $line ]] || break
+  done
+  printf '%s' "${line:-it has reported no error}"
+}

@@ -1,0 +1,99 @@
+# Brings this node's kubelet and containerd to the version and the settings of the stack file, and proves that the node works with them. If
+# it does not, it gets the former ones back. Containers keep running.
+
+# The CPU and memory managers remember what they have given to containers, and refuse to start with other settings.
+CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
+CHECKPOINT_ERROR='state from checkpoint|(cpu|memory) manager error|policy state file'
+
+update_node() {
+  local version
+  version=$(kubelet_version)
+  UPGRADE=no
+  if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]]; then begin_upgrade "$version"; fi
+  write_node_settings
+  if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] ||
+    differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML"; then
+    change_node
+  fi
+  forget_former_node
+  rm -rf "$WANTED_CONTAINERD_TOML" "$KUBELET_PACKAGES"
+  end_cordon
+}
+
+# begin_upgrade VERSION: from there. Before another minor version, Kubernetes requires the node to be drained.
+begin_upgrade() {
+  UPGRADE=yes
+  note "upgrading the kubelet from $1 to $KUBERNETES_VERSION"
+  if [[ ${1%.*} != "${KUBERNETES_VERSION%.*}" ]]; then drain_this_node; fi
+  keep_former_kubelet
+  install_kubelet
+}
+
+# Sets INTERRUPTED: the node may run with the settings of an interrupted run.
+write_node_settings() {
+  local skipped=preflight,control-plane
+  INTERRUPTED=no
+  if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
+  write_kubelet_arguments
+  [[ ! -f $WANTED_CONTAINERD_TOML ]] || write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
+  if [[ $UPGRADE == yes ]]; then
+    # Other steps do the rest. The preflight would create a Job; newer releases also have a phase that replaces CoreDNS.
+    if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
+    run_logged kubeadm upgrade node --skip-phases="$skipped"
+    remove_old_kubelet_flag
+    run_installed_kubelet
+  else
+    run_logged kubeadm upgrade node phase kubelet-config
+  fi
+  # kubeadm keeps a copy of the old configuration each time.
+  rm -rf /etc/kubernetes/tmp/kubeadm-kubelet-*
+}
+
+change_node() {
+  local why advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
+  WITH_CONTAINERD=no
+  if [[ -f $WANTED_CONTAINERD_TOML ]] || differs_from_former "$CONTAINERD_TOML"; then WITH_CONTAINERD=yes; fi
+  note "restarting the kubelet with new settings; containerd too: $WITH_CONTAINERD"
+  remember_pods
+  if restart_node; then return; fi
+  if [[ $FAULT =~ $CHECKPOINT_ERROR ]]; then
+    # Only a kubelet that runs can end its pods.
+    return_former_node
+    restart_services || true
+    drain_this_node
+    write_node_settings
+    if restart_node without-checkpoints; then return; fi
+  fi
+  why=$FAULT
+  if [[ $UPGRADE == yes ]]; then what="the kubelet $KUBERNETES_VERSION" advice="kubernetes.version, $advice"; fi
+  note "$why; returning to the former settings"
+  return_former_node
+  remember_pods
+  restart_node || { [[ $FAULT =~ $CHECKPOINT_ERROR ]] && restart_node without-checkpoints; } ||
+    die "the node does not work with $what: $why"$'\n'"    nor with its former settings, which it has back: $FAULT" \
+      "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
+  rm -rf "$FORMER_NODE_FILES"
+  end_cordon
+  die "the node does not work with $what: $why" \
+    "correct $advice in the stack file, then $RUN_AGAIN; this node has its former settings back, and the next ones were not changed"
+}
+
+# restart_node [without-checkpoints]: succeeds if it works then.
+restart_node() {
+  restart_services "$@" && prove_node
+}
+
+# restart_services [without-checkpoints]
+restart_services() {
+  printf -v WATCHED_SINCE '%(%s)T' -1
+  if [[ $WITH_CONTAINERD == yes ]]; then
+    restart_containerd
+    # A kubelet that does not find it exits.
+    wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
+  fi
+  if (($# > 0)); then
+    run_logged systemctl stop kubelet
+    rm -f "${CHECKPOINTS[@]}"
+  fi
+  run_logged systemctl restart kubelet
+}

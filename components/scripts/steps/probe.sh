@@ -1,0 +1,11 @@
+# Proves that the cluster works, for `npm run status -- --probe`, drills and maintenance. NODE_NAMES has a line for each node that is not in
+# maintenance. Prints warnings about what it has left out.
+: "${HOST_NAME:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK:?}" "${NODE_NAMES:?}"
+
+main() {
+  require_endpoint
+  require_cluster_works "$NODE_NAMES"
+  warn_of_full_nodes
+  [[ $POD_NETWORK != none ]] ||
+    warn "the stack has no pod network: pods, Services and DNS were not verified" "to verify them, name your pod network in network.cni.manifest"
+}

@@ -1,0 +1,90 @@
+#!/usr/bin/bash
+# What the proofs of nodes and clusters ask of kubectl. kubectl.sh comes after this text, and calls `answer_proof`.
+#   /cluster/probes          a line `NODE [ADDRESS]` for each test pod that the scheduler has placed. Default: one on each node
+#   /cluster/unscheduled     a line `NODE WHY` for each that it cannot place
+#   /cluster/faults/NAME     what does not work, with its error: write, controller, scheduler, kubelet-NODE, services-NODE
+#   /cluster/objects         DaemonSets and ConfigMaps, in JSON, a line each. /cluster/daemon: what the pod on this node has started with
+# A static pod with the argument --idle serves, and does nothing. A DaemonSet's pod crashes with `broken` in its objects, and breaks
+# Services with `useless`. The configuration that the kubelet has started with may have `pressure: TEXT`, `unreachable: TEXT` and `maxPods: NUMBER`.
+# shellcheck disable=SC2154 # kubectl.sh sets the namespace
+
+setting() { sed -n "s/^$1: //p" /host/kubelet 2>/dev/null || true; }
+idles() { [[ -e /cluster/faults/$1 ]] || grep -qs -e --idle "/host/pods/$2"; }
+refuse_if() { [[ ! -e /cluster/faults/$1 ]] || fail "$(<"/cluster/faults/$1")"; }
+
+probe_pods() {
+  local node rest ready
+  ! idles controller kube-controller-manager || return 0
+  while read -r node rest; do
+    ready=True
+    if [[ -e /cluster/faults/services-$node ]] || grep -qs useless /cluster/daemon; then ready=False; fi
+    if idles scheduler kube-scheduler; then
+      probe_pod "$node" '' '"phase":"Pending"'
+    elif [[ -z $rest ]]; then
+      probe_pod "$node" "$node" '"phase":"Failed","reason":"Evicted"'
+    else
+      probe_pod "$node" "$node" '"phase":"Running","podIP":"'"$rest"'","conditions":[{"type":"Ready","status":"'$ready'"}]'
+    fi
+  done < <(cat /cluster/probes 2>/dev/null || for node in /cluster/nodes/*; do echo "${node##*/} 127.0.0.1"; done)
+  [[ ! -e /cluster/unscheduled ]] || while read -r node rest; do
+    probe_pod "$node" '' '"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"'"$rest"'"}]'
+  done </cluster/unscheduled
+}
+
+# probe_pod FOR-NODE ON-NODE STATUS
+probe_pod() {
+  local terms='"nodeSelectorTerms":[{"matchFields":[{"values":["'$1'"]}]}]'
+  printf '{"metadata":{"name":"probe-%s"},"status":{%s},"spec":{%s"affinity":{"nodeAffinity":{%s}}}}\n' "$1" "$3" "${2:+\"nodeName\":\"$2\",}" \
+    '"requiredDuringSchedulingIgnoredDuringExecution":{'"$terms"'}'
+}
+
+daemon_pods() {
+  local restarts=0
+  if grep -qs broken /cluster/daemon; then restarts=1; fi
+  jq --argjson restarts "$restarts" 'select(.kind == "DaemonSet") | {metadata: {namespace: .metadata.namespace, name: "\(.metadata.name)-x",
+    ownerReferences: [{name: .metadata.name}]}, status: {conditions: [{type: "Ready", status: "True"}], containerStatuses: [{restartCount: $restarts}]}}' \
+    /cluster/objects
+}
+
+# answer_proof ARGUMENT...: ends this program if the request is one of a proof.
+answer_proof() {
+  local input
+  case "$namespace $*" in
+    *' get pods -l run='*' -o json') probe_pods | jq -s '{items: .}' ;;
+    *' get pods -l run='*podIP*)
+      ! grep -qs "\"${4#run=}\"" /etc/kubernetes/manifests/kubeadm-ha-probe.yaml || grep -qs no_network /host/containerd || printf 127.0.0.1
+      ;;
+    *' get pods -A --field-selector spec.nodeName='*reason*) cat /cluster/own-pods 2>/dev/null || echo "Running shop/db " ;;
+    *' get node '*allocatable.pods*) setting maxPods | grep . || echo 110 ;;
+    *' get node '*'{.message}'*) setting pressure | sed 's/.*/DiskPressure=True (&)/' ;;
+    *' logs kubeadm-ha-probe-'*) [[ -z $(setting unreachable) ]] || fail "$(setting unreachable)" ;;
+    *' get --raw /api/v1/nodes/'*/proxy/healthz)
+      input=${3#/api/v1/nodes/}
+      refuse_if "kubelet-${input%%/*}"
+      refuse_if "server-${server##*/}"
+      ;;
+    *' get service kube-dns '*) echo '{"spec":{"selector":{"k8s-app":"kube-dns"},"ports":[{"port":53},{"port":9153}]}}' ;;
+    *' create -o jsonpath='*) refuse_if write && cat >/cluster/probe-service && printf 'new.kube-system 127.0.0.11' ;;
+    'kube-system apply -f -') refuse_if write && cat >/cluster/probe-daemon ;;
+    *' delete daemonsets,services -l app=kubeadm-ha-verify '*) rm -f /cluster/probe-{daemon,service} ;;
+    *' get events '*) cat /cluster/events 2>/dev/null || true ;;
+    *' apply --server-side '*)
+      input=$(cat)
+      case $input in
+        *kubeadm-ha:probe*) echo "$input" >/cluster/probe-role ;;
+        '{'*) echo "$input" | tee /cluster/objects >>/cluster/applied ;;
+        *) echo "$input" >>/cluster/applied ;;
+      esac
+      ;;
+    *' get --ignore-not-found -o json -f -') [[ ! -e /cluster/objects ]] || jq -s '{kind: "List", items: .}' /cluster/objects ;;
+    *' replace '*) cat >/cluster/objects ;;
+    *' delete pod '*) cp /cluster/objects /cluster/daemon ;;
+    *' logs '*--all-containers*) ! grep -qs broken /cluster/daemon || echo 'E1226 no such mode' ;;
+    *' get pods -A --field-selector spec.nodeName='*' -o json')
+      [[ -e /cluster/objects ]] || return 0
+      daemon_pods | jq -s '{items: .}'
+      ;;
+    *) return 0 ;;
+  esac
+  exit
+}
