@@ -103,7 +103,7 @@ const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
  */
 function script(name: string): string {
   const text = readFileSync(join(folder, `${name}.sh`), "utf8");
-  return text.replace(/^ *# (?!Written by kubeadm-ha).*$/gm, "");
+  return text.replace(/^ *# (?!Written by kubeadm-ha|shellcheck ).*$/gm, "");
 }
 
 /**
