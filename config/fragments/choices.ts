@@ -25,6 +25,11 @@ export const choices: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.kubeProxy.mode": ["iptables", "ipvs", "nftables"],
 };
 
+/** Keys whose Go type is text, and which their program parses as a duration. */
+export const durations: readonly string[] = [
+  ...["stream_idle_timeout", "image_pull_progress_timeout", "drain_exec_sync_io_timeout"],
+].map((key) => `containerd.settings.${key}`);
+
 /** A map that has only a few keys. */
 interface LimitedMap {
   readonly keys: readonly string[];

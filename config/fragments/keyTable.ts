@@ -1,4 +1,5 @@
 import keys from "./keys.json";
+import { minorsOf, type Minors } from "./names";
 
 /** A configuration of another program, of which the stack file has a part. */
 export type Fragment = "cluster" | "kubelet" | "kubeProxy" | "containerd";
@@ -17,8 +18,7 @@ export interface Key {
   readonly path: string;
   /** `object` has fixed keys, `map` has any. The others are in tools/fragmentKeys/main.go. */
   readonly type: string;
-  /** The first and the last minor version of Kubernetes that have the key. */
-  readonly minors: readonly [first: number, last: number];
+  readonly minors: Minors;
   readonly children: Map<string, Key>;
 }
 
@@ -42,8 +42,8 @@ export function placesOf(name: string): readonly string[] {
 }
 
 function add(path: string, text: string): Key {
-  const [type = "", first = 0, last = Infinity] = text.split(" ");
-  const key: Key = { path, type, minors: [Number(first), Number(last)], children: new Map() };
+  const [type = "", ...versions] = text.split(" ");
+  const key: Key = { path, type, minors: minorsOf(versions), children: new Map() };
   const dot = path.lastIndexOf(".");
   byPath.get(path.slice(0, dot))?.children.set(path.slice(dot + 1), key);
   byPath.set(path, key);

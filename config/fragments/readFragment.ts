@@ -1,9 +1,8 @@
-import { minor as minorOf } from "semver";
-
 import { nearestKey } from "../validation/nearestKey";
-import { kubeadmApi, supportedMinors } from "../versions";
-import { choices, limitedMaps, requiredKeys, runcOptions } from "./choices";
+import { kubeadmApi } from "../versions";
+import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
 import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
+import { versionProblem } from "./names";
 import { readArguments, type Report } from "./readArguments";
 import { commaAdvice, readScalar, readText, wrong, type Reading } from "./scalars";
 import { isTree, type Tree } from "./tree";
@@ -47,7 +46,8 @@ function read(input: unknown, key: Key, path: string, context: Context): unknown
     if (!isTree(input)) return result(wrong("a map", input));
     return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
   }
-  const value = result(readScalar(key.type, input));
+  const isDuration = durations.includes(key.path) && input !== "" && !isAllowed(path, context);
+  const value = result(readScalar(isDuration ? "duration" : key.type, input));
   const values = choices[key.path];
   if (typeof value !== "string" || value === "" || (values?.includes(value) ?? true)) return value;
   if (isAllowed(path, context)) return value;
@@ -55,9 +55,7 @@ function read(input: unknown, key: Key, path: string, context: Context): unknown
 }
 
 function readObject(input: Tree, key: Key, path: string, context: Context): Tree {
-  const { lowest, highest } = supportedMinors;
-  const minor = Math.min(Math.max(minorOf(context.version), lowest), highest);
-  const exists = ({ minors: [first, last] }: Key): boolean => first <= minor && minor <= last;
+  const exists = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
   const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
     const [child, inner] = [key.children.get(name), `${path}.${name}`];
     if (child !== undefined && exists(child)) {
@@ -71,12 +69,7 @@ function readObject(input: Tree, key: Key, path: string, context: Context): Tree
       const known = [...key.children].filter(([, one]) => exists(one)).map(([one]) => one);
       context.report(inner, unknownKey(name, value, known, path));
     } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
-      const [first, last] = child.minors;
-      const when = minor < first ? `from 1.${first} on` : `up to 1.${last}`;
-      context.report(
-        inner,
-        `Kubernetes has this only ${when}, and not in ${context.version}; remove it`,
-      );
+      context.report(inner, `Kubernetes has this ${versionProblem(child.minors, context.version)}`);
     }
     return [];
   });

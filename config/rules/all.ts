@@ -1,5 +1,6 @@
 import type { Problem } from "../validation/problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
+import { argumentNameProblems } from "./argumentNames";
 import {
   clusterNameProblems,
   controlPlaneEndpointProblems,
@@ -48,6 +49,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes", "etcd"], externalEtcdProblems),
   rule(["kubernetes"], certificateProblems),
   rule(["kubernetes"], kubernetesFragmentProblems),
+  rule(["kubernetes"], argumentNameProblems),
   rule(["kubernetes", "network"], flannelProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),

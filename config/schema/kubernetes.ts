@@ -86,7 +86,7 @@ export const kubernetes = z.strictObject({
     /^kubernetes\.(cluster|kubelet|kubeProxy|kubeletArguments)\.[\w.[\]/-]+$/,
     "kubernetes.kubelet.newSetting",
   ).describe(
-    "Keys of the settings above that kubeadm-ha does not know, and your release of Kubernetes does. They are passed on as they are, and kubeadm checks them on a control plane before the cluster changes. Other unknown keys, and values of a wrong type, are refused in the preview.",
+    "Keys, arguments and feature gates of the settings above that kubeadm-ha does not know, and your release of Kubernetes does, with the path that the preview names. They are passed on as they are; kubeadm checks the keys on a control plane before the cluster changes. Other unknown ones, and values of a wrong type, are refused in the preview. The value of an argument is checked by its component, on the first node.",
   ),
   ignorePreflightErrors: z
     .array(

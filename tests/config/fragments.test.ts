@@ -90,7 +90,7 @@ describe("extraArgs", () => {
       "[0].AlwaysPullImages: YAML ends a value at a comma, and reads the rest as this key; put the value in quotes",
     ],
     ["{ authorization-mode: Node,RBAC }", "put the value in quotes"],
-    ["{ feature-gates: A=true,B=true }", "put the value in quotes"],
+    ["{ feature-gates: AllAlpha=true,AllBeta=true }", "put the value in quotes"],
     [
       "[--event-ttl=2h]",
       '[0]: must have a name and a value: write { name: event-ttl, value: "2h" }',
@@ -111,6 +111,32 @@ describe("extraArgs", () => {
     expect(problems(`version: 1.30.14, ${twice}`)).toEqual([
       "kubernetes.cluster.apiServer.extraArgs: has api-audiences twice, which needs Kubernetes 1.31 or later",
     ]);
+  });
+});
+
+describe("names of arguments and feature gates", () => {
+  it.each([
+    [
+      args("[{ name: audit-log-pth, value: a }]"),
+      "kubernetes.cluster.apiServer.extraArgs.audit-log-pth: unknown argument; did you mean audit-log-path?",
+    ],
+    ["cluster: { scheduler: { extraArgs: { event-ttl: 2h } } }", "event-ttl: unknown argument"],
+    [
+      "cluster: { etcd: { local: { extraArgs: { quota-backend-byte: 1 } } } }",
+      "quota-backend-bytes?",
+    ],
+    ["kubeletArguments: { cloudprovider: external }", "did you mean cloud-provider?"],
+    ["kubeletArguments: { pod-infra-container-image: a }", "only up to 1.34, and not in 1.37.2"],
+    ["kubelet: { featureGates: { KubeletInUserNamespaces: true } }", "KubeletInUserNamespace?"],
+    [args('{ feature-gates: "AllBeta=true,AllAlfa=true" }'), "did you mean AllAlpha?"],
+  ])("%s is refused", (yaml, message) => {
+    expect(problems(yaml)).toEqual([expect.stringContaining(message)]);
+  });
+
+  it("pass if the component has them, or if the stack file allows them", () => {
+    const known = 'audit-log-mode: batch, event_ttl: 2h, feature-gates: "kube:AllBeta=true,"';
+    const allow = "allowUnknownKeys: [kubernetes.cluster.apiServer.extraArgs.future]";
+    expect(problems(`${allow}, ${args(`{ ${known}, future: 1 }`)}`)).toEqual([]);
   });
 });
 

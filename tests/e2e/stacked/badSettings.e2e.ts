@@ -3,9 +3,10 @@ import { small, smallNodes, smallWith } from "../support/suite/smallCluster";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 
 const containerd =
-  (settings: object): Edit =>
+  (settings: object, allowUnknownKeys: readonly string[] = []): Edit =>
   ({ config }) => {
     Object.assign((config["kubeadm-ha:containerd"] as { settings: object }).settings, settings);
+    Object.assign(config["kubeadm-ha:containerd"] as object, { allowUnknownKeys });
   };
 
 /** What a change would leave its mark on: the services' lives, their settings, and the pods of kube-proxy and flannel. */
@@ -52,12 +53,16 @@ it.each<[string, Edit, RegExp]>([
   ],
   [
     "a containerd without its CRI",
-    containerd({ stream_idle_timeout: "-" }),
+    // The preview would refuse this setting and the next one.
+    containerd({ stream_idle_timeout: "-" }, ["containerd.settings.stream_idle_timeout"]),
     /containerd does not serve the kubelet: .*duration/,
   ],
   [
     "a kube-proxy that crashes",
-    kubernetes({ kubeProxy: { featureGates: { NoSuchFeature: true } } }),
+    kubernetes({
+      kubeProxy: { featureGates: { NoSuchFeature: true } },
+      allowUnknownKeys: ["kubernetes.kubeProxy.featureGates.NoSuchFeature"],
+    }),
     /kube-proxy does not work with the new settings: .*NoSuchFeature/,
   ],
 ])("%s stops the run at the first node, which works again", async (_, edit, error) => {
