@@ -52,7 +52,10 @@ const signals = [
 
 const thresholds: LimitedMap = {
   keys: signals,
-  values: ["an amount such as 1Gi or 10%", (value) => isQuantity(value) || /^[\d.]+%$/.test(value)],
+  values: [
+    "an amount such as 1Gi or 10%",
+    (value: string): boolean => isQuantity(value) || /^[\d.]+%$/.test(value),
+  ],
 };
 
 /** Keys whose Go type is a map of texts, but which have only a few keys. */
