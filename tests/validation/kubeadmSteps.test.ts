@@ -76,8 +76,8 @@ describe("the phases of `kubeadm upgrade apply`", () => {
     "upload-config/kubelet": [/ phase upload-config kubelet /],
     "kubelet-config": [upgradeNode],
     "bootstrap-token": [/ phase bootstrap-token /],
-    "addon/coredns": [/ phase addon coredns /],
-    "addon/kube-proxy": [/ phase addon kube-proxy /],
+    "addon/coredns": [/ phase addon coredns --config /],
+    "addon/kube-proxy": [/ phase addon kube-proxy --config /],
     "post-upgrade": [upgradeNode],
   };
   let calls: readonly string[];
@@ -91,7 +91,8 @@ describe("the phases of `kubeadm upgrade apply`", () => {
     host.write("/cluster/kube-proxy-config", "");
     try {
       expect(host.update({ kubernetesVersion: "1.37.3" })).toEqual(succeeded);
-      const addons = { HOST_NAME: "cp1", CNI_MANIFEST: "", DRAIN_RBAC: drainRbac() };
+      const dns = { DNS_ADDRESS: "127.0.0.10", DNS_DOMAIN: "cluster.local" };
+      const addons = { HOST_NAME: "cp1", CNI_MANIFEST: "", DRAIN_RBAC: drainRbac(), ...dns };
       expect(host.step("addons", { ...addons, KUBEADM_CONFIG: configuration("1.37.3") })).toEqual(
         succeeded,
       );

@@ -74,11 +74,11 @@ renew_certificates() {
 # api_server_must_restart: it calls itself with a certificate that it creates when it starts, for one year up to 1.32, and for three since. Only
 # from 1.36 on does it restart by itself when that ends. kubeadm's certificates may be valid for longer, so the real date counts, too.
 api_server_must_restart() {
-  local address manifest=$MANIFESTS/kube-apiserver.yaml
+  local host manifest=$MANIFESTS/kube-apiserver.yaml
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$manifest" || return 1
   ! grep -qsE '^apiserver( |$)' "$RENEWING" || return 0
-  address=$(sed -n 's/.*--advertise-address=//p' "$manifest")
-  [[ $(timeout 10 openssl s_client -connect "$address:6443" -servername apiserver-loopback-client </dev/null 2>/dev/null |
+  host=$(sed -n 's/.*--advertise-address=//p' "$manifest")
+  [[ $(timeout 10 openssl s_client -connect "$host:6443" -servername apiserver-loopback-client </dev/null 2>/dev/null |
     openssl x509 -noout -checkend $((30 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
