@@ -23,7 +23,7 @@ prove_control_plane() {
       wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
     fi
     while ((SECONDS - begin < 10)); do sleep 1; done
-    FAILED=$(grep -vxF "$(static_containers)" <<<"$before" | awk '{ print $1; exit }') || true
+    FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
   fault "it does not stay up: $(last_error "$FAILED")"
