@@ -29,7 +29,8 @@ prove_node() {
   local lease pods refused pressure
   lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
   services_stay_up || return 1
-  wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
+  # A new kubelet may restart all containers, as that of 1.31 does, and on a control plane these include its API server.
+  wait_until 180 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
   pressure=$(bad_conditions 2>>"$LOG" | grep Pressure) || true
   [[ -z $pressure ]] || fault "the node takes no new pods: $pressure" || return 1
   pods=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
