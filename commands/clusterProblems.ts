@@ -13,9 +13,20 @@ export const clusterProblems = {
   EtcdNoMajority: "etcd has no leader, because a majority of its members does not work.",
   EtcdMemberDown: "An etcd member does not work. The others are still a majority.",
   EtcdSpaceLow: "etcd's database has almost reached its quota, or has reached it.",
+  ControllerManagerMissing: "No controller manager is the leader.",
+  SchedulerMissing: "No scheduler is the leader.",
+  KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
   NodeNotReady: "A node is not Ready.",
+  KubeletUnreachable: "An API server does not reach the kubelet of a node that is Ready.",
+  NodeNetworkDown: "A node is Ready, but has no working pod of the pod network or of kube-proxy.",
+  DnsDown: "No CoreDNS pod is ready.",
+  PodRestarting: "A pod of the control plane, of DNS or of the network starts again and again.",
+  PodsNotScheduled: "Pods wait for a scheduler that does not look at them.",
   CertificateExpiresSoon: "A certificate on a control plane or etcd host expires within 21 days.",
   BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",
+  LastRunFailed:
+    "The last run of Pulumi has failed, so the cluster may differ from its stack file.",
+  ProbeFailed: "Test pods do not start, or do not reach each other, a Service or DNS.",
 } as const;
 
 /** Problems that take some time to see. Only alerts are about them: `npm run status` looks once. */

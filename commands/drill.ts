@@ -1,24 +1,27 @@
 import { commonOptions, parseCommandLine, runCommand } from "./commandLine";
 import { accessOf, Client } from "./drill/client";
+import { confirmFault } from "./drill/confirm";
 import { faults, planFault, type Fault } from "./drill/faults";
 import { limits, runDrill } from "./drill/runDrill";
 import { Failure } from "./failure";
 import { StackHosts } from "./stackHosts";
 import { readStack } from "./stack";
+import { requireProof } from "./status/probe";
 import { waitForHealth } from "./status/waitForHealth";
 
 const list = Object.entries(faults).map(([name, what]) => `  ${name.padEnd(14)}  ${what}\n`);
-const usage = `usage: npm run drill -- [--stack NAME] [--config-file FILE] FAULT
+const usage = `usage: npm run drill -- [--stack NAME] [--config-file FILE] [--yes] FAULT
 
   causes a fault in a healthy cluster, and shows for how long clients could not write to the Kubernetes API
 ${list.join("")}
+In a terminal it names the cluster and asks first; with --yes it does not.
 The fault ends after ${limits.fault} s, also if this command is interrupted.
-exit status: 0 if the cluster is healthy again and the downtime was at most ${limits.downtime} s, otherwise 1
+exit status: 0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1
 `;
 
 async function main(): Promise<void> {
   const { values, positionals } = parseCommandLine(
-    { allowPositionals: true, options: commonOptions },
+    { allowPositionals: true, options: { ...commonOptions, yes: { type: "boolean", short: "y" } } },
     usage,
   );
   if (values.help) return void process.stdout.write(usage);
@@ -26,9 +29,13 @@ async function main(): Promise<void> {
   if (!isFault(fault) || more.length > 0) throw new Failure(usage.trimEnd());
   const stack = await readStack(values);
   const { spec } = stack.settings;
+  // Before the cluster is looked at: the answer may take long.
+  if (values.yes !== true)
+    await confirmFault(fault, spec, { input: process.stdin, output: process.stderr });
   const access = accessOf(await stack.kubeconfig());
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
   const clients: Client[] = [];
+  const print = (line: string): void => void process.stdout.write(`${line}\n`);
   try {
     const before = await waitForHealth(stack, hosts, Date.now() + limits.health * 1000);
     const planned = planFault(fault, spec, before);
@@ -41,7 +48,8 @@ async function main(): Promise<void> {
       hosts,
       clients,
       waitForHealth: (deadline) => waitForHealth(stack, hosts, deadline),
-      print: (line) => void process.stdout.write(`${line}\n`),
+      requireProof: () => requireProof(spec, hosts, print),
+      print,
     });
   } finally {
     await Promise.all(clients.map((client) => client.stop()));

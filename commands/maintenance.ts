@@ -13,6 +13,7 @@ const usage = `usage: npm run maintenance -- [--stack NAME] [--config-file FILE]
 
 If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not
 rebooted again. When all are done, the next --reboot always reboots all of them.
+In the end, test pods prove that the cluster works.
 Hosts with \`maintenance: true\` in the stack file are left out.
 `;
 

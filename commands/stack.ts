@@ -28,6 +28,8 @@ export interface Stack {
   readonly file: string;
   /** What `pulumi stack export` prints. Its secrets are encrypted. */
   exportState(): Promise<string>;
+  /** What `pulumi stack history --json` prints: the last runs, the newest first. */
+  history(): Promise<string>;
   /** The administrator's kubeconfig: a secret output of the stack. */
   kubeconfig(): Promise<string>;
   /** How Prometheus logs in: a secret output of the stack. There is none if the last run was without the setting `monitoring`. */
@@ -75,6 +77,7 @@ export async function readStack({
     file: readFileSync(fileName, "utf8"),
     settings: resolve(stackFile),
     exportState: () => runPulumi(["stack", "export", ...selected]),
+    history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
     kubeconfig: () => output("kubeconfig"),
     monitoringAccess: async () =>
       (JSON.parse(await output("--json")) as { monitoring?: ClientAccess }).monitoring,

@@ -4,13 +4,16 @@ import { commonOptions, parseCommandLine, runCommand } from "./commandLine";
 import { Failure } from "./failure";
 import { StackHosts } from "./stackHosts";
 import { readStack } from "./stack";
+import { metricsOf } from "./status/metrics";
 import { picture } from "./status/picture";
 import { waitForHealth } from "./status/waitForHealth";
 
-const usage = `usage: npm run status -- [--stack NAME] [--config-file FILE] [--json] [--wait TIME]
+const usage = `usage: npm run status -- [--stack NAME] [--config-file FILE] [--json | --metrics] [--probe] [--wait TIME]
 
   shows the state of the cluster, and what is wrong; it changes nothing
   --json        prints it as JSON
+  --metrics     prints its problems as metrics for Prometheus
+  --probe       also proves that it works, with test pods on all nodes, which it deletes again
   --wait TIME   waits until the cluster is healthy, for example 90s or 10m
 
 exit status: 0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the command has failed
@@ -20,20 +23,34 @@ const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as con
 
 async function main(): Promise<void> {
   const { values } = parseCommandLine(
-    { options: { ...commonOptions, json: { type: "boolean" }, wait: { type: "string" } } },
+    {
+      options: {
+        ...commonOptions,
+        json: { type: "boolean" },
+        metrics: { type: "boolean" },
+        probe: { type: "boolean" },
+        wait: { type: "string" },
+      },
+    },
     usage,
   );
   if (values.help) {
     process.stdout.write(usage);
     return;
   }
+  if (values.json && values.metrics) throw new Failure("use either --json or --metrics");
   const wait = values.wait === undefined ? 0 : milliseconds(values.wait);
   const stack = await readStack(values);
   const hosts = new StackHosts(stack);
-  const status = await waitForHealth(stack, hosts, Date.now() + wait);
+  const status = await waitForHealth(stack, hosts, Date.now() + wait, {
+    lastRun: true,
+    probe: values.probe === true,
+  });
   const text = values.json
     ? `${JSON.stringify(status, undefined, 2)}\n`
-    : picture(status, new Date(), (color, words) => styleText(color, words));
+    : values.metrics
+      ? metricsOf(status)
+      : picture(status, new Date(), (color, words) => styleText(color, words));
   // At once: a request to the internet may still be looking for its server.
   process.stdout.write(text, () => process.exit(exitStatus[status.state]));
 }

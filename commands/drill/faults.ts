@@ -10,7 +10,7 @@ import { problemLines, type Status } from "../status/status";
 /** The faults that can be practiced, and what each does. */
 export const faults = {
   "virtual-ip": "stops keepalived on the load balancer that has the virtual IP",
-  "load-balancer": "stops HAProxy or nginx there",
+  "load-balancer": "stops HAProxy or nginx on the load balancer that has the virtual IP",
   "api-server": "kills an API server",
   "etcd-leader": "kills the etcd member that is the leader",
   "control-plane": "disconnects a control plane from all other hosts of the cluster",

@@ -25,17 +25,19 @@ export interface DrillContext {
   readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
   /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
   readonly waitForHealth: (deadline: number) => Promise<Status>;
+  /** Proves that the cluster works. @throws Failure if it does not. */
+  readonly requireProof: () => Promise<void>;
   readonly print: (line: string) => void;
 }
 
 /**
- * Causes a fault while clients write, and waits until the cluster is healthy again.
+ * Causes a fault while clients write, and waits until the cluster is healthy again and test pods work in it.
  *
  * @throws Failure if the fault could not begin, if writes failed for too long, or if the cluster does not recover.
  */
 export async function runDrill(
   { host, parameters }: PlannedFault,
-  { hosts, clients, waitForHealth, print }: DrillContext,
+  { hosts, clients, waitForHealth, requireProof, print }: DrillContext,
 ): Promise<void> {
   await requireWrites(clients);
   const begin = Date.now();
@@ -52,7 +54,9 @@ export async function runDrill(
       `${secondsAfter()} s after the fault began, the cluster still has problems:\n${problemLines(status.problems)}`,
     );
   }
-  print(`healthy after ${secondsAfter()} s`);
+  const recovery = secondsAfter();
+  await requireProof();
+  print(`healthy after ${recovery} s`);
   if (downtime > limits.downtime)
     throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);
 }

@@ -6,6 +6,7 @@ import type { Spec } from "../../config/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/topology";
 import { Failure, Unreachable } from "../failure";
 import { groupsOf, type StackHosts } from "../stackHosts";
+import { requireProof } from "../status/probe";
 import {
   availableLoadBalancersOf,
   chosenHosts,
@@ -46,7 +47,7 @@ const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
  * Maintains the hosts of a stack, one at a time. All that must outlive an interruption is on the hosts, so the next call continues.
  *
  * @param print gets a line for each thing that happens.
- * @throws Failure at the first host that cannot be maintained.
+ * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
  */
 export async function maintain(
   spec: Spec,
@@ -82,6 +83,13 @@ export async function maintain(
       );
     }
   }
+  // Also if no host needed anything: the call before may have failed here.
+  await requireProof(spec, hosts, print).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    throw new Failure(
+      `${error.message}\nthe maintenance of the hosts is done; \`npm run status -- --probe\` repeats this proof`,
+    );
+  });
 
   /** The plans of all hosts that answer, and why wanted ones do not: this is noticed before another host is out of service. */
   async function planAll(): Promise<{ plans: ReadonlyMap<string, Plan>; failures: string[] }> {

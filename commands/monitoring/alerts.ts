@@ -2,6 +2,7 @@ import { clusterProblems, lastingProblems, runbookOf, type AlertName } from "../
 import type { NamedSpec } from "../../config/spec";
 import { componentRules } from "./componentRules";
 import { hostRules } from "./hostRules";
+import { nodeAndPodRules } from "./nodeAndPodRules";
 
 /** An alert in the format of Prometheus. */
 export interface Alert {
@@ -22,7 +23,10 @@ export function alertsOf(
   spec: NamedSpec,
   { source, runbooks }: { readonly source: "all" | "hosts"; readonly runbooks: string },
 ): readonly Alert[] {
-  const rules = { ...hostRules(spec), ...(source === "all" && componentRules(spec)) };
+  const rules = {
+    ...hostRules(spec),
+    ...(source === "all" && { ...componentRules(spec), ...nodeAndPodRules(spec) }),
+  };
   const meanings: Readonly<Record<AlertName, string>> = { ...clusterProblems, ...lastingProblems };
   return (Object.keys(meanings) as AlertName[]).flatMap((name) => {
     const rule = rules[name];

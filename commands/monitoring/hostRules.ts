@@ -2,10 +2,11 @@ import { haproxyBackend } from "../../components/render/haproxy";
 import type { NamedSpec } from "../../config/spec";
 import { etcdHostsOf, loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/topology";
 import { oldBackupOf, soonOf } from "../status/limits";
+import { problemMetric } from "../status/metrics";
 import { seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
-/** About hosts, load balancers, certificates and backups. */
+/** About hosts, load balancers, certificates, backups, and what only `npm run status` knows. */
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
@@ -28,6 +29,13 @@ export function hostRules(spec: NamedSpec): Rules {
     }),
     ...(balancer?.virtualIp !== undefined && virtualIpRules(spec, balancer.virtualIp)),
     ...(balancer?.kind === "haproxy" && { LoadBalancerServerDown: serverDown(series) }),
+    KubeletRestarting: {
+      // systemd only counts the restarts after a service has ended by itself.
+      expr: `increase(${series("node_systemd_service_restart_total", 'name=~"(kubelet|containerd).service"', ofHosts)}[5m]) > 3`,
+      for: "1m",
+      severity: "critical",
+      summary: `{{ $labels.name }} on ${host} starts again and again`,
+    },
     CertificateExpiresSoon: {
       expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${soonOf(spec) / 1000}`,
       for: "1h",
@@ -42,6 +50,18 @@ export function hostRules(spec: NamedSpec): Rules {
         summary: "etcd has no new backup",
       },
     }),
+    LastRunFailed: {
+      expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "the last run of Pulumi has failed",
+    },
+    ProbeFailed: {
+      expr: `${series(problemMetric, 'problem="ProbeFailed"')} == 1`,
+      for: "1m",
+      severity: "critical",
+      summary: "the test pods of `npm run status -- --probe` do not work",
+    },
     DiskSpaceLow: {
       expr: `${series("node_filesystem_avail_bytes", 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series("node_filesystem_size_bytes")} < 0.1 and ${series("node_filesystem_readonly")} == 0`,
       for: "15m",

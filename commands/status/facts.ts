@@ -16,6 +16,16 @@ export interface HostFacts {
   readonly apiServerReady?: boolean;
   /** All Nodes, if the API answers this host at the endpoint. */
   readonly nodes?: readonly NodeFacts[];
+  /** The leases in kube-system. This and the next four are read from the API server on this host. */
+  readonly leases?: readonly LeaseFacts[];
+  /** The pods of the control plane, DNS and the network, without those that have ended or are being deleted. */
+  readonly pods?: readonly PodFacts[];
+  /** Pods that the scheduler has not looked at, and how many seconds ago they were created. */
+  readonly waitingPods?: readonly { readonly name: string; readonly age: number }[];
+  /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
+  readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
+  /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
+  readonly kubelets?: Readonly<Record<string, number>>;
   readonly etcd?: {
     readonly version: string;
     readonly role: "leader" | "follower" | "learner" | "leaderless";
@@ -37,6 +47,34 @@ export interface NodeFacts {
   /** The kubelet's, such as `v1.37.2`. */
   readonly version: string;
   readonly ready: boolean;
+  /** Only there if the pod network says that it does not work on this node. */
+  readonly networkUnavailable?: true;
+}
+
+/** A lease, which a leader renews. */
+export interface LeaseFacts {
+  readonly name: string;
+  /** Seconds since it was renewed. */
+  readonly age: number | null;
+  /** For how long it holds. */
+  readonly seconds: number | null;
+}
+
+/** A pod. The restarts and times are those of its container with the most restarts. */
+export interface PodFacts {
+  /** `namespace/name`. */
+  readonly name: string;
+  /** `kube-dns`, the name of its DaemonSet, or a component of the control plane. */
+  readonly app: string | null;
+  readonly node: string | null;
+  readonly ready: boolean;
+  /** Why a container does not run, such as `CrashLoopBackOff`. */
+  readonly waitsFor: string | null;
+  readonly restarts: number;
+  /** Seconds since it started; `null` if it does not run. */
+  readonly runsFor: number | null;
+  /** For how many seconds it ran the time before. */
+  readonly ranFor: number | null;
 }
 
 /** What hosts have answered, by name: their facts, or why there are none. Hosts in maintenance are not asked. */

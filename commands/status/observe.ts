@@ -3,10 +3,16 @@ import { gt, major, minor, valid } from "semver";
 import type { StepParameters } from "../../components/remote/steps";
 import { haproxyBackend } from "../../components/render/haproxy";
 import type { HostSpec, Spec } from "../../config/spec";
-import { etcdMembersOf, loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/topology";
+import {
+  etcdMembersOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+  nodesOf,
+} from "../../config/topology";
 import { Failure } from "../failure";
 import { groupsOf, type StackHosts } from "../stackHosts";
 import { factsIn, type Answers, type HostFacts } from "./facts";
+import type { NetworkDaemon } from "./networkDaemons";
 
 /**
  * How long to wait for the first host that answers, and then at least for the others, in seconds. The others get as long again as the first
@@ -14,10 +20,14 @@ import { factsIn, type Answers, type HostFacts } from "./facts";
  */
 const limits = { first: 10, others: 4 };
 
-/** Asks all hosts but workers. */
-export async function observe(spec: Spec, hosts: Pick<StackHosts, "run">): Promise<Answers> {
+/** Asks all hosts but workers. @param ownNetwork see `ownNetworkOf`. */
+export async function observe(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  ownNetwork: readonly NetworkDaemon[] = [],
+): Promise<Answers> {
   const answers = new Map<string, HostFacts | Failure>();
-  for (const group of groupsOf(parametersFor(spec))) {
+  for (const group of groupsOf(parametersFor(spec, ownNetwork))) {
     const timeLimit = new AbortController();
     const begin = Date.now();
     const endIn = (seconds: number): NodeJS.Timeout =>
@@ -51,7 +61,10 @@ export async function observe(spec: Spec, hosts: Pick<StackHosts, "run">): Promi
 }
 
 /** The parameters for each host that is not in maintenance, with everything that it has. */
-function parametersFor(spec: Spec): readonly StepParameters["observe"][] {
+function parametersFor(
+  spec: Spec,
+  ownNetwork: readonly NetworkDaemon[],
+): readonly StepParameters["observe"][] {
   const balancer = managedLoadBalancerOf(spec);
   const parts = new Map<HostSpec, string[]>();
   const add = (part: string, of: readonly HostSpec[]): void =>
@@ -59,6 +72,10 @@ function parametersFor(spec: Spec): readonly StepParameters["observe"][] {
   add("load-balancer", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
   add("etcd", etcdMembersOf(spec));
+  const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
+  const lists = ownNetwork.map(
+    ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
+  );
   return [...parts]
     .filter(([{ maintenance }]) => !maintenance)
     .map(([{ name, address }, own]) => ({
@@ -67,6 +84,8 @@ function parametersFor(spec: Spec): readonly StepParameters["observe"][] {
       PARTS: own.join(" "),
       BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
       VIRTUAL_IP: balancer?.virtualIp ?? "",
+      NODE_NAMES: nodes.join("\n"),
+      NETWORK_PODS: lists.join("\n"),
     }));
 }
 

@@ -12,7 +12,7 @@ const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as c
  * other state.
  */
 export function picture(status: Status, now: Date, paint: Paint): string {
-  const { newestBackup, certificatesExpire, newerPatch } = status;
+  const { newestBackup, certificatesExpire, newerPatch, probe, unchecked } = status;
   const until = (time: string): number => Date.parse(time) - now.getTime();
   const validity = (left: number): string => (left > 0 ? `valid for ${duration(left)}` : "expired");
   const title = paint(colors[status.state], `${status.name} is ${status.state}`);
@@ -25,6 +25,15 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       ? []
       : row("certificates", [validity(until(certificatesExpire))])),
     ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
+    ...(probe === null
+      ? []
+      : row("probe", [
+          probe.failure === null
+            ? `passed on ${probe.host}`
+            : paint("red", `failed on ${probe.host}`),
+          ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n")),
+        ])),
+    ...row("not checked", [unchecked.length === 0 ? "" : paint("yellow", unchecked.join(", "))]),
     ...problemsOf(status, paint),
   ];
   return `${lines.join("\n")}\n`;
@@ -86,7 +95,7 @@ function row(label: string, texts: readonly string[]): string[] {
 function problemsOf({ problems }: Status, paint: Paint): string[] {
   return problems.flatMap(({ name, text, runbook }, i) => [
     ...(i === 0 ? [""] : []),
-    `  ${paint("red", name)}  ${text}`,
+    `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`,
     ...(problems[i + 1]?.name === name ? [] : [`    ${runbook}`]),
   ]);
 }

@@ -5,7 +5,11 @@ import { Failure } from "../failure";
 import { duration } from "../duration";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers } from "./facts";
+import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
+import type { LastRun } from "./lastRun";
 import { fullness, oldBackupOf, soonOf } from "./limits";
+import type { Probe } from "./probe";
+import type { Readings } from "./readings";
 
 /** Something that is wrong. */
 export interface Problem {
@@ -21,6 +25,11 @@ export interface Seen {
   readonly spec: Spec;
   readonly answers: Answers;
   readonly cluster: Cluster;
+  readonly readings: Readings;
+  /** The names of the DaemonSets in the user's manifest of the pod network. */
+  readonly ownNetwork: readonly string[];
+  readonly lastRun: LastRun | undefined;
+  readonly probe: Probe | undefined;
   readonly now: Date;
 }
 
@@ -112,10 +121,17 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       ? [`etcd uses ${Math.round(used * 100)} % of its quota, at which it refuses all writes`]
       : [];
   },
-  NodeNotReady({ answers, cluster: { apiServers, nodes } }) {
+  ...kubernetesRules,
+  NodeNotReady(seen) {
+    const {
+      answers,
+      cluster: { apiServers, nodes },
+    } = seen;
+    const restarting = restartingKubelets(seen);
     // The kubelet of a control plane uses the API server there.
     const follows = ({ name }: Part): boolean =>
       answers.get(name) instanceof Failure ||
+      restarting.has(name) ||
       apiServers.some((one) => one.name === name && isDown(one));
     const down = nodes.filter((one) => isDown(one) && !follows(one));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
@@ -139,6 +155,12 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const age = now.getTime() - newest.getTime();
     return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
   },
+  LastRunFailed({ lastRun, now }) {
+    if (lastRun?.failed !== true) return [];
+    const ago = duration(Math.max(0, now.getTime() - lastRun.ended.getTime()));
+    return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
+  },
+  ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
 };
 
 /** Everything that is wrong, in the order of {@link clusterProblems}. */

@@ -2,8 +2,20 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { StackHosts } from "../stackHosts";
 import type { Stack } from "../stack";
+import { isUp } from "./cluster";
+import { lastRunOf } from "./lastRun";
+import { ownNetworkOf } from "./networkDaemons";
 import { newerPatchOf, observe } from "./observe";
+import { probe } from "./probe";
 import { statusOf, type Status } from "./status";
+
+/** What else a healthy cluster needs. */
+export interface Demands {
+  /** That the last run of Pulumi has not failed. */
+  readonly lastRun?: boolean;
+  /** That test pods work in it. */
+  readonly probe?: boolean;
+}
 
 /**
  * Looks until the cluster is healthy or the time is over, at least once. Reports to standard error what it waits for.
@@ -11,20 +23,41 @@ import { statusOf, type Status } from "./status";
  * @param deadline milliseconds since 1970.
  */
 export async function waitForHealth(
-  stack: Pick<Stack, "settings">,
+  stack: Pick<Stack, "settings" | "history">,
   hosts: Pick<StackHosts, "run">,
   deadline: number,
+  demands: Demands = {},
 ): Promise<Status> {
   const { spec } = stack.settings;
   const newer = newerPatchOf(spec);
+  const daemons = ownNetworkOf(spec);
+  const ownNetwork = daemons.map(({ name }) => name);
   let reported = "";
   for (;;) {
-    const [answers, newerPatch] = await Promise.all([observe(spec, hosts), newer]);
-    const status = statusOf({ spec, answers, newerPatch, now: new Date() });
-    if (status.state === "healthy" || Date.now() >= deadline) return status;
+    const [answers, newerPatch, lastRun] = await Promise.all([
+      observe(spec, hosts, daemons),
+      newer,
+      demands.lastRun ? lastRunOf(stack) : undefined,
+    ]);
+    const known = { spec, answers, newerPatch, ownNetwork, lastRun, now: new Date() };
+    let status = statusOf(known);
+    const isOver = Date.now() >= deadline;
+    // In a cluster that does not work the proof takes minutes, so it is not made while there is something else to wait for.
+    if (demands.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
+      status = statusOf({ ...known, probe: await probe(spec, hosts, proversOf(status)) });
+    }
+    if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline))
+      return status;
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
     if (problems !== reported) process.stderr.write(`waiting: ${problems}\n`);
     reported = problems;
     await sleep(5000);
   }
+}
+
+/** The control planes that have answered. The best come first: those that work, and where no other step has the host's lock. */
+function proversOf({ apiServers, changing }: Status): readonly string[] {
+  const best = apiServers.filter((one) => isUp(one) && !changing.includes(one.name));
+  const others = apiServers.filter(({ state }) => state === "up" || state === "down");
+  return [...new Set([...best, ...others])].map(({ name }) => name);
 }

@@ -32,7 +32,10 @@ export function monitoringParameters(
   // The nodes' addresses are not among them: each new node would change all hosts.
   const readers = [spec.network.podSubnet, ...(spec.monitoring?.scrapers ?? [])];
   const hasOwnMetrics = role === "control-plane" || role === "etcd";
-  const services = loadBalancerServices(role, spec);
+  const services = [
+    ...loadBalancerServices(role, spec),
+    ...(isKubernetesNode(role) ? ["kubelet", "containerd"] : []),
+  ];
   return {
     HOST_NAME: name,
     ADDRESS: address,

@@ -73,6 +73,10 @@ export interface OperationSteps {
     BACKEND: string;
     /** Empty without one. */
     VIRTUAL_IP: string;
+    /** The nodes whose kubelets the API server on this host asks, a line each. */
+    NODE_NAMES: string;
+    /** The pods of the user's own pod network: `NAMESPACE/pods?labelSelector=SELECTOR`, a line for each DaemonSet. */
+    NETWORK_PODS: string;
   };
   /** See `clusterProofParameters`. */
   probe: {

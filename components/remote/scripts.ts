@@ -33,7 +33,7 @@ const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
   etcd: [...ofEveryHost, ...ofEtcdMembers, "certificates", "etcd-member", "teardown-etcd"],
   "control-plane": [
     ...[...ofEveryHost, ...ofEtcdMembers, ...ofEveryNode, "cluster", "check-upgrade"],
-    ...["control-plane-files", "former-manifests", "etcd-programs"],
+    ...["control-plane-files", "former-manifests", "readings", "etcd-programs"],
     ...["join-control-plane", "static-pods", "kubeadm-certificates", "kubeadm-upgrade"],
     ...[...ofNodeUpdates, "cluster-proof", "control-plane-proof", "first-node"],
     // It may have been a load balancer in a first run that failed.

@@ -41,7 +41,7 @@ export interface ExporterSettings {
   readonly address: string;
   /** The host writes metrics itself: see {@link ownMetricsFolder}. */
   readonly hasOwnMetrics: boolean;
-  /** Services whose state is read. */
+  /** Services whose state and restarts are read. */
   readonly services: readonly string[];
 }
 
@@ -62,7 +62,11 @@ export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSetti
       ? ["--collector.textfile", `--collector.textfile.directory=${ownMetricsFolder}`]
       : []),
     ...(services.length > 0
-      ? ["--collector.systemd", `--collector.systemd.unit-include=(${services.join("|")}).service`]
+      ? [
+          "--collector.systemd",
+          "--collector.systemd.enable-restarts-metrics",
+          `--collector.systemd.unit-include=(${services.join("|")}).service`,
+        ]
       : []),
   ];
   return `${header}

@@ -1,3 +1,6 @@
+import { PassThrough } from "node:stream";
+
+import { confirmFault } from "../../commands/drill/confirm";
 import { Failure } from "../../commands/failure";
 import { faults, planFault, type Fault, type PlannedFault } from "../../commands/drill/faults";
 import { runDrill, type DrillContext } from "../../commands/drill/runDrill";
@@ -106,6 +109,36 @@ describe("no fault is planned", () => {
   });
 });
 
+describe("the question before a fault", () => {
+  async function ask(typed: string, isTTY: boolean): Promise<[asked: string, goesOn: boolean]> {
+    const [input, output] = [Object.assign(new PassThrough(), { isTTY }), new PassThrough()];
+    input.end(typed);
+    const spec = { ...specOf(external), name: "prod" };
+    const goesOn = await confirmFault("api-server", spec, { input, output }).then(
+      () => true,
+      (error: Failure) => error.message !== "not confirmed, so no fault was caused",
+    );
+    return [String(output.read() ?? ""), goesOn];
+  }
+
+  it.each([
+    ["y\n", true],
+    ["Yes\n", true],
+    ["\n", false],
+    ["no\n", false],
+    ["yesterday\n", false],
+    ["", false],
+  ])("names the cluster in a terminal; after %j the drill goes on: %s", async (typed, goesOn) => {
+    const question =
+      "cluster: prod, https://192.168.1.9:6443\nThis drill kills an API server. Go on? [y/N] ";
+    expect(await ask(typed, true)).toEqual([question, goesOn]);
+  });
+
+  it("is not asked without a terminal", async () => {
+    expect(await ask("", false)).toEqual(["", true]);
+  });
+});
+
 describe("a drill", () => {
   beforeEach(() => jest.useFakeTimers());
   afterEach(() => jest.useRealTimers());
@@ -122,6 +155,7 @@ describe("a drill", () => {
       hosts: { run },
       clients: downtimes.map((seconds) => ({ problem: undefined, downtimeSince: () => seconds })),
       waitForHealth: () => Promise.resolve(new ObservedCluster(external).status()),
+      requireProof: () => Promise.resolve(),
       print: (line) => void printed.push(line),
       ...more,
     }).then(
@@ -153,6 +187,15 @@ describe("a drill", () => {
     const { printed, failure } = await drill({}, [0.1, 12.3]);
     expect(printed).toContain("downtime: 12.3 s");
     expect(failure).toBe("the API accepted no writes for more than 10 s");
+  });
+
+  it("fails if the cluster looks healthy, but test pods do not work in it", async () => {
+    const requireProof = (): Promise<void> => Promise.reject(new Failure("DNS does not answer"));
+    const { printed, failure } = await drill({ requireProof });
+    expect([printed, failure]).toEqual([
+      ["cp1: the fault has begun", "downtime: 1.9 s"],
+      "DNS does not answer",
+    ]);
   });
 
   it("fails if the cluster does not recover", async () => {

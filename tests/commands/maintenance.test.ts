@@ -163,7 +163,18 @@ describe("a round", () => {
 
   it("does nothing where nothing is needed, and does not drain", async () => {
     await round({ always: false });
-    expect(printed).toEqual(order.map((name) => `${name}: nothing to do`));
+    expect(printed).toEqual([
+      ...order.map((name) => `${name}: nothing to do`),
+      "the probe has passed",
+    ]);
+  });
+
+  it("fails if test pods do not work after the last host", async () => {
+    fleet.broken.set("cp1 probe", "cp1: probe: DNS does not answer");
+    await expect(round()).rejects.toThrow(
+      "the cluster does not work: cp1: probe: DNS does not answer\nthe maintenance of the hosts is done",
+    );
+    expect(fleet.calls.slice(-2)).toEqual(["lb1 end-maintenance", "cp1 probe"]);
   });
 
   it("changes nothing while a wanted host is down, but returns others to service; unwanted ones may be down", async () => {

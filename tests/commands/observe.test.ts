@@ -32,7 +32,8 @@ describe("observe", () => {
         ? Promise.reject(new Failure("node3: no answer"))
         : Promise.resolve(`{"apiServerReady":true}\n{"newestBackup":${parameters.PARTS.length}}\n`),
     );
-    expect([...(await observe(spec, { run } as unknown as StackHosts))]).toEqual([
+    const daemons = [{ namespace: "net", name: "agent", selector: "a=b,c=d" }];
+    expect([...(await observe(spec, { run } as unknown as StackHosts, daemons))]).toEqual([
       ["node1", { apiServerReady: true, newestBackup: 32 }],
       ["node3", new Failure("node3: no answer")],
     ]);
@@ -46,6 +47,8 @@ describe("observe", () => {
         PARTS: "load-balancer control-plane etcd",
         BACKEND: "kubernetes-backend",
         VIRTUAL_IP: "192.168.1.9",
+        NODE_NAMES: "node1\nnode3\nw1\nw2",
+        NETWORK_PODS: "net/pods?labelSelector=a%3Db%2Cc%3Dd",
       },
       expect.any(AbortSignal),
     ]);

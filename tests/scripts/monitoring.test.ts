@@ -39,7 +39,7 @@ describe("a host", () => {
   it("gets the rules before the exporter, and a timer that writes metrics", () => {
     expect(configure()).toEqual(succeeded);
     expect([machine.read(rules), machine.read(unit)]).toEqual(["the rules\n", "the unit\n"]);
-    expect(machine.read(timer)).toContain("OnCalendar=*:0/10\n");
+    expect(machine.read(timer)).toContain("OnCalendar=*:0/2\n");
     const calls = machine.calls();
     expect(calls.indexOf(`nft -f ${rules}`)).toBeGreaterThanOrEqual(0);
     expect(calls.indexOf("systemctl restart kubeadm-ha-exporter")).toBeGreaterThan(
@@ -138,7 +138,7 @@ describe("the metrics that a host writes", () => {
     const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21", PARTS: "etcd" };
     const observed = machine.step(
       "observe",
-      { ...parameters, BACKEND: "", VIRTUAL_IP: "" },
+      { ...parameters, BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" },
       "control-plane",
     );
     expect(observed.stdout).toContain('{"certificatesExpire":1803902400}\n');

@@ -10,7 +10,11 @@ type Parameters = StepParameters["observe"];
 /** What `observe` prints on a host, which must neither fail nor complain. */
 function observe(machine: Sandbox, role: Role, more: Partial<Parameters>): HostFacts {
   const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21", BACKEND: "", VIRTUAL_IP: "" };
-  const outcome = machine.step("observe", { ...parameters, PARTS: "", ...more }, role);
+  const outcome = machine.step(
+    "observe",
+    { ...parameters, PARTS: "", NODE_NAMES: "", NETWORK_PODS: "", ...more },
+    role,
+  );
   expect([outcome.code, outcome.stderr]).toEqual([0, ""]);
   return factsIn(outcome.stdout);
 }
@@ -20,6 +24,8 @@ describe("on a control plane with stacked etcd", () => {
   beforeEach(() => {
     machine = new VerifiedCluster();
     machine.stub("systemctl", "exit 3");
+    // readings.test.ts has the lists of the API.
+    machine.extendStub("curl", "[[ $* != *--cert* ]] || exit 7");
   });
   afterEach(() => machine.remove());
   const observed = (): HostFacts =>

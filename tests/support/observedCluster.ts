@@ -1,7 +1,7 @@
 import { Failure } from "../../commands/failure";
-import type { HostFacts, NodeFacts } from "../../commands/status/facts";
+import type { HostFacts, NodeFacts, PodFacts } from "../../commands/status/facts";
 import { picture } from "../../commands/status/picture";
-import { statusOf, type Status } from "../../commands/status/status";
+import { statusOf, type Known, type Status } from "../../commands/status/status";
 import type { Spec, SpecInput } from "../../config/spec";
 import {
   etcdMembersOf,
@@ -16,10 +16,17 @@ const now = new Date("2027-03-01T12:00:00Z");
 /** A time for {@link HostFacts}: so many hours after now. */
 export const inHours = (hours: number): number => now.getTime() / 1000 + hours * 3600;
 
+/** A pod that has been working for an hour. */
+export function podOf(app: string, node: string | null, more: Partial<PodFacts> = {}): PodFacts {
+  const state = { ready: true, waitsFor: null, restarts: 0, runsFor: 3600, ranFor: null };
+  return { name: `kube-system/${app}-${node ?? "x"}`, app, node, ...state, ...more };
+}
+
 /** A cluster whose hosts answer `npm run status`. Everything works until a test changes what they answer. */
 export class ObservedCluster {
   private readonly spec: Spec & { readonly name: string };
   private readonly answers = new Map<string, HostFacts | Failure>();
+  private known: Partial<Known> = {};
 
   constructor(stackFile: SpecInput) {
     this.spec = { ...specOf(stackFile), name: "prod" };
@@ -38,8 +45,21 @@ export class ObservedCluster {
         virtualIp: hasVirtualIp && isFirst,
       },
     }));
+    const names = nodesOf(spec).map(({ name }) => name);
+    const leaders = ["kube-controller-manager", "kube-scheduler"];
     answer(spec.controlPlanes, () => ({
       apiServerReady: true,
+      leases: leaders.map((name) => ({ name, age: 1, seconds: 15 })),
+      pods: [
+        ...names.flatMap((name) => [podOf("kube-proxy", name), podOf("kube-flannel-ds", name)]),
+        ...[...new Set([names[0], names.at(-1)])].map((name) => podOf("kube-dns", name ?? null)),
+        ...spec.controlPlanes.flatMap(({ name }) =>
+          ["kube-apiserver", ...leaders].map((app) => podOf(app, name)),
+        ),
+      ],
+      waitingPods: [],
+      kubeletStarts: {},
+      kubelets: Object.fromEntries(names.map((name) => [name, 200])),
       nodes: nodesOf(spec).map(({ name }) => ({ name, version: "v1.37.2", ready: true })),
       certificatesExpire: inHours(301 * 24),
     }));
@@ -66,6 +86,32 @@ export class ObservedCluster {
 
   changeEtcd(name: string, to: Partial<HostFacts["etcd"]>): this {
     return this.change(name, { etcd: { ...this.factsOf(name).etcd, ...to } } as HostFacts);
+  }
+
+  /** Changes what all control planes read from the API. */
+  read(change: (facts: HostFacts) => HostFacts): this {
+    for (const name of this.answers.keys()) {
+      const facts = this.factsOf(name);
+      if (facts.nodes !== undefined) this.change(name, change(facts));
+    }
+    return this;
+  }
+
+  /** Changes the pods of an application, or with `undefined` removes them. @param nodes default: all. */
+  changePods(app: string, to: Partial<PodFacts> | undefined, ...nodes: readonly string[]): this {
+    const isMeant = (pod: PodFacts): boolean =>
+      pod.app === app && (nodes.length === 0 || nodes.includes(pod.node ?? ""));
+    return this.read(({ pods = [] }) => ({
+      pods: pods.flatMap((pod) =>
+        !isMeant(pod) ? [pod] : to === undefined ? [] : [{ ...pod, ...to }],
+      ),
+    }));
+  }
+
+  /** Adds what is not known from the hosts. */
+  knows(more: Partial<Known>): this {
+    this.known = { ...this.known, ...more };
+    return this;
   }
 
   /** Lets hosts not answer by SSH. */
@@ -97,7 +143,7 @@ export class ObservedCluster {
   }
 
   status(newerPatch?: string): Status {
-    return statusOf({ spec: this.spec, answers: this.answers, newerPatch, now });
+    return statusOf({ spec: this.spec, answers: this.answers, newerPatch, now, ...this.known });
   }
 
   /** The picture without colors. */
@@ -110,7 +156,8 @@ export class ObservedCluster {
     return this.status().problems.map(({ name, text }) => `${name}: ${text}`);
   }
 
-  private factsOf(name: string): HostFacts {
+  /** What a host answers. */
+  factsOf(name: string): HostFacts {
     const answer = this.answers.get(name);
     return answer instanceof Failure ? {} : (answer ?? {});
   }

@@ -87,8 +87,38 @@ const fsync = (le: string): string =>
 
 const unhealthyNodes = 'node_collector_unhealthy_nodes_in_zone{job="kube-controller-manager"}';
 
+const leader = (job: string, host: string): string =>
+  `leader_election_master_status{job="${job}",name="${job}",host="${host}"}`;
+const queue = (name: string, host: string): string =>
+  `scheduler_pending_pods{job="kube-scheduler",queue="${name}",host="${host}"}`;
+const kubeletRestarts =
+  'node_systemd_service_restart_total{name="kubelet.service",host="w1",job="kubeadm-ha-host"}';
+const pod = (metric: string, app: string, node: string): string =>
+  `kubeadm_ha_pod_${metric}{pod="${app}-${node}",app="${app}",node="${node}",host="cp1",job="kubeadm-ha-host"}`;
+const found = (problem: string): string => `kubeadm_ha_status_problem{problem="${problem}"}`;
+
 const healthy: Series = {
   ...upSeries(),
+  ...Object.fromEntries(
+    ["kube-controller-manager", "kube-scheduler"].flatMap((job) => [
+      [leader(job, "cp2"), constant(1)],
+      [leader(job, "cp3"), constant(0)],
+    ]),
+  ),
+  [queue("active", "cp2")]: constant(0),
+  [queue("unschedulable", "cp2")]: constant(5),
+  [queue("active", "cp3")]: constant(5),
+  [kubeletRestarts]: constant(40),
+  ...Object.fromEntries(
+    ["cp1", "cp2", "cp3", "w1", "w2"].flatMap((node) =>
+      ["kube-proxy", "kube-flannel-ds"].map((app) => [pod("ready", app, node), constant(1)]),
+    ),
+  ),
+  [pod("ready", "kube-dns", "w1")]: constant(1),
+  [pod("ready", "kube-dns", "w2")]: constant(0),
+  [pod("restarts_total", "kube-scheduler", "cp3")]: constant(40),
+  [found("LastRunFailed")]: constant(0),
+  [found("ProbeFailed")]: constant(0),
   [service("haproxy", "lb1")]: constant(1),
   [service("keepalived", "lb1")]: constant(1),
   [virtualIp("lb1")]: constant(1),
@@ -142,13 +172,35 @@ const faults: Readonly<Record<string, Series>> = {
     'etcd_server_has_leader{host="etcd1",job="kube-etcd"}': "_",
   },
   EtcdSpaceLow: ofMembers("etcd_mvcc_db_total_size_in_bytes", constant(900)),
-  NodeNotReady: { [unhealthyNodes]: constant(1) },
+  ControllerManagerMissing: { [leader("kube-controller-manager", "cp2")]: "_" },
+  SchedulerMissing: { [leader("kube-scheduler", "cp2")]: constant(0) },
+  KubeletRestarting: {
+    ...upSeries((job, host) => job === "kubelet" && host === "w1"),
+    [kubeletRestarts]: rising(5),
+  },
+  NodeNotReady: {
+    ...upSeries((job, host) => job === "kubelet" && host === "w1"),
+    [pod("ready", "kube-proxy", "w1")]: constant(0),
+    [unhealthyNodes]: constant(1),
+  },
+  KubeletUnreachable: upSeries((job, host) => job === "kubelet" && host === "w1"),
+  NodeNetworkDown: { [pod("ready", "kube-flannel-ds", "w2")]: "_" },
+  DnsDown: { [pod("ready", "kube-dns", "w1")]: "_" },
+  // Once in five minutes, which is the kubelet's longest pause.
+  PodRestarting: {
+    [pod("restarts_total", "kube-scheduler", "cp3")]: Array.from({ length: end / 60 + 1 }, (_, i) =>
+      Math.floor(i / 5),
+    ).join(" "),
+  },
+  PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),
   },
   BackupTooOld: {
     [onHost("kubeadm_ha_newest_backup_timestamp_seconds")]: constant(-3 * 24 * hour),
   },
+  LastRunFailed: { [found("LastRunFailed")]: constant(1) },
+  ProbeFailed: { [found("ProbeFailed")]: constant(1) },
   ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),
   ApiErrors: { [requests(504)]: rising(10) },
   ApiSlow: { [latency("1")]: rising(90) },
@@ -197,6 +249,16 @@ describe("alerts", () => {
   it.each(Object.entries(faults))("%s fires alone", (name, fault) =>
     expectAlerts({ ...healthy, ...fault }, [name]),
   );
+
+  it("KubeletUnreachable fires if an API server's requests to kubelets fail", () => {
+    const logs = 'apiserver_request_total{job="apiserver",host="cp1",subresource="log",code="500"}';
+    expectAlerts({ ...healthy, [logs]: rising(1) }, ["KubeletUnreachable"]);
+  });
+
+  it("about leaders do not fire without the API", () => {
+    const none = { ...faults["SchedulerMissing"], ...faults["ControllerManagerMissing"] };
+    expectAlerts({ ...healthy, ...none, ...faults["ApiUnavailable"] }, ["ApiUnavailable"]);
+  });
 
   it("are all tested here", () => {
     const rules = monitoringFiles(spec, access, "")["rules.yml"] ?? "";

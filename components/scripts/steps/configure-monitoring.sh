@@ -8,7 +8,7 @@ main() {
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
   if nftables_settings | write_file "$NFTABLES_SETTINGS" 0644; then run_logged systemctl daemon-reload; fi
   if [[ $WRITES_METRICS == yes ]]; then
-    schedule write-metrics '*:0/10' "HOST_NAME=$HOST_NAME
+    schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
     run_logged systemctl start --no-block kubeadm-ha-write-metrics
   fi

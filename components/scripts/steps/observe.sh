@@ -1,14 +1,21 @@
 # Prints what this host sees of the cluster, for `npm run status`: a line of JSON for each part (HostFacts in commands/status/facts.ts).
 # A part that does not answer has no line. All are asked at the same time and have two seconds, so that this host answers in any case.
 # PARTS are load-balancer, control-plane and etcd, separated by spaces. BACKEND is the section of HAProxy's statistics; empty without one.
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}"
+# NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 
 # The last two are the time limits of the shared functions.
 export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
   cat <(certificates) <(changes) <(part load-balancer load_balancer) <(part etcd etcd_member) <(part etcd backups) \
-    <(part control-plane api_server) <(part control-plane nodes)
+    <(part control-plane api_server) <(part control-plane nodes) <(part control-plane kubernetes)
+}
+
+kubernetes() {
+  local lists
+  mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
+  cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES")
 }
 
 # A run, a backup, a maintenance or a drill.
@@ -53,7 +60,8 @@ nodes() {
   api_get /api/v1/nodes 2>>"$LOG" | jq -c '{nodes: [.items[] | {
     name: .metadata.name,
     version: .status.nodeInfo.kubeletVersion,
-    ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}]}' 2>>"$LOG" || true
+    ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
+    + (if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end)]}' 2>>"$LOG" || true
 }
 
 # A member reports its status without a majority, too.

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# Writes metrics that no program has: when this host's first certificate expires, and when etcd's newest backup was created. systemd runs it
-# every ten minutes.
+# Writes metrics that no program has: when this host's first certificate expires, when etcd's newest backup was created, and on a
+# control plane the state of the cluster's own pods. systemd runs it every two minutes.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # It does not wait for other steps.
@@ -21,6 +21,15 @@ metrics() {
     newest=${newest%% *}
     gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"
   fi
+  if declare -F read_system_pods >/dev/null; then read_system_pods | pod_metrics; fi
+}
+
+pod_metrics() {
+  jq -r '.pods | map(.labels = "{pod=\"\(.name)\",app=\"\(.app)\",node=\"\(.node // "")\"}") |
+    "# HELP kubeadm_ha_pod_ready Whether a pod of the control plane, DNS or the network is ready.\n# TYPE kubeadm_ha_pod_ready gauge",
+    (.[] | "kubeadm_ha_pod_ready\(.labels) \(if .ready then 1 else 0 end)"),
+    "# HELP kubeadm_ha_pod_restarts_total How often it has restarted.\n# TYPE kubeadm_ha_pod_restarts_total counter",
+    (.[] | "kubeadm_ha_pod_restarts_total\(.labels) \(.restarts)")'
 }
 
 # gauge NAME MEANING SECONDS

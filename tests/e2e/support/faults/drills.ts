@@ -63,6 +63,7 @@ export function testDrills(suite: Suite, controlPlanes: readonly string[]): void
       });
       console.log(`drill ${fault} (${suite.lab.stack}):\n${stdout}${stderr}`);
       expect([code, stdout]).toEqual([0, expect.stringMatching(/^downtime: \d\.\d s$/m)]);
+      expect(stdout).toMatch(/^the probe has passed$/m);
     },
   );
 

@@ -1,0 +1,67 @@
+# What `npm run status` and the metrics read from the API server on this host: a line of JSON each (commands/status/facts.ts), and nothing
+# if it does not answer within two seconds. curl starts much faster than kubectl. Times are ages in seconds, by this host's clock.
+
+# read_lists FILTER PATH...: jq's FILTER gets the items of all these lists. The key can only be read once, so all share one connection.
+read_lists() {
+  local paths=("${@:2}") found
+  [[ -f $ADMIN_CONF ]] || return 0
+  found=$(timeout 2 curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) --key <(admin_credential key) \
+    "${paths[@]/#/https://$ADDRESS:6443}" |
+    TZ=UTC jq -nc 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end; [inputs.items[]] | '"$1" 2>>"$LOG") || return 0
+  printf '%s\n' "$found"
+}
+
+admin_credential() {
+  sed -n "s/^ *client-$1-data: //p" "$ADMIN_CONF" | base64 -d
+}
+
+# read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: those of the control plane, CoreDNS, kube-proxy and flannel, and further ones. The
+# restarts are those of the container that has the most. Version 0 is read from the API server's memory, not from etcd.
+read_system_pods() {
+  local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
+    'kube-flannel/pods?labelSelector=app%3Dflannel' "$@")
+  lists=("${lists[@]/#//api/v1/namespaces/}")
+  # shellcheck disable=SC2016 # These variables are jq's.
+  read_lists '{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
+    | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $all
+    | ($all | max_by(.restartCount)) as $one | .metadata as $m | {
+      name: "\($m.namespace)/\($m.name)",
+      app: (($m.labels["k8s-app"] | select(. == "kube-dns")) // ($m.ownerReferences[0] | select(.kind == "DaemonSet").name)
+        // $m.labels.component),
+      node: .spec.nodeName,
+      ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"),
+      waitsFor: [$all[].state.waiting.reason | values][0],
+      restarts: ($one.restartCount // 0),
+      runsFor: ($one.state.running.startedAt | age),
+      ranFor: ($one.lastState.terminated | if .startedAt and .finishedAt then (.startedAt | age) - (.finishedAt | age) else null end)
+    }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
+}
+
+# The scheduler gives a condition to a pod that it cannot place. It does not look at those that wait for a gate, a device or their group.
+read_waiting_pods() {
+  read_lists '{waitingPods: map(select(.metadata.deletionTimestamp == null and all(.status.conditions[]?; .type != "PodScheduled")
+    and (.spec | .schedulerName == "default-scheduler" and ((.schedulingGates // .resourceClaims // .schedulingGroup // .workloadRef) | not)))
+    | {name: "\(.metadata.namespace)/\(.metadata.name)", age: (.metadata.creationTimestamp | age)})}' \
+    '/api/v1/pods?fieldSelector=spec.nodeName%3D,status.phase%3DPending&resourceVersion=0'
+}
+
+read_leases() {
+  read_lists '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds})}' \
+    /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
+}
+
+# Each kubelet writes an event when it starts.
+read_kubelet_starts() {
+  read_lists '{kubeletStarts: group_by(.involvedObject.name)
+    | map({key: .[0].involvedObject.name, value: map(.metadata.creationTimestamp | age) | sort[:4]}) | from_entries}' \
+    '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
+}
+
+# read_kubelets NAMES: the HTTP status with which each kubelet answers this API server, 0 without an answer. Many connections need a key in
+# a file: it is the one for kubelets, which may use the proxy. Standard error is not buffered, so what is known at the time limit is kept.
+read_kubelets() {
+  local client=/etc/kubernetes/pki/apiserver-kubelet-client
+  { timeout 3 curl -s --no-progress-meter -m 2 --parallel --parallel-max 32 --cacert "$PKI/ca.crt" --cert "$client.crt" --key "$client.key" \
+    -w '%{stderr}%{url_effective}/%{http_code}\n' "https://$ADDRESS:6443/api/v1/nodes/{$(xargs <<<"$1" | tr ' ' ,)}/proxy/healthz" >/dev/null || true; } 2>&1 |
+    awk -F / 'NF == 10 { all = all comma "\"" $7 "\":" $10 + 0; comma = "," } END { if (all) print "{\"kubelets\":{" all "}}" }'
+}
