@@ -1,5 +1,5 @@
 import keys from "./keys.json";
-import { minorsOf, type Minors } from "./names";
+import { minorsOf, type Minors } from "./knownNames";
 
 /** A configuration of another program, of which the stack file has a part. */
 export type Fragment = "cluster" | "kubelet" | "kubeProxy" | "containerd";

@@ -2,7 +2,7 @@ import { nearestKey } from "../validation/nearestKey";
 import { kubeadmApi } from "../versions";
 import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
 import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
-import { versionProblem } from "./names";
+import { versionProblem } from "./knownNames";
 import { readArguments, type Report } from "./readArguments";
 import { commaAdvice, readScalar, readText, wrong, type Reading } from "./scalars";
 import { isTree, type Tree } from "./tree";

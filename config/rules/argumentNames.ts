@@ -1,5 +1,5 @@
 import { readKubernetes } from "../fragments/fragments";
-import { nameProblem, type NameList } from "../fragments/names";
+import { nameProblem, type NameList } from "../fragments/knownNames";
 import { isTree, valueAt } from "../fragments/tree";
 import type { Problem } from "../validation/problem";
 import { argumentsOf } from "./extraArgs";
