@@ -36,7 +36,8 @@ function member(): string {
 
 it("a node from before the drop-in folder gets it without a restart", () => {
   const config = member();
-  host.write(file, withoutImports());
+  // Earlier releases ended the file with an empty line.
+  host.write(file, `${withoutImports()}\n`);
   host.delete(guard, "/var/lib/kubeadm-ha/containerd-keys", "/etc/containerd/conf.d");
   expect(host.prepare()).toEqual(succeeded);
   expect([host.read(file), host.list("/etc/containerd/conf.d")]).toEqual([config, []]);

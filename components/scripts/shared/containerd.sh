@@ -55,7 +55,7 @@ configure_containerd() {
 
 # has_settings TEXT: would containerd need no restart for it? `root` stays as it is, and whoever adds a drop-in restarts containerd.
 has_settings() {
-  cmp -s <(grep -svE '^(imports|root) *=' "$CONTAINERD_TOML") <(grep -vE '^(imports|root) *=' <<<"$1")
+  cmp -s <(grep -svE '^(imports|root) *=|^$' "$CONTAINERD_TOML") <(grep -vE '^(imports|root) *=|^$' <<<"$1")
 }
 
 # refuse_lost_settings: what somebody has added to our file. Of the file that a new host brings, the preflight warns.
