@@ -24,8 +24,14 @@ describe("on a control plane with stacked etcd", () => {
   beforeEach(() => {
     machine = new VerifiedCluster();
     machine.stub("systemctl", "exit 3");
-    // readings.test.ts has the lists of the API.
-    machine.extendStub("curl", "[[ $* != *--cert* ]] || exit 7");
+    // The Nodes are read through the load balancer. readings.test.ts has the other lists of the API.
+    const kubeconfig = "/var/lib/kubeadm-ha/admin.conf";
+    machine.write(kubeconfig, "    server: https://balancer:6443\n");
+    machine.extendStub(
+      "curl",
+      `if [[ $* == *" https://balancer:6443/api/v1/nodes" ]]; then exec kubectl --kubeconfig ${kubeconfig} get --raw /api/v1/nodes; fi
+      [[ $* != *--cert* ]] || exit 7`,
+    );
   });
   afterEach(() => machine.remove());
   const observed = (): HostFacts =>

@@ -17,11 +17,6 @@ apply_objects() {
   run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
 }
 
-# api_get PATH: what the API answers through the load balancer within two seconds, without retries.
-api_get() {
-  timeout 2 kubectl --kubeconfig "$ADMIN_CONF" get --raw "$1"
-}
-
 # find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER: one among the control planes that are recorded or wanted (MEMBERS).
 find_stacked_etcd() {
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |

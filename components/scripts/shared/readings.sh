@@ -6,13 +6,23 @@ read_lists() {
   local paths=("${@:2}") found
   [[ -f $ADMIN_CONF ]] || return 0
   found=$(timeout 2 curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) --key <(admin_credential key) \
-    "${paths[@]/#/https://$ADDRESS:6443}" |
+    "${paths[@]/#/${SERVER:-https://$ADDRESS:6443}}" |
     TZ=UTC jq -nc 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end; [inputs.items[]] | '"$1" 2>>"$LOG") || return 0
   printf '%s\n' "$found"
 }
 
 admin_credential() {
   sed -n "s/^ *client-$1-data: //p" "$ADMIN_CONF" | base64 -d
+}
+
+# Unlike the others, this one goes through the load balancer: an answer shows that the API is available to its clients.
+read_nodes() {
+  SERVER=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG" || true) read_lists '{nodes: map({
+    name: .metadata.name,
+    version: .status.nodeInfo.kubeletVersion,
+    ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
+    + if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end)}' \
+    /api/v1/nodes
 }
 
 # read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: those of the control plane, CoreDNS, kube-proxy and flannel, and further ones. The

@@ -9,7 +9,7 @@ export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
   cat <(certificates) <(changes) <(part load-balancer load_balancer) <(part etcd etcd_member) <(part etcd backups) \
-    <(part control-plane api_server) <(part control-plane nodes) <(part control-plane kubernetes)
+    <(part control-plane api_server) <(part control-plane read_nodes) <(part control-plane kubernetes)
 }
 
 kubernetes() {
@@ -54,14 +54,6 @@ api_server() {
   local ready=false
   if api_answers "$ADDRESS:6443" /readyz; then ready=true; fi
   printf '{"apiServerReady":%s}\n' "$ready"
-}
-
-nodes() {
-  api_get /api/v1/nodes 2>>"$LOG" | jq -c '{nodes: [.items[] | {
-    name: .metadata.name,
-    version: .status.nodeInfo.kubeletVersion,
-    ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
-    + (if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end)]}' 2>>"$LOG" || true
 }
 
 # A member reports its status without a majority, too.
