@@ -67,6 +67,16 @@ it.each(versions)("an update renders the manifests that kubeadm %s has installed
   }
 });
 
+it.each(versions)("kubeadm %s gives the objects of kube-proxy without a cluster", (version) => {
+  const kinds = withKubeadm(
+    version,
+    `source <(grep -v '^: ' ${scriptsPath}/steps/addons.sh)
+    mkdir -p /run/kubeadm-ha
+    KUBEADM_CONFIG=$(</kubeadm.yaml) kube_proxy_manifest | kubectl patch --local --type merge -p '{}' -o json -f - | jq -r .kind`,
+  );
+  expect(kinds.split("\n")).toEqual(expect.arrayContaining(["ConfigMap", "DaemonSet"]));
+});
+
 describe("the phases of `kubeadm upgrade apply`", () => {
   const upgradeNode = /^kubeadm upgrade node --skip-phases=(\S+)$/;
   /** The calls of our upgrade that do the work of each phase. The checks of `preflight` are our own: checkUpgrade.test.ts. */

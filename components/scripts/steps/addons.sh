@@ -54,14 +54,25 @@ update_kube_proxy() {
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
   # After an interrupted run it is there already.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
-  manifest=$(kubeadm init phase addon kube-proxy --print-manifest --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG") ||
-    die "kubeadm rejects the settings of kube-proxy: $(tail -n 3 "$LOG")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
+  manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
+    die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
   try_on_this_node kube-proxy kubernetes.kubeProxy "$manifest"
   install_addon kube-proxy
   # It reads its configuration only when it starts.
   [[ $(kube_proxy_config) == "$(<"$FORMER_KUBE_PROXY_CONFIG")" ]] || run_logged kube -n kube-system rollout restart daemonset/kube-proxy
   write_cluster_record kubeProxy "${wanted%% *}"
   rm -f "$FORMER_KUBE_PROXY_CONFIG"
+}
+
+# Before 1.32 kubeadm prints no manifest for a configuration file, but its dry run shows the same objects, indented by a tab.
+kube_proxy_manifest() {
+  local phase=(kubeadm init phase addon kube-proxy)
+  if older "$(kubeadm version -o short)" v1.32.0; then
+    KUBEADM_INIT_DRYRUN_DIR=${LOCK%/*} "${phase[@]}" --dry-run --config /dev/stdin <<<"$KUBEADM_CONFIG" |
+      sed -n 's/^.dryrun. Attached object:$/---/p; s/^\t//p'
+  else
+    "${phase[@]}" --print-manifest --config /dev/stdin <<<"$KUBEADM_CONFIG"
+  fi
 }
 
 kube_proxy_config() {
