@@ -133,7 +133,7 @@ update_static_pods() {
   fi
   # Also after an interrupted run, which has replaced them and not seen them work.
   [[ -d $FORMER_MANIFESTS ]] || return 0
-  prove_control_plane || return_to_former_manifests "$FAILED" "$FAULT"
+  prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
   rm -rf "$FORMER_MANIFESTS"
 }
 
