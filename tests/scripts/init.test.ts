@@ -66,6 +66,18 @@ describe("the initialization", () => {
     expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
   });
 
+  it.each([
+    ["unable to create a new DNS service: unexpected EOF", 0, 2],
+    ["the kubelet is not healthy", 1, 1],
+  ])("repeats kubeadm's requests only after a closed connection: %s", (error, code, runs) => {
+    machine.write("/cluster/kubeadm-fails-once", error);
+    expect(init().code).toBe(code);
+    const calls = machine.calls("kubeadm").filter((call) => call.startsWith("kubeadm init "));
+    expect(calls.map((call) => call.includes("--skip-phases=preflight,"))).toEqual(
+      [false, true].slice(0, runs),
+    );
+  });
+
   it("creates the data of stacked etcd, whose members can only join a cluster", () => {
     expect(init()).toEqual(succeeded);
     const [created = ""] = machine.calls("systemd-run");

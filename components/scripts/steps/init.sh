@@ -78,9 +78,18 @@ initialize() {
   note "kubeadm init"
   local advice=
   if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN"; fi
-  run_or_die "" "$advice" kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-token-print
+  local command=(kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-token-print)
+  run_or_die "\`${command[*]}\` failed" "$advice" with_one_reconnection "${command[@]}"
   note "kubeadm init has ended"
   write_if_changed "$KUBEADM_ENDED" 0600 "$CLUSTER_ID"
+}
+
+# with_one_reconnection KUBEADM-INIT...: when HAProxy finds the API server ready, it closes the connections that it has let through before,
+# and kubeadm does not repeat every request. Its phases that use the API can run again.
+with_one_reconnection() {
+  "$@" && return
+  [[ $(tail -n 3 "$LOG") =~ EOF|"reset by" ]] || return 1
+  "$@" --skip-phases=preflight,certs,kubeconfig,etcd,control-plane,kubelet-start
 }
 
 # create_etcd_data: kubeadm's etcd can only join a cluster, so that it never starts a second one if its disk is replaced (docs/adr/0035).
