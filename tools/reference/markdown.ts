@@ -34,12 +34,10 @@ A section that is left empty, such as \`workers:\`, has no entries.
 
 ## Limits
 
-| what | warning above | limit |
-| --- | --- | --- |
-| settings and secrets, as JSON | ${limits.settingsWarningBytes / 1024} KiB | ${limits.settingsBytes / 1024} KiB on Linux; above it Pulumi fails with "argument list too long" |
-| workers | ${limits.workersWarning} | ${limits.workers} |
-| levels of objects and lists in a setting | | ${limits.nesting} |
-| a file that a setting names | | ${limits.fileBytes / 1024 ** 2} MiB |
+- Settings and secrets, as JSON: ${limits.settingsBytes / 1024} KiB on Linux, with a warning above ${limits.settingsWarningBytes / 1024} KiB. Above the limit Pulumi fails with "argument list too long".
+- Workers: ${limits.workers}, with a warning above ${limits.workersWarning}.
+- Levels of objects and lists in a setting: ${limits.nesting}.
+- A file that a setting names: ${limits.fileBytes / 1024 ** 2} MiB.
 
 The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
 zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`. A hashed
