@@ -165,7 +165,7 @@ describe("a folder that is a mount point", () => {
     host.makeControlPlane();
     mounted("/var/lib/etcd");
     host.run(["chmod", "0700", "/var/lib/etcd"], "");
-    host.stub("find", `[[ $1 != /var/lib/etcd ]] || exit 1\nexec /usr/bin/find "$@"`);
+    host.stub("find", `[[ $2 != /var/lib/etcd ]] || exit 1\nexec /usr/bin/find "$@"`);
     expect(host.teardown()).toEqual(succeeded);
     expect(host.mode("/var/lib/etcd")).toBe("700");
   });
