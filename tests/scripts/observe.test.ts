@@ -29,7 +29,7 @@ describe("on a control plane with stacked etcd", () => {
     machine.write(kubeconfig, "    server: https://balancer:6443\n");
     machine.extendStub(
       "curl",
-      `if [[ $* == *" https://balancer:6443/api/v1/nodes" ]]; then exec kubectl --kubeconfig ${kubeconfig} get --raw /api/v1/nodes; fi
+      `if [[ $* == *" https://balancer:6443/api/v1/nodes" ]]; then exec kubectl --kubeconfig ${kubeconfig} get --raw /api/v1/nodes 2>/dev/null; fi
       [[ $* != *--cert* ]] || exit 7`,
     );
   });
