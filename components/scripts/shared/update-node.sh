@@ -16,7 +16,8 @@ update_node() {
     change_node
   fi
   forget_former_node
-  rm -rf "$WANTED_CONTAINERD_TOML" "$KUBELET_PACKAGES"
+  rm -f "$WANTED_CONTAINERD_TOML"
+  [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
   end_cordon
 }
 
