@@ -4,8 +4,8 @@ import { Failure } from "../failure";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import { flannelDaemon, isEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
-import type { Seen } from "./problems";
 import { kubeletLoops, podLoops } from "./restarts";
+import type { Seen } from "./seen";
 
 /** In seconds. */
 const limits = {

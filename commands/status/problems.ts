@@ -1,15 +1,12 @@
 import { clusterProblems, runbookOf, type ClusterProblem } from "../clusterProblems";
-import type { Spec } from "../../config/spec";
 import { endpointText, majorityOf, managedLoadBalancerOf } from "../../config/topology";
 import { Failure } from "../failure";
 import { duration } from "../duration";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers } from "./facts";
 import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
-import type { LastRun } from "./lastRun";
 import { fullness, oldBackupOf, soonOf } from "./limits";
-import type { Probe } from "./probe";
-import type { Readings } from "./readings";
+import type { Seen } from "./seen";
 
 /** Something that is wrong. */
 export interface Problem {
@@ -18,19 +15,6 @@ export interface Problem {
   readonly text: string;
   /** The documentation's section about it. */
   readonly runbook: string;
-}
-
-/** What problems are found in. */
-export interface Seen {
-  readonly spec: Spec;
-  readonly answers: Answers;
-  readonly cluster: Cluster;
-  readonly readings: Readings;
-  /** The names of the DaemonSets in the user's manifest of the pod network. */
-  readonly ownNetwork: readonly string[];
-  readonly lastRun: LastRun | undefined;
-  readonly probe: Probe | undefined;
-  readonly now: Date;
 }
 
 /** Why an etcd member does not count. */
