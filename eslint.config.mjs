@@ -26,8 +26,8 @@ export default tseslint.config(
   },
   { files: ["**/*.{js,mjs,cjs}"], ...tseslint.configs.disableTypeChecked },
   layer(
-    ["components/render/**"],
-    ["@pulumi/*", "**/lab/**", "../remote/*"],
+    ["components/*/render/**", "components/network/**", "components/text/**"],
+    ["@pulumi/*", "**/lab/**", "**/engine/*"],
     "Renderers are pure: plain values in, text out.",
   ),
   layer(
@@ -36,7 +36,7 @@ export default tseslint.config(
     "config knows the stack file and nothing else.",
   ),
   layer(
-    ["commands/**", "components/*.ts", "components/remote/**"],
+    ["cli/**", "components/*.ts", "components/engine/**"],
     ["**/lab/**"],
     "The product never knows the lab.",
   ),

@@ -1,5 +1,5 @@
 import { HighlyAvailableCluster } from "./components/highlyAvailableCluster";
-import { shortenStackTraces } from "./components/stackTraces";
+import { shortenStackTraces } from "./components/engine/stackTraces";
 import { resolveConfig } from "./config/clusterConfig";
 import { readStackFile } from "./config/readStackFile";
 

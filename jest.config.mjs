@@ -6,7 +6,7 @@
 export const common = {
   rootDir: import.meta.dirname,
   // Other folders contain caches and state, which Jest does not need to search.
-  roots: ["<rootDir>/tests"],
+  roots: ["<rootDir>/tests", "<rootDir>/lab/tests"],
   testEnvironment: "node",
   transform: {
     "\\.ts$": [
@@ -23,7 +23,10 @@ export default {
     {
       ...common,
       displayName: "unit",
-      testMatch: ["<rootDir>/tests/{config,render,components,commands,lab,bench}/**/*.test.ts"],
+      testMatch: [
+        "<rootDir>/tests/{cli,components,config,harness}/**/*.test.ts",
+        "<rootDir>/lab/tests/**/*.test.ts",
+      ],
     },
     {
       ...common,

@@ -1,29 +1,29 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import type { HostAddress } from "../config/spec";
+import type { HostAddress } from "../config/schema/spec";
 import {
   endpointText,
   etcdEndpointsOf,
   loadBalancerOnControlPlanes,
   nodesOf,
-} from "../config/topology";
-import { installAddons } from "./addons";
-import { ClusterVerification } from "./clusterVerification";
-import { ControlPlaneNode } from "./controlPlaneNode";
-import { EtcdBackups } from "./etcdBackups";
-import { EtcdCluster } from "./etcdCluster";
-import type { Health } from "./health";
+} from "../config/facts/topology";
+import { installAddons } from "./kubernetes/addons";
+import { ClusterVerification } from "./kubernetes/clusterVerification";
+import { ControlPlaneNode } from "./kubernetes/controlPlaneNode";
+import { EtcdBackups } from "./etcd/etcdBackups";
+import { EtcdCluster } from "./etcd/etcdCluster";
+import type { Health } from "./kubernetes/health";
 import { Hosts } from "./hosts/hosts";
-import { inventoryOf, type Inventory } from "./inventory";
-import { inBatches } from "./batches";
-import { ClusterInitialization } from "./clusterInitialization";
-import { LoadBalancer } from "./loadBalancer";
+import { inventoryOf, type Inventory } from "./hosts/inventory";
+import { inBatches } from "./engine/batches";
+import { ClusterInitialization } from "./kubernetes/clusterInitialization";
+import { LoadBalancer } from "./loadBalancer/loadBalancer";
 import { ClusterPki } from "./pki/clusterPki";
-import { readExistingResources } from "./existingResources";
-import { backupSettings as renderBackupSettings } from "./render/backup";
-import type { ClientAccess } from "./render/kubeconfig";
-import { WorkerNode } from "./workerNode";
+import { readExistingResources } from "./engine/existingResources";
+import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
+import type { ClientAccess } from "./kubernetes/render/kubeconfig";
+import { WorkerNode } from "./kubernetes/workerNode";
 
 /** What is known of a cluster when all its resources have been registered. */
 interface Created {

@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { adviceOf } from "./advice";
-import { parseBackupCredentials, type BackupCredentials } from "./backupCredentials";
-import { parseSecretFiles, type ControlPlaneFiles } from "./controlPlaneFiles";
-import { InvalidStackFile, resolveSettings, type StackSettings } from "./stackSettings";
-import type { Architecture } from "./etcdReleases";
-import { etcdChecksumsOf } from "./localFiles/problems";
-import { readLocalFile } from "./localFiles/readLocalFile";
-import type { Spec } from "./spec";
-import type { StackFile } from "./stackFile";
-import { layoutWarnings } from "./validation/layoutProblems";
-import { sizeWarnings } from "./validation/sizeProblems";
+import { adviceOf } from "./checks/advice";
+import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
+import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
+import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
+import type { Architecture } from "./facts/etcdReleases";
+import { etcdChecksumsOf } from "./checks/localFileProblems";
+import { readLocalFile } from "./sources/readLocalFile";
+import type { Spec } from "./schema/spec";
+import type { StackFile } from "./sources/stackFile";
+import { layoutWarnings } from "./checks/layoutProblems";
+import { sizeWarnings } from "./checks/sizeProblems";
 
 /** The settings, secrets, and the contents of the local files that the settings name. */
 export interface ClusterConfig extends StackSettings {

@@ -2,9 +2,9 @@ import { join } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { readLocalFile } from "./localFiles/readLocalFile";
-import { secretKeys, stackFileOf, type StackFile } from "./stackFile";
-import { isSourceOf, parseStackText, type StackText } from "./stackText";
+import { readLocalFile } from "./sources/readLocalFile";
+import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
+import { isSourceOf, parseStackText, type StackText } from "./sources/stackText";
 
 /** Reads the stack file. The only place that reads Pulumi's configuration. */
 export function readStackFile(): StackFile {

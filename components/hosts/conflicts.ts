@@ -1,5 +1,5 @@
 import { ip2long, Netmask } from "netmask";
-import type { Role } from "../../config/topology";
+import type { Role } from "../../config/facts/topology";
 
 /** A host, and what its preflight has printed. */
 export interface CheckedHost {

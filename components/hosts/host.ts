@@ -12,11 +12,11 @@ import {
   type InstalledStepOptions,
   type StepOptions,
   type StepTarget,
-} from "../remote/command";
-import { loadBalancerOfRole, type Role } from "../../config/topology";
-import { connectionOf, loginOf } from "../remote/connection";
-import type { CertificatesStep, PrepareStep } from "../remote/steps";
-import { isInState } from "../existingResources";
+} from "../engine/command";
+import { loadBalancerOfRole, type Role } from "../../config/facts/topology";
+import { connectionOf, loginOf } from "../engine/connection";
+import type { CertificatesStep, PrepareStep } from "../steps/steps";
+import { isInState } from "../engine/existingResources";
 import { machineId } from "./conflicts";
 import { monitoringParameters } from "./monitoring";
 import { prepareParameters, type HostArgs } from "./preparation";

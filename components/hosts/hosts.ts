@@ -2,14 +2,14 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
-import type { HostSpec } from "../../config/spec";
+import type { HostSpec } from "../../config/schema/spec";
 import {
   firstControlPlaneOf,
   hostEntriesOf,
   isKubernetesNode,
   type HostEntry,
-} from "../../config/topology";
-import { inBatches } from "../batches";
+} from "../../config/facts/topology";
+import { inBatches } from "../engine/batches";
 import { suspectedConflicts } from "./conflicts";
 import { Host, LostHost } from "./host";
 import type { HostArgs } from "./preparation";

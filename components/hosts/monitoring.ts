@@ -1,8 +1,13 @@
-import { etcdPorts, metricsPorts } from "../../config/ports";
-import type { HostSpec, Spec } from "../../config/spec";
-import { loadBalancerOfRole, hasEtcd, isKubernetesNode, type Role } from "../../config/topology";
-import type { StepParameters } from "../remote/steps";
-import { exporterUnit, metricsRules } from "../render/hostMetrics";
+import { etcdPorts, metricsPorts } from "../../config/facts/ports";
+import type { HostSpec, Spec } from "../../config/schema/spec";
+import {
+  loadBalancerOfRole,
+  hasEtcd,
+  isKubernetesNode,
+  type Role,
+} from "../../config/facts/topology";
+import type { StepParameters } from "../steps/steps";
+import { exporterUnit, metricsRules } from "./render/hostMetrics";
 
 /** The ports at which a role serves metrics without a password. */
 export function plainMetricsPorts(role: Role, spec: Spec): readonly number[] {

@@ -3,7 +3,7 @@ import { isIPv4 } from "node:net";
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
-import type { Spec } from "../../config/spec";
+import type { Spec } from "../../config/schema/spec";
 import {
   endpointOf,
   etcdVersionOf,
@@ -14,12 +14,12 @@ import {
   type HostEntry,
   type Role,
   loadBalancerOfRole,
-} from "../../config/topology";
-import type { StepInputs } from "../remote/command";
-import { kubernetesKey, kubernetesRepository, mirrorSource } from "../render/apt";
-import { containerdConfig, registryMirror } from "../render/containerd";
-import { hostsEntries } from "../render/hostsEntries";
-import { imagesConfiguration, kubeletArguments } from "../render/kubeadm";
+} from "../../config/facts/topology";
+import type { StepInputs } from "../engine/command";
+import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt";
+import { containerdConfig, registryMirror } from "../kubernetes/render/containerd";
+import { hostsEntries } from "./render/hostsEntries";
+import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { loadBalancerServices } from "./monitoring";
 
 /** The preparation a role needs, with its parameters. */

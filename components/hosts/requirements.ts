@@ -6,8 +6,8 @@ import {
   metricsPorts,
   nginxHealthPort,
   nodeHealthPorts,
-} from "../../config/ports";
-import type { Spec } from "../../config/spec";
+} from "../../config/facts/ports";
+import type { Spec } from "../../config/schema/spec";
 import {
   endpointOf,
   endpointText,
@@ -16,9 +16,9 @@ import {
   managedLoadBalancerOf,
   type Role,
   loadBalancerOfRole,
-} from "../../config/topology";
-import type { StepParameters } from "../remote/steps";
-import { kubeletConfiguration } from "../render/kubeadm";
+} from "../../config/facts/topology";
+import type { StepParameters } from "../steps/steps";
+import { kubeletConfiguration } from "../kubernetes/render/kubeadm";
 import { plainMetricsPorts } from "./monitoring";
 
 /** What a host must have for a role. */

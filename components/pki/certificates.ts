@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
-import { refuseReplacementHook } from "../existingResources";
+import { refuseReplacementHook } from "../engine/existingResources";
 
 /** A certificate authority of the stack. */
 export interface Authority {

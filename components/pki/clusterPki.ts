@@ -9,10 +9,10 @@ import {
   type Leaf,
   type LeafArgs,
 } from "./certificates";
-import type { StepInputs } from "../remote/command";
-import type { CertificatesStep } from "../remote/steps";
-import { joinGroup } from "../render/joinRbac";
-import { kubeconfig, type ClientAccess } from "../render/kubeconfig";
+import type { StepInputs } from "../engine/command";
+import type { CertificatesStep } from "../steps/steps";
+import { joinGroup } from "../kubernetes/render/joinRbac";
+import { kubeconfig, type ClientAccess } from "../kubernetes/render/kubeconfig";
 
 /** The keys and certificates that a step installs on a host (secret). */
 export type HostCertificates<S extends CertificatesStep> = Omit<

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
-import type { Spec } from "../../config/spec";
+import type { Spec } from "../../config/schema/spec";
 import { Certificates } from "./certificates";
 
 /**

@@ -36,7 +36,7 @@ const externalEtcd = z.strictObject({
       "The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions that are too old: kubeadm 1.37 requires 3.5.24 or later.",
     )
     .meta({ examples: ["3.6.16"] }),
-  // Required, but checked in config/localFiles/problems.ts: its message has the command that downloads the file.
+  // Required, but checked in config/checks/localFileProblems.ts: its message has the command that downloads the file.
   checksumsFile: localPath
     .optional()
     .describe(

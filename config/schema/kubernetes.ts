@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { kubeadmValidityHours, supportedMinors } from "../versions";
+import { kubeadmValidityHours, supportedMinors } from "../facts/versions";
 import { exactVersion, fileTexts, fragment } from "./values";
 
 const { lowest, highest } = supportedMinors;

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import os from "node:os";
 import { join } from "node:path";
 
-import type { SpecInput } from "../../config/spec";
-import { validate } from "../../config/validate";
+import type { SpecInput } from "../../config/schema/spec";
+import { validate } from "../../config/checks/validate";
 import { furnishHome } from "../support/examplesHome";
 import { plan, standardInput, type Plan } from "../support/product";
 import { committedStackFiles, inputOf } from "../support/stackFiles";

@@ -4,8 +4,8 @@ import { basename, join } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { stackFileOf } from "../../config/stackFile";
-import { resolveSettings } from "../../config/stackSettings";
+import { stackFileOf } from "../../config/sources/stackFile";
+import { resolveSettings } from "../../config/sources/stackSettings";
 import { shortName } from "../../lab/resourceNames";
 import { lastReleaseFolder, settingsOf, type KeptState } from "../support/lastRelease";
 import { plan, valueOf, type Plan } from "../support/product";

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { plan, valueOf, type Plan } from "../support/product";
 import { agent, hostKey, hosts, stackFile } from "../support/stackFile";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { plan, stepOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { agent, hosts, stackFile, type Shape } from "../support/stackFile";

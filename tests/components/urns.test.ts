@@ -1,4 +1,4 @@
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { agent, stackFile } from "../support/stackFile";

@@ -1,5 +1,5 @@
-import { adviceOf } from "../../config/advice";
-import type { SpecInput } from "../../config/spec";
+import { adviceOf } from "../../config/checks/advice";
+import type { SpecInput } from "../../config/schema/spec";
 import { specOf } from "../support/spec";
 import { hosts, stackFile, type Shape } from "../support/stackFile";
 

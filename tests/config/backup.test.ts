@@ -1,6 +1,9 @@
-import { backupCredentialsProblems, parseBackupCredentials } from "../../config/backupCredentials";
+import {
+  backupCredentialsProblems,
+  parseBackupCredentials,
+} from "../../config/sources/backupCredentials";
 import { backup as schema } from "../../config/schema/backup";
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { agent, stackFile } from "../support/stackFile";
 import { problemsOf } from "./problemLines";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
 import { sshKey as key } from "../support/sshKey";

@@ -1,4 +1,4 @@
-import { controlPlaneFilesProblems } from "../../config/controlPlaneFiles";
+import { controlPlaneFilesProblems } from "../../config/sources/controlPlaneFiles";
 
 const folder = "/etc/kubernetes/files";
 const problems = (files: Record<string, string>, secret?: string, value?: string): string[] =>

@@ -5,8 +5,8 @@ import {
   defaultEtcdVersion,
   lowestEtcdVersion,
   parseChecksums,
-} from "../../config/etcdReleases";
-import { supportedMinors } from "../../config/versions";
+} from "../../config/facts/etcdReleases";
+import { supportedMinors } from "../../config/facts/versions";
 
 const minors = Array.from(
   { length: supportedMinors.highest - supportedMinors.lowest + 1 },

@@ -3,13 +3,13 @@ import { join } from "node:path";
 
 import { load, loadAll } from "js-yaml";
 
-import { containerdConfig } from "../../components/render/containerd";
-import { initConfiguration } from "../../components/render/kubeadm";
-import { kubeadmCluster } from "../../components/render/kubeadmCluster";
-import { adviceOf } from "../../config/advice";
-import { keyTable } from "../../config/fragments/keyTable";
-import type { Spec, SpecInput } from "../../config/spec";
-import { supportedMinors } from "../../config/versions";
+import { containerdConfig } from "../../components/kubernetes/render/containerd";
+import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { kubeadmCluster } from "../../components/kubernetes/render/kubeadmCluster";
+import { adviceOf } from "../../config/checks/advice";
+import { keyTable } from "../../config/schema/fragments/keyTable";
+import type { Spec, SpecInput } from "../../config/schema/spec";
+import { supportedMinors } from "../../config/facts/versions";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 import { problemsOf } from "./problemLines";

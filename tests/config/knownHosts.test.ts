@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 
-import { findHostKey, findHostKeys, knownHostsName } from "../../config/localFiles/knownHosts";
+import { findHostKey, findHostKeys, knownHostsName } from "../../config/sources/knownHosts";
 
 jest.mock("node:crypto", () => {
   const real = jest.requireActual<typeof import("node:crypto")>("node:crypto");

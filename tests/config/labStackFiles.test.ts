@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { validate } from "../../config/validate";
+import { validate } from "../../config/checks/validate";
 import { committedStackFiles, inputOf, root } from "../support/stackFiles";
 
 const files = ["Pulumi.dev.yaml", ...committedStackFiles("lab/stacks")];

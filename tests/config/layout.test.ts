@@ -5,7 +5,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { load } from "js-yaml";
 
-import { readStack } from "../../commands/stack";
+import { readStack } from "../../cli/stack";
 import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
 import { sshKey } from "../support/sshKey";

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { limits } from "../../config/limits";
-import { stackFileOf, type StackFile } from "../../config/stackFile";
-import { resolveSettings } from "../../config/stackSettings";
-import { sizeProblems, sizeWarnings } from "../../config/validation/sizeProblems";
+import { limits } from "../../config/facts/limits";
+import { stackFileOf, type StackFile } from "../../config/sources/stackFile";
+import { resolveSettings } from "../../config/sources/stackSettings";
+import { sizeProblems, sizeWarnings } from "../../config/checks/sizeProblems";
 import { sshKey } from "../support/sshKey";
 import { hostKey, stackFile } from "../support/stackFile";
 

@@ -1,4 +1,4 @@
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { hosts, stackFile, type Shape } from "../support/stackFile";
 import { problemsOf, withWorker } from "./problemLines";
 

@@ -2,12 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 
 import fc from "fast-check";
 
-import { fragmentPaths, keyTable, type Fragment } from "../../config/fragments/keyTable";
-import { isTree } from "../../config/fragments/tree";
-import { specSchema, type SpecInput } from "../../config/spec";
-import { stackFileOf } from "../../config/stackFile";
-import { InvalidStackFile, resolveSettings } from "../../config/stackSettings";
-import { childrenOf, keysOf, kindsOf } from "../../config/validation/schemaTree";
+import { fragmentPaths, keyTable, type Fragment } from "../../config/schema/fragments/keyTable";
+import { isTree } from "../../config/schema/fragments/tree";
+import { specSchema, type SpecInput } from "../../config/schema/spec";
+import { stackFileOf } from "../../config/sources/stackFile";
+import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
+import { childrenOf, keysOf, kindsOf } from "../../config/checks/schemaTree";
 import { hosts, stackFile } from "../support/stackFile";
 
 // One key or value of a valid stack file is misspelled, moved or retyped. The result is a refusal that names it, or the same cluster.

@@ -1,5 +1,5 @@
-import { validate } from "../../config/validate";
-import { sortProblems } from "../../config/validation/sortProblems";
+import { validate } from "../../config/checks/validate";
+import { sortProblems } from "../../config/checks/sortProblems";
 import { hosts, stackFile } from "../support/stackFile";
 
 /** Every problem of a stack file as the lines that the user sees. */

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { localFileProblems } from "../../config/localFiles/problems";
-import { privateKeyFault } from "../../config/localFiles/sshPrivateKey";
-import { validate } from "../../config/validate";
+import { localFileProblems } from "../../config/checks/localFileProblems";
+import { privateKeyFault } from "../../config/sources/sshPrivateKey";
+import { validate } from "../../config/checks/validate";
 import { stackFile } from "../support/stackFile";
 
 const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha my key-"));

@@ -4,7 +4,7 @@ import {
   endpointText,
   firstControlPlaneOf,
   nodesOf,
-} from "../../config/topology";
+} from "../../config/facts/topology";
 import { specOf } from "../support/spec";
 import { hosts, stackFile } from "../support/stackFile";
 

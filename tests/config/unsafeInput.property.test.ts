@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { z } from "zod";
 
-import { etcdUnit } from "../../components/render/etcd";
-import { specSchema, type SpecInput } from "../../config/spec";
-import { validate } from "../../config/validate";
+import { etcdUnit } from "../../components/etcd/render/member";
+import { specSchema, type SpecInput } from "../../config/schema/spec";
+import { validate } from "../../config/checks/validate";
 import { hosts, stackFile } from "../support/stackFile";
 
 /**

@@ -1,5 +1,5 @@
-import { hostEntriesOf } from "../../config/topology";
-import { validate } from "../../config/validate";
+import { hostEntriesOf } from "../../config/facts/topology";
+import { validate } from "../../config/checks/validate";
 import { hosts, stackFile, type Shape } from "../support/stackFile";
 import { problemsOf } from "./problemLines";
 

@@ -28,7 +28,12 @@ const elsewhere = [
   "lab/base-image",
   "lab/mirror/server",
 ];
-const excluded = [...elsewhere, "bench/limit", "package-lock.json", "tests/config/words.test.ts"];
+const excluded = [
+  ...elsewhere,
+  "lab/bench/limit",
+  "package-lock.json",
+  "tests/config/words.test.ts",
+];
 
 it.each(Object.entries(instead))('nobody has to learn "%s": we say "%s"', (word) => {
   const args = [

@@ -1,5 +1,5 @@
-import { drainRbac } from "../../components/render/drainRbac";
-import { initConfiguration } from "../../components/render/kubeadm";
+import { drainRbac } from "../../components/kubernetes/render/drainRbac";
+import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { kubeadmCluster } from "../support/kubeadmCluster";
 import { addressOf, RunningNode } from "../support/runningNode";
 import { succeeded, type Outcome } from "../support/sandbox";

@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { checked } from "../support/checkedMembers";
 import { caCertificate } from "../support/files";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";

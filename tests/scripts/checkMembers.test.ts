@@ -1,4 +1,4 @@
-import { imagesConfiguration } from "../../components/render/kubeadm";
+import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "../support/fakeCluster";
 import { FakeEtcd } from "../support/fakeEtcd";
 import { checked } from "../support/checkedMembers";

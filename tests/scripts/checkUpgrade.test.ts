@@ -1,5 +1,5 @@
-import type { StepParameters } from "../../components/remote/steps";
-import { imagesConfiguration } from "../../components/render/kubeadm";
+import type { StepParameters } from "../../components/steps/steps";
+import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "../support/fakeCluster";
 import { FakeEtcd } from "../support/fakeEtcd";
 import { addressOf } from "../support/runningNode";

@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
 let machine: Sandbox;

@@ -1,4 +1,4 @@
-import { containerdConfig } from "../../components/render/containerd";
+import { containerdConfig } from "../../components/kubernetes/render/containerd";
 import { HostToPrepare } from "../support/hostToPrepare";
 import { succeeded } from "../support/sandbox";
 

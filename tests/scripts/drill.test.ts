@@ -1,5 +1,5 @@
-import type { StepParameters } from "../../components/remote/steps";
-import type { Role } from "../../config/topology";
+import type { StepParameters } from "../../components/steps/steps";
+import type { Role } from "../../config/facts/topology";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
 let machine: Sandbox;

@@ -1,7 +1,7 @@
-import type { StepParameters } from "../../components/remote/steps";
-import { fixedSettings } from "../../components/render/fixedSettings";
-import { joinRbac } from "../../components/render/joinRbac";
-import { initConfiguration } from "../../components/render/kubeadm";
+import type { StepParameters } from "../../components/steps/steps";
+import { fixedSettings } from "../../components/kubernetes/render/fixedSettings";
+import { joinRbac } from "../../components/kubernetes/render/joinRbac";
+import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "../support/fakeCluster";
 import { pkiFiles } from "../support/files";
 import { kubeadmCluster } from "../support/kubeadmCluster";

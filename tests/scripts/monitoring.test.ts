@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { FakeEtcd } from "../support/fakeEtcd";
 import { HostToTearDown } from "../support/hostToTearDown";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";

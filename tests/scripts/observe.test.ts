@@ -1,7 +1,7 @@
 import { certificate } from "../support/certificate";
-import { factsIn, type HostFacts } from "../../commands/status/facts";
-import type { StepParameters } from "../../components/remote/steps";
-import type { Role } from "../../config/topology";
+import { factsIn, type HostFacts } from "../../cli/status/facts";
+import type { StepParameters } from "../../components/steps/steps";
+import type { Role } from "../../config/facts/topology";
 import { Sandbox } from "../support/sandbox";
 import { VerifiedCluster } from "../support/verifiedCluster";
 

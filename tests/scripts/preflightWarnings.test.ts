@@ -1,4 +1,4 @@
-import { warningsIn } from "../../components/remote/warningHook";
+import { warningsIn } from "../../components/engine/warningHook";
 import { PreflightHost } from "../support/preflightHost";
 
 let host: PreflightHost;

@@ -1,4 +1,4 @@
-import { imagesConfiguration } from "../../components/render/kubeadm";
+import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { HostToPrepare } from "../support/hostToPrepare";
 import { succeeded } from "../support/sandbox";
 

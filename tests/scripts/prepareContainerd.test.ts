@@ -1,5 +1,5 @@
-import { containerdConfig, registryMirror } from "../../components/render/containerd";
-import { imagesConfiguration } from "../../components/render/kubeadm";
+import { containerdConfig, registryMirror } from "../../components/kubernetes/render/containerd";
+import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { HostToPrepare } from "../support/hostToPrepare";
 import { succeeded } from "../support/sandbox";
 

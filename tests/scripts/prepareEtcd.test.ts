@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
 let machine: Sandbox;

@@ -1,4 +1,4 @@
-import { warningsIn } from "../../components/remote/warningHook";
+import { warningsIn } from "../../components/engine/warningHook";
 import { succeeded, type Outcome } from "../support/sandbox";
 import { dns, endpoint, VerifiedCluster } from "../support/verifiedCluster";
 

@@ -1,4 +1,4 @@
-import { factsIn, type HostFacts } from "../../commands/status/facts";
+import { factsIn, type HostFacts } from "../../cli/status/facts";
 import { succeeded } from "../support/sandbox";
 import { VerifiedCluster } from "../support/verifiedCluster";
 

@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { addressOf, memberLines, memberParameters } from "../support/etcdHost";
 import { FakeEtcdHost } from "../support/fakeEtcdHost";
 import { controlPlane, JoiningNode } from "../support/joiningNode";

@@ -1,6 +1,6 @@
-import { parseHealth } from "../../components/health";
-import type { StepParameters } from "../../components/remote/steps";
-import { warningsIn } from "../../components/remote/warningHook";
+import { parseHealth } from "../../components/kubernetes/health";
+import type { StepParameters } from "../../components/steps/steps";
+import { warningsIn } from "../../components/engine/warningHook";
 import { VerifiedCluster, type NodeName } from "../support/verifiedCluster";
 
 let host: VerifiedCluster;

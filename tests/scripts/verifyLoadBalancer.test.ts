@@ -1,6 +1,6 @@
-import { loadBalancerCheck } from "../../components/render/loadBalancerCheck";
-import type { StepParameters } from "../../components/remote/steps";
-import { warningsIn } from "../../components/remote/warningHook";
+import { loadBalancerCheck } from "../../components/loadBalancer/render/loadBalancerCheck";
+import type { StepParameters } from "../../components/steps/steps";
+import { warningsIn } from "../../components/engine/warningHook";
 import { Sandbox, succeeded, type Outcome } from "../support/sandbox";
 
 let machine: Sandbox;

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { hostsOf } from "../../config/topology";
-import { validate } from "../../config/validate";
+import { hostsOf } from "../../config/facts/topology";
+import { validate } from "../../config/checks/validate";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { committedStackFiles, inputOf } from "./stackFiles";

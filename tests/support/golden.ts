@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Where goldens lie, one folder for each test file of tests/render. */
-export const goldenFolder = join(__dirname, "..", "render", "golden");
+/** Where goldens lie, one folder for each renderer. */
+export const goldenFolder = join(__dirname, "..", "golden");
 
 const update = process.env["UPDATE_GOLDEN"] === "1";
 

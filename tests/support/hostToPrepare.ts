@@ -1,7 +1,7 @@
-import type { StepParameters } from "../../components/remote/steps";
-import { kubernetesKey, kubernetesRepository } from "../../components/render/apt";
-import { containerdConfig, registryMirror } from "../../components/render/containerd";
-import { imagesConfiguration } from "../../components/render/kubeadm";
+import type { StepParameters } from "../../components/steps/steps";
+import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { containerdConfig, registryMirror } from "../../components/kubernetes/render/containerd";
+import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "./fakeCluster";
 import { Sandbox, type Outcome } from "./sandbox";
 

@@ -1,5 +1,5 @@
-import type { StepParameters } from "../../components/remote/steps";
-import type { Role } from "../../config/topology";
+import type { StepParameters } from "../../components/steps/steps";
+import type { Role } from "../../config/facts/topology";
 import { Sandbox, stubBody, type Outcome } from "./sandbox";
 
 /** What iptables-save prints: the rules of a cluster, and a policy and a rule of the user's. */

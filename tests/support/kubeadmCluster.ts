@@ -1,5 +1,5 @@
-import type { KubeadmCluster } from "../../components/render/kubeadmCluster";
-import { kubeadmApi } from "../../config/versions";
+import type { KubeadmCluster } from "../../components/kubernetes/render/kubeadmCluster";
+import { kubeadmApi } from "../../config/facts/versions";
 
 /** A cluster as kubeadm's configuration describes it, without any fragment of the user's. */
 export function kubeadmCluster(more: Partial<KubeadmCluster> = {}): KubeadmCluster {

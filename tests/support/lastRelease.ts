@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";

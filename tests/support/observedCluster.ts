@@ -1,14 +1,14 @@
-import { Failure } from "../../commands/failure";
-import type { HostFacts, NodeFacts, PodFacts } from "../../commands/status/facts";
-import { picture } from "../../commands/status/picture";
-import { statusOf, type Known, type Status } from "../../commands/status/status";
-import type { Spec, SpecInput } from "../../config/spec";
+import { Failure } from "../../cli/failure";
+import type { HostFacts, NodeFacts, PodFacts } from "../../cli/status/facts";
+import { picture } from "../../cli/status/picture";
+import { statusOf, type Known, type Status } from "../../cli/status/status";
+import type { Spec, SpecInput } from "../../config/schema/spec";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
   managedLoadBalancerOf,
   nodesOf,
-} from "../../config/topology";
+} from "../../config/facts/topology";
 import { specOf } from "./spec";
 
 const now = new Date("2027-03-01T12:00:00Z");

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { transformSync } from "@swc/core";
 
 import type { HighlyAvailableCluster } from "../../components/highlyAvailableCluster";
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 import { fullName, shortName } from "../../lab/resourceNames";
 import { projectName, setConfig, stackName } from "./pulumiConfig";
 import { registrations, type Outcome, type Registration } from "./registrations";

@@ -1,7 +1,10 @@
-import type { StepParameters } from "../../components/remote/steps";
-import { apiServerNames, type KubeadmCluster } from "../../components/render/kubeadmCluster";
-import { initConfiguration } from "../../components/render/kubeadm";
-import type { Tree } from "../../components/render/merge";
+import type { StepParameters } from "../../components/steps/steps";
+import {
+  apiServerNames,
+  type KubeadmCluster,
+} from "../../components/kubernetes/render/kubeadmCluster";
+import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
+import type { Tree } from "../../components/text/merge";
 import { kubeadmCluster } from "./kubeadmCluster";
 import { addressOf, RunningNode } from "./runningNode";
 import type { Outcome } from "./sandbox";

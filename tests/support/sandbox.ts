@@ -13,7 +13,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-import { ownOutput } from "../../components/remote/ownOutput";
+import { ownOutput } from "../../components/steps/ownOutput";
 import {
   claimProgram,
   installedScripts,
@@ -21,10 +21,10 @@ import {
   preparationProgram,
   scriptsPath,
   teardownProgram,
-} from "../../components/remote/scripts";
-import type { PrepareStep, Step, StepParameters } from "../../components/remote/steps";
-import { assignments } from "../../components/render/shell";
-import type { Role } from "../../config/topology";
+} from "../../components/steps/bundle";
+import type { PrepareStep, Step, StepParameters } from "../../components/steps/steps";
+import { assignments } from "../../components/steps/assignments";
+import type { Role } from "../../config/facts/topology";
 
 /** The exit status and the output of a program in the sandbox. */
 export interface Outcome {

@@ -1,5 +1,5 @@
-import type { Spec, SpecInput } from "../../config/spec";
-import { validate } from "../../config/validate";
+import type { Spec, SpecInput } from "../../config/schema/spec";
+import { validate } from "../../config/checks/validate";
 import { agent } from "./stackFile";
 
 /** The settings of a valid stack file. */

@@ -1,4 +1,4 @@
-import type { SpecInput } from "../../config/spec";
+import type { SpecInput } from "../../config/schema/spec";
 
 /** The topology of a stack file: how many hosts it has of each role, and which load balancer. */
 export interface Shape {

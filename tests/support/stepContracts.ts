@@ -38,7 +38,7 @@ export function scriptContract(name: string): { required: string[]; mayBeEmpty: 
 
 /** The parameters of each step as `StepParameters` of components/remote has them, by the TypeScript compiler. */
 export function typedContracts(): ReadonlyMap<string, readonly string[]> {
-  const folder = join(components, "remote");
+  const folder = join(components, "steps");
   const file = join(folder, "steps.ts");
   // The files with the parameters are named here: following imports would also read the schema of the stack file.
   const files = readdirSync(folder).filter((name) => /steps\.ts$/i.test(name));

@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../components/remote/steps";
+import type { StepParameters } from "../../components/steps/steps";
 import { FakeCluster } from "./fakeCluster";
 import { FakeEtcd } from "./fakeEtcd";
 import { makeProvable } from "./provableHost";

@@ -2,9 +2,9 @@ import path from "node:path";
 
 import { minor } from "semver";
 
-import { scriptsPath } from "../../components/remote/scripts";
-import { drainRbac } from "../../components/render/drainRbac";
-import { initConfiguration } from "../../components/render/kubeadm";
+import { scriptsPath } from "../../components/steps/bundle";
+import { drainRbac } from "../../components/kubernetes/render/drainRbac";
+import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { ensure } from "../../lab/build/recipe";
 import { releasePrograms } from "../../lab/build/recipes/releasePrograms";
 import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { monitoringFiles } from "../../commands/monitoring/files";
-import { scrapeJobs } from "../../commands/monitoring/jobs";
+import { monitoringFiles } from "../../cli/monitoring/files";
+import { scrapeJobs } from "../../cli/monitoring/jobs";
 import { specOf } from "../support/spec";
 import { stackFile, type Shape } from "../support/stackFile";
 

@@ -1,4 +1,4 @@
-// Writes config/fragments/keys.json: the keys that kubeadm, the kubelet, kube-proxy and containerd's CRI plugin read, with their
+// Writes config/schema/fragments/keys.json: the keys that kubeadm, the kubelet, kube-proxy and containerd's CRI plugin read, with their
 // types. Beside it, names.json has the arguments of Kubernetes' components and their feature gates.
 // It parses the Go sources of those programs and compiles none of them. Run it with `npm run keys:update`.
 package main

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { specSchema } from "../../config/spec";
+import { specSchema } from "../../config/schema/spec";
 
 /** The keywords of JSON Schema that the stack file's schema uses. */
 export interface JsonSchema {

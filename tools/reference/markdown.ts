@@ -1,11 +1,11 @@
-import { limits } from "../../config/limits";
+import { limits } from "../../config/facts/limits";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
 import { code, typeOf } from "./words";
 
 const introduction = `# Configuration
 
-<!-- Written by \`npm run docs:update\` from config/spec.ts and config/schema/. Change the descriptions there. -->
+<!-- Written by \`npm run docs:update\` from config/schema/spec.ts and config/schema/. Change the descriptions there. -->
 
 All settings of a stack file, \`Pulumi.<stack>.yaml\`. They are below \`config:\`. For example, \`etcd.hosts\` is:
 

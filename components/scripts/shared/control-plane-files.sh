@@ -3,7 +3,7 @@
 
 # As they are in the stack file.
 WANTED_FILES=$STATE/files
-# Where the static pods see them (config/controlPlaneFiles.ts).
+# Where the static pods see them (config/sources/controlPlaneFiles.ts).
 USED_FILES=/etc/kubernetes/files
 
 # install_files FOLDER: in place of the former ones. The folder stays: running static pods have it mounted.

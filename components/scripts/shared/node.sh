@@ -1,6 +1,6 @@
 # What the steps of every node share beside lib.sh and changes.sh: access to the API, kubeadm.
 
-# The join credential; its path is also in kubeadm's configuration (components/render/kubeadm.ts).
+# The join credential; its path is also in kubeadm's configuration (components/kubernetes/render/kubeadm.ts).
 JOIN_CONF=$STATE/join.conf
 # The cluster's id, once this host is a member.
 JOINED_FILE=$STATE/joined

@@ -1,4 +1,4 @@
-# What `npm run status` and the metrics read from the API server on this host: a line of JSON each (commands/status/facts.ts), and nothing
+# What `npm run status` and the metrics read from the API server on this host: a line of JSON each (cli/status/facts.ts), and nothing
 # if it does not answer within two seconds. curl starts much faster than kubectl. Times are ages in seconds, by this host's clock.
 
 # read_lists FILTER PATH...: jq's FILTER gets the items of all these lists. The key can only be read once, so all share one connection.

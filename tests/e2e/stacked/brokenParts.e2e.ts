@@ -1,4 +1,4 @@
-import type { Status } from "../../../commands/status/status";
+import type { Status } from "../../../cli/status/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { stackedCluster } from "../support/suite/stackedCluster";

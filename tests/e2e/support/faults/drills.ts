@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
-import { faults } from "../../../../commands/drill/faults";
+import { faults } from "../../../../cli/drill/faults";
 import { attempt, type Result } from "../../../../lab/process";
 import { clusterStatus, productCommand } from "../../../../lab/pulumi";
 import { eventually } from "../eventually";

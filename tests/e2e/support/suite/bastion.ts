@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-import { findHostKey } from "../../../../config/localFiles/knownHosts";
+import { findHostKey } from "../../../../config/sources/knownHosts";
 import { updateKnownHosts } from "../../../../lab/hosts/knownHosts";
 import { readStack } from "../../../../lab/stack";
 import { balancer } from "./stackedCluster";

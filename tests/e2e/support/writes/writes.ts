@@ -3,7 +3,7 @@ import {
   longestGap,
   type Attempt,
   type Window,
-} from "../../../../commands/drill/downtime";
+} from "../../../../cli/drill/downtime";
 
 export { acknowledged, longestGap };
 

@@ -1,0 +1,133 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import type { Step, StepParameters } from "../../components/steps/steps";
+import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
+import type { HostSpec } from "../../config/schema/spec";
+import { etcdMembersOf } from "../../config/facts/topology";
+import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { Failure } from "../failure";
+import { StackHosts } from "../stackHosts";
+import { backupsIn, backupTable } from "./backupList";
+import { readStack, type Stack } from "../stack";
+import { stateCopyWarning } from "./stateCopy";
+
+const usage = `usage: npm run backup -- [list | rehearse] [--stack NAME] [--config-file FILE]
+
+  (no command)  creates a snapshot of etcd now, keeps a copy of Pulumi's state and of the stack file, and lists all backups
+  list          only lists the backups that there are
+  rehearse      restores the newest backup into a temporary etcd on an etcd member, and counts the objects in it
+`;
+
+/** The command's output, a line at a time. */
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
+
+/** Runs a step, and shows its warnings. @returns the rest of what it printed. */
+async function runStep<S extends Step>(
+  hosts: StackHosts,
+  host: string,
+  step: S,
+  parameters: StepParameters[S],
+): Promise<string> {
+  const printed = await hosts.run(host, step, parameters);
+  warningsIn(printed).forEach(warn);
+  return withoutWarnings(printed);
+}
+
+async function main(): Promise<void> {
+  const { values, positionals } = parseCommandLine(
+    { allowPositionals: true, options: commonOptions },
+    usage,
+  );
+  const [command = "create", ...more] = positionals;
+  if (values.help) return print(usage.trimEnd());
+  if (!["create", "list", "rehearse"].includes(command) || more.length > 0) {
+    throw new Failure(usage.trimEnd());
+  }
+  const stack = await readStack(values);
+  const members = etcdMembersOf(stack.settings.spec).filter(({ maintenance }) => !maintenance);
+  const hosts = new StackHosts(stack);
+  if (command === "rehearse") return print(await rehearse(hosts, members));
+  if (command === "create") await create(stack, hosts, members);
+  print(await list(hosts, members));
+}
+
+async function create(
+  stack: Stack,
+  hosts: StackHosts,
+  members: readonly HostSpec[],
+): Promise<void> {
+  const { host, printed } = await onFirst(members, ({ name, address }) =>
+    runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
+  );
+  print(`created the snapshot ${printed.trim()} on ${host.name}`);
+  const state = await stack.exportState();
+  const warning = stateCopyWarning(state);
+  if (warning !== undefined) warn(warning);
+  const { repository } = stack.settings.spec.backup;
+  if (repository !== undefined) {
+    const name = await runStep(hosts, host.name, "keep-stack", {
+      HOST_NAME: host.name,
+      STACK: stack.name,
+      STATE_EXPORT: state,
+      STACK_FILE: stack.file,
+    });
+    print(`sent Pulumi's state and the stack file to ${repository}: ${name.trim()}-*`);
+    return;
+  }
+  const folder = path.join("backups", stack.name, new Date().toISOString().replaceAll(":", "-"));
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(path.join(folder, "state.json"), state, { mode: 0o600 });
+  writeFileSync(path.join(folder, `Pulumi.${stack.name}.yaml`), stack.file, { mode: 0o600 });
+  print(`saved Pulumi's state and the stack file in ${folder}: copy them to another machine`);
+}
+
+async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
+  let failed = 0;
+  const printed = await Promise.all(
+    members.map(({ name }) =>
+      runStep(hosts, name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        failed += 1;
+        process.stderr.write(`${error.message}\n`);
+        // The host's own snapshots, if only the repository does not answer.
+        return withoutWarnings(error.printed);
+      }),
+    ),
+  );
+  const backups = backupsIn(printed);
+  if (backups.length === 0 && failed === members.length)
+    throw new Failure("no host lists its backups");
+  return backups.length === 0
+    ? "no backups were found"
+    : backupTable(backups, new Date()).trimEnd();
+}
+
+async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
+  const { host, printed } = await onFirst(members, ({ name }) =>
+    runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+  );
+  const [revision = "", ...counts] = printed.trimEnd().split("\n");
+  return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
+}
+
+/** Runs something on the first host where it succeeds. @throws Failure with all messages if it fails everywhere. */
+async function onFirst(
+  members: readonly HostSpec[],
+  run: (host: HostSpec) => Promise<string>,
+): Promise<{ readonly host: HostSpec; readonly printed: string }> {
+  const failures: string[] = [];
+  for (const host of members) {
+    try {
+      return { host, printed: await run(host) };
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      failures.push(error.message);
+    }
+  }
+  throw new Failure(failures.join("\n"));
+}
+
+runCommand(main);

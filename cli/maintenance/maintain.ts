@@ -1,0 +1,213 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { loadBalancerVerification } from "../../components/steps/loadBalancerSteps";
+import type { StepParameters } from "../../components/steps/steps";
+import type { Spec } from "../../config/schema/spec";
+import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";
+import { Failure, Unreachable } from "../failure";
+import { groupsOf, type StackHosts } from "../stackHosts";
+import { requireProof } from "../status/probe";
+import {
+  availableLoadBalancersOf,
+  chosenHosts,
+  outageOf,
+  parametersOf,
+  maintainedHostsOf,
+  type MaintainedHost,
+} from "./hosts";
+
+/** What to do on each host. */
+export interface MaintenanceOptions {
+  /** The wanted hosts; empty for all. */
+  readonly names: readonly string[];
+  /** Whether to install the updates of the operating system. */
+  readonly packages: boolean;
+  /** Whether to reboot hosts that do not need it, too. */
+  readonly always: boolean;
+}
+
+/** What the step `plan-maintenance` reports. */
+interface Plan {
+  /** An earlier call was interrupted while the host was out of service. */
+  readonly begun: boolean;
+  /** The host belongs to a round of reboots that was interrupted. */
+  readonly asked: boolean;
+  readonly reboot: boolean;
+  readonly updates: number;
+}
+
+/** How long to wait for a host that reboots, and between two attempts to connect to it, in milliseconds. */
+export interface RebootWait {
+  readonly limit: number;
+  readonly pause: number;
+}
+const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
+
+/**
+ * Maintains the hosts of a stack, one at a time. All that must outlive an interruption is on the hosts, so the next call continues.
+ *
+ * @param print gets a line for each thing that happens.
+ * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
+ */
+export async function maintain(
+  spec: Spec,
+  options: MaintenanceOptions,
+  hosts: Pick<StackHosts, "run">,
+  print: (line: string) => void,
+  wait: RebootWait = defaultRebootWait,
+): Promise<void> {
+  const all = maintainedHostsOf(spec);
+  const wanted = chosenHosts(all, options.names);
+  const { plans, failures } = await planAll();
+  // Also hosts that are not wanted now.
+  for (const host of all) {
+    if (plans.get(host.name)?.begun !== true) continue;
+    print(`${host.name}: an earlier call was interrupted here`);
+    await finish(host);
+    print(`${host.name}: back in service`);
+  }
+  if (failures.length > 0) {
+    throw new Failure(
+      `${failures.join("\n")}\n  fix: if a host is rebooting, wait; otherwise bring it back, or set \`maintenance: true\` in its entry; nothing else was changed`,
+    );
+  }
+  if (options.always) await askForReboots();
+  for (const [i, host] of wanted.entries()) {
+    try {
+      await maintainHost(host);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const left = wanted.slice(i).map(({ name }) => name);
+      throw new Failure(
+        `${error.message}\nstopped; the same command continues here. Not done: ${left.join(", ")}`,
+      );
+    }
+  }
+  // Also if no host needed anything: the call before may have failed here.
+  await requireProof(spec, hosts, print).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    throw new Failure(
+      `${error.message}\nthe maintenance of the hosts is done; \`npm run status -- --probe\` repeats this proof`,
+    );
+  });
+
+  /** The plans of all hosts that answer, and why wanted ones do not: this is noticed before another host is out of service. */
+  async function planAll(): Promise<{ plans: ReadonlyMap<string, Plan>; failures: string[] }> {
+    const plans = new Map<string, Plan>();
+    const failures: string[] = [];
+    await inGroups(all, async (host) => {
+      try {
+        plans.set(host.name, await planOf(host, { PACKAGES: "no", REBOOT: "needed" }));
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        if (wanted.includes(host)) failures.push(error.message);
+      }
+    });
+    return { plans, failures };
+  }
+
+  async function planOf(
+    { name }: MaintainedHost,
+    parameters: Omit<StepParameters["plan-maintenance"], "HOST_NAME">,
+  ): Promise<Plan> {
+    const printed = await hosts.run(name, "plan-maintenance", { HOST_NAME: name, ...parameters });
+    return JSON.parse(printed) as Plan;
+  }
+
+  /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
+  async function askForReboots(): Promise<void> {
+    const last = wanted.slice(-1);
+    if (last.some(({ name }) => plans.get(name)?.asked === true)) {
+      return print(
+        "continuing an interrupted `--reboot always`: hosts that it has rebooted are not rebooted again",
+      );
+    }
+    for (const group of [wanted.slice(0, -1), last]) {
+      await inGroups(group, (host) => planOf(host, { PACKAGES: "no", REBOOT: "ask" }));
+    }
+  }
+
+  async function maintainHost(host: MaintainedHost): Promise<void> {
+    const { name, role } = host;
+    const plan = await planOf(host, {
+      PACKAGES: options.packages ? "yes" : "no",
+      REBOOT: options.always ? "always" : "needed",
+    });
+    if (!plan.reboot && plan.updates === 0) return print(`${name}: nothing to do`);
+    const begin = Date.now();
+    const outage = outageOf(spec, host);
+    if (outage !== undefined) {
+      print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
+    }
+    await verifyLoadBalancers(host);
+    const isNode = role === "worker" || role === "control-plane";
+    if (isNode) print(`${name}: draining`);
+    if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
+    try {
+      const printed = await hosts.run(name, "begin-maintenance", {
+        ...parametersOf(spec, host),
+        PACKAGES: plan.updates > 0 ? "yes" : "no",
+        REBOOT: options.always ? "yes" : "no",
+        DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+        PORT: String(endpointOf(spec).port),
+      });
+      if (printed !== "") print(`${name}: rebooting`);
+    } catch (error) {
+      if (!(error instanceof Unreachable)) await returnToService(host);
+      throw error;
+    }
+    await finish(host);
+    print(`${name}: back in service after ${Math.round((Date.now() - begin) / 1000)} s`);
+  }
+
+  /** After a failure, which is reported, whatever becomes of this. */
+  async function returnToService(host: MaintainedHost): Promise<void> {
+    try {
+      const { begun } = await planOf(host, { PACKAGES: "no", REBOOT: "needed" });
+      if (begun) await finish(host);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+    }
+  }
+
+  /** Waits until a host has rebooted, if it does, and works. Then it returns to service. */
+  async function finish(host: MaintainedHost): Promise<void> {
+    const { name, role } = host;
+    const deadline = Date.now() + wait.limit;
+    for (;;) {
+      const waits = await hosts.run(name, "verify-host", parametersOf(spec, host)).catch(reasonOf);
+      if (waits === "") break;
+      if (Date.now() > deadline) {
+        throw new Failure(
+          `${name}: has not come back from its reboot within ${wait.limit / 60_000} minutes: ${waits.trim()}\n` +
+            "  fix: look at the console of this machine",
+        );
+      }
+      await sleep(wait.pause);
+    }
+    await verifyLoadBalancers(host);
+    await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
+  }
+
+  /** Every load balancer must reach every API server before and after a host that serves the API restarts. */
+  async function verifyLoadBalancers({ role }: MaintainedHost): Promise<void> {
+    const balancer = managedLoadBalancerOf(spec);
+    if (balancer === undefined || (role !== "control-plane" && role !== "load-balancer")) return;
+    const parameters = loadBalancerVerification(balancer, spec.controlPlanes);
+    await Promise.all(
+      availableLoadBalancersOf(spec).map((name) =>
+        hosts.run(name, "verify-load-balancer", { HOST_NAME: name, ...parameters }),
+      ),
+    );
+  }
+}
+
+/** Why a host cannot be reached. @throws every other error. */
+function reasonOf(error: unknown): string {
+  if (error instanceof Unreachable) return error.message;
+  throw error;
+}
+
+async function inGroups<T>(items: readonly T[], run: (item: T) => Promise<unknown>): Promise<void> {
+  for (const group of groupsOf(items)) await Promise.all(group.map(run));
+}

@@ -1,0 +1,141 @@
+import { spawn } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { installedStep } from "../components/steps/stepCommand";
+import { loginOf } from "../components/engine/connection";
+import { ownOutput } from "../components/steps/ownOutput";
+import type { Step, StepParameters } from "../components/steps/steps";
+import { assignments, shellQuote } from "../components/steps/assignments";
+import { knownHostsName } from "../config/sources/knownHosts";
+import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
+import { keyForOpenSsh } from "../config/sources/sshPrivateKey";
+import type { SshLogin } from "../config/facts/logins";
+import { Failure, Unreachable } from "./failure";
+import type { Stack } from "./stack";
+
+/** Groups of hosts that can be asked at the same time: a jump host accepts about ten logins at once. */
+export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
+  const size = 8;
+  return hosts.flatMap((_, i) => (i % size === 0 ? [hosts.slice(i, i + size)] : []));
+}
+
+/** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
+export class StackHosts {
+  /** For files that ssh reads. It is deleted when this process ends: the key must not stay there. */
+  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  /** The file with the private key; `undefined` with an SSH agent. */
+  private readonly key: string | undefined;
+
+  /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
+  constructor(
+    private readonly stack: Stack,
+    advice = "",
+  ) {
+    const { logins, bastion } = stack.settings;
+    const known = [...logins.values(), ...(bastion === undefined ? [] : [bastion])].flatMap(
+      ({ host, port, hostKey }) =>
+        hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
+    );
+    writeFileSync(path.join(this.folder, "known_hosts"), known.join(""));
+    this.key = stack.settings.spec.ssh.agent ? undefined : this.keyFile();
+    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+      process.once(signal, () => {
+        process.stderr.write(advice);
+        process.exit(130);
+      });
+    }
+  }
+
+  /**
+   * Runs an installed step.
+   *
+   * @param timeLimit ends the wait for the host. Default: until the step ends.
+   * @returns what it printed.
+   * @throws Failure with the step's message, or Unreachable with ssh's.
+   */
+  async run<S extends Step>(
+    host: string,
+    step: S,
+    parameters: StepParameters[S],
+    timeLimit?: AbortSignal,
+  ): Promise<string> {
+    const login = loginOf(this.stack.settings, host);
+    const args = [...this.arguments(login), installedStep(step, login.user)];
+    const input = assignments(parameters as unknown as Record<string, string>);
+    const { code, stdout, stderr } = await ssh(args, input, timeLimit);
+    if (code === 0) return stdout;
+    const message = stderr.trim() || `${step} ended with ${code}`;
+    if (code === 255) throw new Unreachable(`${host}: cannot connect by SSH: ${message}`);
+    // `timeout` finds no such program.
+    if (code === 127)
+      throw new Failure(`${host}: kubeadm-ha is not installed there\n  fix: run \`pulumi up\``);
+    throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
+  }
+
+  /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
+  private keyFile(): string {
+    const { sshPrivateKey: secret, settings } = this.stack;
+    const own = absolutePath(settings.spec.ssh.privateKeyFile ?? "");
+    const text = keyForOpenSsh(secret ?? readLocalFile(own) ?? "");
+    const isUsable =
+      secret === undefined &&
+      (statSync(own).mode & 0o077) === 0 &&
+      readFileSync(own, "utf8") === text;
+    if (isUsable) return own;
+    const copy = path.join(this.folder, "key");
+    writeFileSync(copy, text, { mode: 0o600 });
+    return copy;
+  }
+
+  private arguments(login: SshLogin): string[] {
+    const { bastion } = this.stack.settings;
+    const jump = bastion && ["ssh", ...this.options(bastion), "-W", "[%h]:%p", bastion.host];
+    return [
+      ...this.options(login),
+      ...(jump === undefined ? [] : ["-o", `ProxyCommand=${jump.map(shellQuote).join(" ")}`]),
+      login.host,
+    ];
+  }
+
+  private options({ user, port, hostKey }: SshLogin): string[] {
+    return [
+      ...["-F", "none", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "LogLevel=ERROR"],
+      // Steps are silent for minutes, and a host may go down without closing its connections.
+      ...["-o", "ServerAliveInterval=15"],
+      ...["-o", `UserKnownHostsFile="${path.join(this.folder, "known_hosts")}"`],
+      ...["-o", "GlobalKnownHostsFile=none"],
+      ...["-o", `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`],
+      ...(this.key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", this.key]),
+      ...["-p", String(port), "-l", user],
+    ];
+  }
+}
+
+function ssh(
+  args: readonly string[],
+  input: string,
+  timeLimit?: AbortSignal,
+): Promise<{ code: number; stdout: string; stderr: string }> {
+  return new Promise((resolve, reject) => {
+    const child = spawn("ssh", args);
+    const printed = { stdout: "", stderr: "" };
+    const begin = performance.now();
+    timeLimit?.addEventListener("abort", () => {
+      child.kill();
+      const seconds = Math.round((performance.now() - begin) / 1000);
+      // "close" may come later: ssh's connection to a jump host keeps the outputs open.
+      resolve({ code: 255, stdout: "", stderr: `no answer within ${seconds} s` });
+    });
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (printed.stderr += text));
+    // A host that refuses the login does not read its input.
+    child.stdin.on("error", () => undefined).end(input);
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("close", (code) =>
+      resolve({ code: code ?? 128, stdout: ownOutput(printed.stdout), stderr: printed.stderr }),
+    );
+  });
+}

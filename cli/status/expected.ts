@@ -1,0 +1,26 @@
+import { argumentValues, argumentsOf } from "../../config/checks/rules/extraArgs";
+import type { Spec } from "../../config/schema/spec";
+
+// What a cluster must have by its stack file: `npm run status` and the alerts expect the same.
+
+/** The name of flannel's DaemonSet. */
+export const flannelDaemon = "kube-flannel-ds";
+
+/** A component that elects a leader, and the name of its lease. */
+export type Leader = "kube-controller-manager" | "kube-scheduler";
+
+/** Whether kubeadm installs CoreDNS or kube-proxy. */
+export function isEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean {
+  const settings = kubernetes.cluster[addon] as { readonly disabled?: unknown } | null | undefined;
+  return settings?.disabled !== true;
+}
+
+/** Whether a component elects its leader with the usual lease. Its arguments can switch that off, or name another lease. */
+export function usesLease({ kubernetes }: Spec, leader: Leader): boolean {
+  const component =
+    kubernetes.cluster[leader === "kube-scheduler" ? "scheduler" : "controllerManager"];
+  return (
+    !argumentValues(component, "leader-elect").some((value) => String(value) === "false") &&
+    !argumentsOf(component).some(([name]) => String(name).startsWith("leader-elect-resource-name"))
+  );
+}

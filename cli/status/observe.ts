@@ -1,0 +1,108 @@
+import { gt, major, minor, valid } from "semver";
+
+import type { StepParameters } from "../../components/steps/steps";
+import { haproxyBackend } from "../../components/loadBalancer/render/haproxy";
+import type { HostSpec, Spec } from "../../config/schema/spec";
+import {
+  etcdMembersOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+  nodesOf,
+} from "../../config/facts/topology";
+import { Failure } from "../failure";
+import { groupsOf, type StackHosts } from "../stackHosts";
+import { factsIn, type Answers, type HostFacts } from "./facts";
+import type { NetworkDaemon } from "./networkDaemons";
+
+/**
+ * How long to wait for the first host that answers, and then at least for the others, in seconds. The others get as long again as the first
+ * one needed. So a silent host delays the status only a little, and slow connections to all hosts are no problem.
+ */
+const limits = { first: 10, others: 4 };
+
+/** Asks all hosts but workers. @param ownNetwork see `ownNetworkOf`. */
+export async function observe(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  ownNetwork: readonly NetworkDaemon[] = [],
+): Promise<Answers> {
+  const answers = new Map<string, HostFacts | Failure>();
+  for (const group of groupsOf(parametersFor(spec, ownNetwork))) {
+    const timeLimit = new AbortController();
+    const begin = Date.now();
+    const endIn = (seconds: number): NodeJS.Timeout =>
+      setTimeout(() => timeLimit.abort(), seconds * 1000).unref();
+    let untilFirst: NodeJS.Timeout | undefined = endIn(limits.first);
+    const ask = async (parameters: StepParameters["observe"]): Promise<HostFacts | Failure> => {
+      try {
+        const printed = await hosts.run(
+          parameters.HOST_NAME,
+          "observe",
+          parameters,
+          timeLimit.signal,
+        );
+        if (untilFirst !== undefined) {
+          clearTimeout(untilFirst);
+          untilFirst = undefined;
+          endIn(Math.max(limits.others, (Date.now() - begin) / 1000));
+        }
+        return factsIn(printed);
+      } catch (error) {
+        if (error instanceof Failure) return error;
+        throw error;
+      }
+    };
+    const all = await Promise.all(
+      group.map(async (parameters) => [parameters.HOST_NAME, await ask(parameters)] as const),
+    );
+    all.forEach(([name, answer]) => answers.set(name, answer));
+  }
+  return answers;
+}
+
+/** The parameters for each host that is not in maintenance, with everything that it has. */
+function parametersFor(
+  spec: Spec,
+  ownNetwork: readonly NetworkDaemon[],
+): readonly StepParameters["observe"][] {
+  const balancer = managedLoadBalancerOf(spec);
+  const parts = new Map<HostSpec, string[]>();
+  const add = (part: string, of: readonly HostSpec[]): void =>
+    of.forEach((host) => parts.set(host, [...(parts.get(host) ?? []), part]));
+  add("load-balancer", loadBalancerHostsOf(spec));
+  add("control-plane", spec.controlPlanes);
+  add("etcd", etcdMembersOf(spec));
+  const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
+  const lists = ownNetwork.map(
+    ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
+  );
+  return [...parts]
+    .filter(([{ maintenance }]) => !maintenance)
+    .map(([{ name, address }, own]) => ({
+      HOST_NAME: name,
+      ADDRESS: address,
+      PARTS: own.join(" "),
+      BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
+      VIRTUAL_IP: balancer?.virtualIp ?? "",
+      NODE_NAMES: nodes.join("\n"),
+      NETWORK_PODS: lists.join("\n"),
+    }));
+}
+
+/**
+ * The newest patch release of the cluster's Kubernetes version, if it is newer. `kubeadm upgrade plan` asks the same server. With a mirror
+ * for packages nobody is asked: the site may have no internet access.
+ */
+export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string | undefined> {
+  const { version } = kubernetes;
+  if (mirror.apt !== undefined) return undefined;
+  try {
+    const url = `https://dl.k8s.io/release/stable-${major(version)}.${minor(version)}.txt`;
+    const response = await fetch(url, { signal: AbortSignal.timeout(1000) });
+    const newest = valid((await response.text()).trim());
+    return newest !== null && gt(newest, version) ? newest : undefined;
+  } catch {
+    // Without an answer there is nothing to report.
+    return undefined;
+  }
+}

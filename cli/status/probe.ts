@@ -1,0 +1,86 @@
+import { warningsIn } from "../../components/steps/warnings";
+import { clusterProofParameters } from "../../components/kubernetes/render/clusterProof";
+import type { Spec } from "../../config/schema/spec";
+import { Failure, Unreachable } from "../failure";
+import type { StackHosts } from "../stackHosts";
+
+/** The result of the proof with test pods. */
+export interface Probe {
+  /** The control plane that has made it. */
+  readonly host: string;
+  /** What does not work, and what to do; `null` if the proof holds. */
+  readonly failure: string | null;
+  /** What was left out, for example. */
+  readonly warnings: readonly string[];
+}
+
+/** The control planes have the scripts or the sudo rule of a release without the proof. */
+export class ProbeMissing extends Failure {}
+
+/**
+ * Proves that the cluster works, on the first control plane that can be reached and has the step for it.
+ *
+ * @param names the control planes to try. Default: all that are not in maintenance.
+ * @throws Failure if none can make the proof.
+ */
+export async function probe(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  names: readonly string[] = spec.controlPlanes.flatMap(({ name, maintenance }) =>
+    maintenance ? [] : [name],
+  ),
+): Promise<Probe> {
+  const unreachable: string[] = [];
+  const outdated: string[] = [];
+  for (const host of names) {
+    try {
+      const printed = await hosts.run(host, "probe", {
+        HOST_NAME: host,
+        ...clusterProofParameters(spec),
+      });
+      return { host, failure: null, warnings: warningsIn(printed) };
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const { message, printed } = error;
+      if (error instanceof Unreachable) unreachable.push(message);
+      else if (lacksStep(host, message)) outdated.push(host);
+      else return { host, failure: message, warnings: warningsIn(printed) };
+    }
+  }
+  if (outdated.length === 0)
+    throw new Failure(["no control plane can run the test pods", ...unreachable].join("\n  "));
+  throw new ProbeMissing(
+    `no test pods were run: the step \`probe\` is not installed on ${outdated.join(", ")}, or sudo refuses it\n` +
+      "  fix: run `pulumi up`; if you limit sudo, first update its rule (SECURITY.md)",
+  );
+}
+
+function lacksStep(host: string, message: string): boolean {
+  return (
+    !message.includes(`${host}: probe: `) &&
+    /steps\/probe\.sh: No such file|sudo: a password is required|is not allowed to execute/.test(
+      message,
+    )
+  );
+}
+
+/**
+ * The end of a drill or a maintenance. On hosts of an earlier release these go without the proof, and say so.
+ *
+ * @throws Failure if the cluster does not work, or if no control plane can be reached.
+ */
+export async function requireProof(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  print: (line: string) => void,
+): Promise<void> {
+  try {
+    const { failure, warnings } = await probe(spec, hosts);
+    warnings.forEach((text) => print(`warning: ${text}`));
+    if (failure !== null) throw new Failure(`the cluster does not work: ${failure}`);
+    print("the probe has passed");
+  } catch (error) {
+    if (!(error instanceof ProbeMissing)) throw error;
+    print(`warning: ${error.message}`);
+  }
+}

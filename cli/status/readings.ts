@@ -1,0 +1,63 @@
+import type { Spec } from "../../config/schema/spec";
+import { factsOf, isUp, type Cluster } from "./cluster";
+import { usesLease, type Leader } from "./expected";
+import type { Answers, HostFacts, LeaseFacts } from "./facts";
+
+/** What the control planes have read from their API servers, combined. What none of them could read is missing. */
+export interface Readings extends Pick<
+  HostFacts,
+  "nodes" | "pods" | "waitingPods" | "kubeletStarts"
+> {
+  readonly leases: ReadonlyMap<Leader, LeaseFacts>;
+  /** By control plane: see {@link HostFacts.kubelets}. */
+  readonly kubelets: ReadonlyMap<string, NonNullable<HostFacts["kubelets"]>>;
+  /** What is missing, in words. Nothing if the API is unavailable, which says more. */
+  readonly unchecked: readonly string[];
+}
+
+/** Combines the answers of the control planes that work. */
+export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
+  // An API server without its etcd is ready for some more seconds, and answers some requests from its memory, but none for leases.
+  const witnesses = cluster.apiServers
+    .filter((one) => cluster.apiAnswers && isUp(one))
+    .map(({ name }) => ({ name, ...factsOf(answers, name) }))
+    .filter(({ leases }) => leases !== undefined);
+  const first = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
+    witnesses.find((one) => one[key] !== undefined)?.[key];
+  const leaders = (["kube-controller-manager", "kube-scheduler"] as const).filter((one) =>
+    usesLease(spec, one),
+  );
+  const leases = new Map(
+    leaders.flatMap((leader) =>
+      witnesses
+        .flatMap((one) => one.leases?.filter(({ name }) => name === leader) ?? [])
+        // The leader's clock has written the time. The lowest age is its own or less, however wrong the other clocks are.
+        .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
+        .slice(0, 1)
+        .map((lease) => [leader, lease] as const),
+    ),
+  );
+  const kubelets = new Map(
+    witnesses.flatMap(({ name, kubelets: own }) =>
+      own === undefined ? [] : [[name, own] as const],
+    ),
+  );
+  const readings = {
+    nodes: first("nodes"),
+    pods: first("pods"),
+    waitingPods: first("waitingPods"),
+    kubeletStarts: first("kubeletStarts"),
+  };
+  const wasAsked = ({ name }: { readonly name: string }): boolean =>
+    [...kubelets.values()].some((own) => Object.hasOwn(own, name));
+  const checked = {
+    leaders: leaders.every((leader) => leases.has(leader)),
+    kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
+    "system pods": readings.pods !== undefined,
+    "waiting pods": readings.waitingPods !== undefined,
+  };
+  const unchecked = Object.entries(checked).flatMap(([what, is]) =>
+    is || !cluster.apiAnswers ? [] : [what],
+  );
+  return { ...readings, leases, kubelets, unchecked };
+}

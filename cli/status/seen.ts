@@ -1,0 +1,19 @@
+import type { Spec } from "../../config/schema/spec";
+import type { Cluster } from "./cluster";
+import type { Answers } from "./facts";
+import type { LastRun } from "./lastRun";
+import type { Probe } from "./probe";
+import type { Readings } from "./readings";
+
+/** What problems are found in. */
+export interface Seen {
+  readonly spec: Spec;
+  readonly answers: Answers;
+  readonly cluster: Cluster;
+  readonly readings: Readings;
+  /** The names of the DaemonSets in the user's manifest of the pod network. */
+  readonly ownNetwork: readonly string[];
+  readonly lastRun: LastRun | undefined;
+  readonly probe: Probe | undefined;
+  readonly now: Date;
+}

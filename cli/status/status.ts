@@ -1,0 +1,85 @@
+import type { NamedSpec } from "../../config/schema/spec";
+import { endpointText } from "../../config/facts/topology";
+import { clusterOf, factsOf, type Cluster } from "./cluster";
+import type { Answers } from "./facts";
+import type { LastRun } from "./lastRun";
+import type { Probe } from "./probe";
+import { newestBackupOf, problemsIn, type Problem } from "./problems";
+import { readingsOf } from "./readings";
+
+/** What `npm run status` shows, and prints with `--json`. */
+export interface Status extends Cluster {
+  /** The version of this format. It changes when something is removed or gets another meaning. */
+  readonly version: 1;
+  readonly name: string;
+  /** `unavailable`: the API does not answer. */
+  readonly state: "healthy" | "degraded" | "unavailable";
+  readonly endpoint: string;
+  readonly problems: readonly Problem[];
+  /** ISO 8601; `null` if there is none, or if it is unknown. So are the next ones. */
+  readonly newestBackup: string | null;
+  /** When the first certificate expires. */
+  readonly certificatesExpire: string | null;
+  /** A newer patch release of Kubernetes. */
+  readonly newerPatch: string | null;
+  /** Hosts that a run, a maintenance, a backup or a drill is changing. */
+  readonly changing: readonly string[];
+  /** What could not be read although the API answers. Its problems are missing. */
+  readonly unchecked: readonly string[];
+  /** `null` without `--probe`, and if the API is unavailable. */
+  readonly probe: Probe | null;
+}
+
+/** The problems for a message, a line each. */
+export function problemLines(problems: readonly Problem[]): string {
+  return problems.map(({ name, text }) => `  ${name}: ${text}`).join("\n");
+}
+
+/** What is known about a cluster. */
+export interface Known {
+  readonly spec: NamedSpec;
+  readonly answers: Answers;
+  readonly newerPatch: string | undefined;
+  /** The names of the DaemonSets in the user's manifest of the pod network. */
+  readonly ownNetwork?: readonly string[];
+  /** Missing if there is none, or if it does not matter. */
+  readonly lastRun?: LastRun | "unknown" | undefined;
+  readonly probe?: Probe | undefined;
+  readonly now: Date;
+}
+
+/** Evaluates what the hosts have answered. */
+export function statusOf(known: Known): Status {
+  const { spec, answers, newerPatch, ownNetwork = [], probe, now } = known;
+  const cluster = clusterOf(spec, answers);
+  const readings = readingsOf(spec, answers, cluster);
+  const lastRun = known.lastRun === "unknown" ? undefined : known.lastRun;
+  const problems = problemsIn({
+    spec,
+    answers,
+    cluster,
+    readings,
+    ownNetwork,
+    lastRun,
+    probe,
+    now,
+  });
+  const expire = [...answers.keys()].flatMap(
+    (name) => factsOf(answers, name).certificatesExpire ?? [],
+  );
+  return {
+    version: 1,
+    name: spec.name,
+    state: !cluster.apiAnswers ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
+    endpoint: `https://${endpointText(spec)}`,
+    problems,
+    ...cluster,
+    newestBackup: newestBackupOf(answers)?.toISOString() ?? null,
+    certificatesExpire:
+      expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
+    newerPatch: newerPatch ?? null,
+    changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
+    unchecked: [...readings.unchecked, ...(known.lastRun === "unknown" ? ["the last run"] : [])],
+    probe: probe ?? null,
+  };
+}

@@ -1,0 +1,43 @@
+import type { types } from "@pulumi/command";
+
+import type { ClusterConfig } from "../../config/clusterConfig";
+import type { SshLogin } from "../../config/facts/logins";
+
+/** Seconds in which a TCP connection must come about. */
+const perDialTimeout = 10;
+
+/**
+ * The SSH connection of a host, by way of the stack's jump host where there is one.
+ *
+ * @param dialErrorLimit how often the plugin retries a failed connection. It also retries refused logins, and fail2ban bans after
+ *   five. So by default {@link connectionHooks} retry instead, where that may help.
+ */
+export function connectionOf(
+  { logins, bastion, sshPrivateKey }: Pick<ClusterConfig, "logins" | "bastion" | "sshPrivateKey">,
+  hostName: string,
+  dialErrorLimit = 0,
+): types.input.remote.ConnectionArgs {
+  const login = loginOf({ logins }, hostName);
+  const connection = ({
+    host,
+    port,
+    user,
+    hostKey,
+  }: SshLogin): types.input.remote.ConnectionArgs => ({
+    host,
+    port,
+    user,
+    ...(sshPrivateKey !== undefined && { privateKey: sshPrivateKey }),
+    ...(hostKey !== undefined && { hostKey }),
+    dialErrorLimit,
+    perDialTimeout,
+  });
+  return { ...connection(login), ...(bastion !== undefined && { proxy: connection(bastion) }) };
+}
+
+/** How one logs in to a host. */
+export function loginOf({ logins }: Pick<ClusterConfig, "logins">, hostName: string): SshLogin {
+  const login = logins.get(hostName);
+  if (login === undefined) throw new Error(`no SSH login is known for ${hostName}`);
+  return login;
+}

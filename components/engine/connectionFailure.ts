@@ -1,0 +1,189 @@
+import type { SshLogin } from "../../config/facts/logins";
+import { keyScan } from "../../config/facts/logins";
+
+/** A host as its administrator knows it. */
+export interface DialledHost {
+  /** Its name in the stack file. */
+  readonly name: string;
+  readonly login: SshLogin;
+  /** The jump host that leads to it, where the stack has one. */
+  readonly bastion?: SshLogin | undefined;
+}
+
+/** Whom a failure is about. */
+interface Party {
+  /** Its name in a sentence: `the host at 10.0.1.11:22`. */
+  readonly called: string;
+  /** Which entries of the stack file say where it is, and as whom one logs in. */
+  readonly place: string;
+  readonly userKey: string;
+  readonly login: SshLogin;
+  /** The jump host that leads to it. */
+  readonly bastion: SshLogin | undefined;
+  /** Whether `maintenance` or `gone` may be set for the machine. */
+  readonly mayBeGone: boolean;
+}
+
+/** Failures of connections, by the error text of the command plugin's SSH client or of Node.js. The first match counts. */
+const kinds: readonly {
+  readonly sign: RegExp;
+  readonly what: (party: Party) => string;
+  readonly remedy: (party: Party) => string;
+}[] = [
+  {
+    sign: /host key mismatch|key mismatch/,
+    what: ({ called }) => `${called} has another SSH host key than the known one`,
+    remedy: ({ login, bastion }) =>
+      `check that it is the right machine. If it was reinstalled, compare \`${keyScan(login, bastion)}\` with its console, ` +
+      "append that key to known_hosts (or set hostKey), and",
+  },
+  {
+    sign: /unable to authenticate/,
+    what: ({ called }) => `${called} rejects the stack's SSH key for the login user`,
+    remedy: ({ login: { user }, userKey }) =>
+      `add the public key to ~${user}/.ssh/authorized_keys there, or correct ${userKey} or the key, and`,
+  },
+  {
+    sign: /too many authentication failures/i,
+    what: ({ called }) => `${called} refuses the login after too many keys of the SSH agent`,
+    remedy: () =>
+      "load only the right key into the agent (`ssh-add -l`), or set ssh.privateKeyFile; then",
+  },
+  {
+    sign: /connection refused|ECONNREFUSED/,
+    what: ({ called }) => `nothing accepts SSH connections: ${called}`,
+    remedy: ({ place }) =>
+      `check that it is up and its SSH server runs, and that the address and port of ${place} are correct; then`,
+  },
+  {
+    sign: /no such host|server misbehaving|ENOTFOUND|EAI_AGAIN/,
+    what: ({ login: { host, port } }) => `the name in ${host}:${port} cannot be resolved`,
+    remedy: ({ place }) => `correct the address (or ssh.host) of ${place}, and`,
+  },
+  {
+    sign: /no greeting/,
+    what: ({ called }) => `${called} accepts connections, and its SSH server does not answer`,
+    remedy: () =>
+      "check on its console whether it is out of memory or its disk hangs, restart it, and",
+  },
+  {
+    sign: /handshake failed|ECONNRESET/,
+    what: ({ called }) => `the SSH server of ${called} closes connections before the login`,
+    remedy: () =>
+      "check its journal (`journalctl -u ssh`) for too many logins at once (MaxStartups) or a rule against this machine; then",
+  },
+  {
+    // Whatever else: no connection came about at all.
+    sign: /dial tcp|after \d+ failed attempts/,
+    what: ({ called }) => `${called} does not answer`,
+    remedy: ({ place, mayBeGone }) =>
+      `check that it is up and can be reached from here${mayBeGone ? `. ${withoutIt(place)}` : "; then"}`,
+  },
+  {
+    sign: /EOF|connection reset|broken pipe|timed out|without exit status|use of closed network connection/,
+    what: ({ called }) => `the connection to ${called} was lost; the step may still run there`,
+    remedy: () =>
+      "check that it is up; the next run waits for a step that still runs, and continues:",
+  },
+];
+
+/**
+ * Explains why a host cannot be reached: which host, what is wrong, and how to fix it. The command plugin's own message has neither
+ * the host's name nor a fix.
+ *
+ * @param error the plugin's message.
+ * @param step the step that was to run there.
+ * @returns undefined if the step itself has failed: its program reports why.
+ */
+export function connectionFailure(
+  host: DialledHost,
+  step: string,
+  error: string,
+): string | undefined {
+  // The plugin repeats what a failed program has printed, which may contain anything.
+  if (/Process exited with status/.test(error)) return undefined;
+  const failure = agentFailure(error) ?? ofParty(host, error);
+  if (failure === undefined) return undefined;
+  return `${host.name}: ${step}: ${failure.what}\n  fix: ${failure.remedy} run \`pulumi up\` again`;
+}
+
+/** How to continue without a host. */
+function withoutIt(name: string): string {
+  return (
+    `If ${name} is down for a while, set \`maintenance: true\` in its entry: the rest continues without it. ` +
+    "If it is permanently lost, set `gone: true`. Then"
+  );
+}
+
+/**
+ * Whether the same Command may succeed a little later: nothing has run there yet, and the login was not refused.
+ *
+ * @param error the plugin's message.
+ */
+export function mayPass(error: string): boolean {
+  return (
+    /after \d+ failed attempts/.test(error) &&
+    !/Process exited with status|unable to authenticate|too many authentication|key mismatch/i.test(
+      error,
+    )
+  );
+}
+
+/** The plugin uses an SSH agent if there is one, even when it has a private key. */
+function agentFailure(error: string): { what: string; remedy: string } | undefined {
+  if (!/dial unix/.test(error)) return undefined;
+  return {
+    what: "the SSH agent at $SSH_AUTH_SOCK does not answer",
+    remedy:
+      "check `ssh-add -l`; restart the agent, or `unset SSH_AUTH_SOCK` if the stack has a private key; then",
+  };
+}
+
+function ofParty(host: DialledHost, error: string): { what: string; remedy: string } | undefined {
+  // The jump host's SSH server could not open the connection.
+  const [, refusal] = /rejected: (.*)/.exec(error) ?? [];
+  if (host.bastion !== undefined && refusal !== undefined) {
+    return beyondBastion(host, host.bastion, refusal);
+  }
+  const kind = kinds.find(({ sign }) => sign.test(error));
+  if (kind === undefined) return undefined;
+  const party = partyOf(host, error);
+  return { what: kind.what(party), remedy: kind.remedy(party) };
+}
+
+/** This machine only connects to the jump host: without an answer of any SSH server the failure is about that one. */
+function partyOf({ name, login, bastion }: DialledHost, error: string): Party {
+  const itself = `the host at ${at(login)}`;
+  const own = { place: name, userKey: "ssh.user", login, bastion, mayBeGone: true };
+  if (bastion === undefined) return { ...own, called: itself };
+  const jump = `the jump host at ${at(bastion)}`;
+  if (/dial tcp/.test(error)) {
+    const place = "ssh.bastion";
+    const userKey = `${place}.user`;
+    return { called: jump, place, userKey, login: bastion, bastion: undefined, mayBeGone: false };
+  }
+  // Both have a login, and the message does not say which one failed.
+  const place = `${name} and of ssh.bastion`;
+  return { ...own, called: `${itself}, or ${jump},`, place, mayBeGone: false };
+}
+
+function beyondBastion(
+  { name, login }: DialledHost,
+  bastion: SshLogin,
+  refusal: string,
+): { what: string; remedy: string } {
+  if (refusal.includes("prohibited")) {
+    return {
+      what: `the jump host at ${at(bastion)} is not allowed to connect to ${at(login)}`,
+      remedy: "allow it in its sshd_config (AllowTcpForwarding, PermitOpen), and",
+    };
+  }
+  return {
+    what: `the jump host at ${at(bastion)} cannot connect to ${at(login)}: ${refusal}`,
+    remedy: `check that ${name} is up, its SSH server runs, and the jump host can reach it. ${withoutIt(name)}`,
+  };
+}
+
+function at({ host, port }: SshLogin): string {
+  return `${host}:${port}`;
+}

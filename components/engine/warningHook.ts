@@ -1,0 +1,25 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { warningsIn } from "../steps/warnings";
+
+export { warningsIn };
+
+let hook: pulumi.ResourceHook | undefined;
+
+/**
+ * The hook of Commands that have just run and whose output is public: it shows the warnings that their step has printed. A
+ * hook, because what a step printed stays in the state, and would be warned of long after it was fixed.
+ */
+export function warningHook(): pulumi.ResourceHook {
+  hook ??= new pulumi.ResourceHook(
+    "kubeadm-ha-warnings",
+    async ({ newOutputs }) => {
+      for (const text of warningsIn(String(newOutputs?.["stdout"] ?? ""))) {
+        await pulumi.log.warn(text);
+      }
+    },
+    // A warning that cannot be given is no reason to fail.
+    { ignoreErrors: true },
+  );
+  return hook;
+}

@@ -1,0 +1,69 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { Spec } from "../../config/schema/spec";
+import type { Host } from "../hosts/host";
+import { runStep } from "../engine/command";
+import { backupCalendar } from "./render/backup";
+import { hostLines } from "../steps/hostLines";
+
+/** What {@link EtcdBackups} need. */
+export interface EtcdBackupsArgs {
+  readonly backup: Spec["backup"];
+  /** The hosts with an etcd member, each with the Command after which it is one. */
+  readonly members: readonly { readonly host: Host; readonly joined: remote.Command }[];
+  /** The verification of the cluster. */
+  readonly verified: remote.Command;
+  /** The id of the last restore of etcd; empty for none. */
+  readonly restoreId: string;
+}
+
+/** Snapshots that the hosts with etcd create by themselves, and a warning when the newest is old. */
+export class EtcdBackups extends pulumi.ComponentResource {
+  constructor(name: string, args: EtcdBackupsArgs, opts: pulumi.ComponentResourceOptions) {
+    super("kubeadm-ha:index:EtcdBackups", name, {}, opts);
+    const { backup, members, verified, restoreId } = args;
+    const scheduled: remote.Command[] = [];
+    members.forEach(({ host, joined }, position) => {
+      const previous = scheduled.at(-1);
+      scheduled.push(
+        runStep(
+          `${host.resourceName}-schedule-backups`,
+          "schedule-backups",
+          host.target,
+          {
+            ADDRESS: host.address,
+            CALENDAR: backup.enabled ? backupCalendar(backup.intervalHours, position) : "",
+          },
+          {
+            parent: this,
+            // The repository's address and password came with the certificates. After a restore the newest backup is as old as its snapshot.
+            runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId },
+            // One after the other: the first one creates the repository.
+            dependsOn: [joined, previous],
+            publicOutput: true,
+          },
+        ),
+      );
+    });
+    const first = members.find(({ host }) => host.mode === "normal")?.host;
+    if (backup.enabled && first !== undefined) {
+      runStep(
+        `${name}-check`,
+        "check-backups",
+        first.target,
+        {
+          MEMBERS: hostLines(members.map(({ host }) => host)),
+          INTERVAL_HOURS: String(backup.intervalHours),
+        },
+        {
+          parent: this,
+          dependsOn: [verified, ...scheduled],
+          publicOutput: true,
+          runsAgainFor: { VERIFIED: verified.stdout },
+        },
+      );
+    }
+    this.registerOutputs();
+  }
+}

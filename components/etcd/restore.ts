@@ -1,0 +1,75 @@
+import { createHash } from "node:crypto";
+
+import type { remote } from "@pulumi/command";
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { Spec } from "../../config/schema/spec";
+import type { Host } from "../hosts/host";
+import { runStep } from "../engine/command";
+import { hostLines } from "../steps/hostLines";
+
+/** A restore of etcd that the stack file asks for. */
+export interface Restore {
+  /** What to restore. */
+  readonly from: string;
+  /** The host whose etcd member is restored. The others join it. */
+  readonly host: Host;
+  /** The snapshot is there, and etcd is stopped on all other hosts. */
+  readonly prepared: readonly remote.Command[];
+}
+
+/**
+ * Registers the first part of a restore: getting the snapshot, and then stopping etcd's other members.
+ *
+ * @param name what the logical names of its resources begin with.
+ * @param members the hosts with an etcd member.
+ * @param initialized the initialization of the cluster, which a restore does not repeat.
+ * @returns `undefined` if the stack file asks for no restore.
+ */
+export function prepareRestore(
+  name: string,
+  restore: Spec["restore"],
+  members: readonly Host[],
+  { parent, initialized }: { parent: pulumi.Resource; initialized: remote.Command },
+): Restore | undefined {
+  if (restore === undefined) return undefined;
+  const available = members.filter(({ mode }) => mode === "normal");
+  const host = available.find((one) => one.name === restore.host) ?? available[0];
+  if (host === undefined) throw new Error("validation accepts no stack file without an etcd host");
+  const id = restoreId(restore);
+  const lines = hostLines(members);
+  const fetched = runStep(
+    `${name}-fetch-snapshot`,
+    "fetch-snapshot",
+    host.target,
+    {
+      MEMBERS: lines,
+      FROM: restore.from,
+      RESTORE: id,
+      EVEN_IF_HEALTHY: restore.evenIfHealthy ? "yes" : "no",
+    },
+    {
+      parent,
+      dependsOn: [initialized, ...members.map((one) => one.certificatesInstalled)],
+    },
+  );
+  const stopped = available
+    .filter((one) => one !== host)
+    .map((one) =>
+      runStep(
+        `${one.resourceName}-stop-etcd`,
+        "stop-etcd",
+        one.target,
+        { RESTORE: id, MEMBERS: lines },
+        { parent, dependsOn: [fetched] },
+      ),
+    );
+  return { from: restore.from, host, prepared: [fetched, ...stopped] };
+}
+
+/** Identifies a restore, so that each host takes part in it once. Empty for none. */
+export function restoreId(restore: Spec["restore"]): string {
+  return restore === undefined
+    ? ""
+    : createHash("sha256").update(restore.reason).digest("hex").slice(0, 16);
+}

@@ -1,0 +1,23 @@
+import { minor as minorOf } from "semver";
+
+import type { MirrorSpec } from "../../../config/schema/spec";
+import { supportedMinors } from "../../../config/facts/versions";
+
+/** The mirror's line for apt's sources; empty without a mirror. prepare-base.sh installs the key. */
+export function mirrorSource(mirror: MirrorSpec["apt"]): string {
+  if (mirror === undefined) return "";
+  const { url, suite, components } = mirror;
+  const key = "[signed-by=/etc/apt/keyrings/kubeadm-ha.asc]";
+  return `${["deb", key, url, suite, ...components].join(" ")}\n`;
+}
+
+/** The Kubernetes project's apt repository for a minor version. It is a flat repository. */
+export function kubernetesRepository(kubernetesVersion: string): string {
+  return `https://pkgs.k8s.io/core:/stable:/v1.${minorOf(kubernetesVersion)}/deb/`;
+}
+
+/**
+ * The key of all these repositories. It expires every two years, and only repositories with new releases get the renewed one: so it is
+ * taken from the newest.
+ */
+export const kubernetesKey = `${kubernetesRepository(`1.${supportedMinors.highest}.0`)}Release.key`;

@@ -1,0 +1,92 @@
+import { metricsPorts } from "../../../config/facts/ports";
+import { header } from "../../text/header";
+
+/** The table that protects the metrics, and the file that it is loaded from. */
+export const metricsTable = "inet kubeadm-ha-metrics";
+export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
+
+/** The folder with the metrics that the host itself writes (components/scripts/steps/write-metrics.sh). In memory. */
+export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
+
+/**
+ * nftables rules that keep everybody but the readers from metrics without a password.
+ *
+ * @param ports where the host serves such metrics.
+ * @param readers addresses and networks. They may overlap.
+ */
+export function metricsRules(ports: readonly number[], readers: readonly string[]): string {
+  const wanted = `tcp dport { ${ports.join(", ")} }`;
+  return `# Written by kubeadm-ha.
+table ${metricsTable}
+delete table ${metricsTable}
+table ${metricsTable} {
+  set readers {
+    type ipv4_addr
+    flags interval
+    auto-merge
+    elements = { ${readers.join(", ")} }
+  }
+  chain input {
+    type filter hook input priority filter; policy accept;
+    iif lo accept
+    ${wanted} ip saddr != @readers drop
+    ${wanted} meta nfproto ipv6 drop
+  }
+}
+`;
+}
+
+/** What the exporter of a host reads beside its file systems, addresses and clock. */
+export interface ExporterSettings {
+  readonly address: string;
+  /** The host writes metrics itself: see {@link ownMetricsFolder}. */
+  readonly hasOwnMetrics: boolean;
+  /** Services whose state and restarts are read. */
+  readonly services: readonly string[];
+}
+
+/**
+ * The systemd unit of Prometheus' exporter for hosts, with few collectors. It is separate from that of Debian's package, which belongs to
+ * the user. After a boot it loads the rules before anything serves metrics.
+ */
+export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSettings): string {
+  const flags = [
+    `--web.listen-address=${address}:${metricsPorts.host}`,
+    "--web.disable-exporter-metrics",
+    "--collector.disable-defaults",
+    "--collector.filesystem",
+    "--collector.netdev",
+    "--collector.netdev.address-info",
+    "--collector.timex",
+    ...(hasOwnMetrics
+      ? ["--collector.textfile", `--collector.textfile.directory=${ownMetricsFolder}`]
+      : []),
+    ...(services.length > 0
+      ? [
+          "--collector.systemd",
+          "--collector.systemd.enable-restarts-metrics",
+          `--collector.systemd.unit-include=(${services.join("|")}).service`,
+        ]
+      : []),
+  ];
+  return `${header}
+[Unit]
+Description=Metrics of this host for Prometheus, and who may read metrics here
+Wants=network-online.target
+After=network-online.target nftables.service
+Before=haproxy.service etcd.service kubelet.service
+StartLimitIntervalSec=0
+
+[Service]
+User=prometheus
+ExecStartPre=+/usr/sbin/nft -f ${metricsRulesFile}
+ExecStartPre=+/usr/bin/mkdir -p ${ownMetricsFolder}
+ExecStart=/usr/bin/prometheus-node-exporter \\
+  ${flags.join(" \\\n  ")}
+Restart=always
+RestartSec=2
+
+[Install]
+WantedBy=multi-user.target
+`;
+}

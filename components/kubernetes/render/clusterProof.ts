@@ -1,0 +1,33 @@
+import { addressIn } from "../../../config/schema/values";
+import type { Spec } from "../../../config/schema/spec";
+import { endpointText, nodesOf } from "../../../config/facts/topology";
+
+/** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
+const dnsAddressIndex = 10;
+
+/** What the proof that a cluster works needs to know of it: `components/scripts/shared/cluster-proof.sh`. */
+export interface ClusterProofParameters {
+  /** `host:port`. */
+  readonly ENDPOINT: string;
+  readonly DNS_ADDRESS: string;
+  readonly DNS_DOMAIN: string;
+  /** `none` if the stack file has no pod network: then pods are not started. */
+  readonly POD_NETWORK: "verify" | "none";
+  /** A line for each node that is not in maintenance. */
+  readonly NODE_NAMES: string;
+}
+
+/** The parameters of the step `probe`, without the host's name. `verify` and `addons` take a part of them. */
+export function clusterProofParameters(spec: Spec): ClusterProofParameters {
+  const { network } = spec;
+  return {
+    ENDPOINT: endpointText(spec),
+    DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
+    DNS_DOMAIN: network.dnsDomain,
+    POD_NETWORK: network.cni.plugin === "none" ? "none" : "verify",
+    NODE_NAMES: nodesOf(spec)
+      .filter((node) => !node.maintenance)
+      .map(({ name }) => `${name}\n`)
+      .join(""),
+  };
+}

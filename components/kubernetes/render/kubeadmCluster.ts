@@ -1,0 +1,171 @@
+import { etcdPorts } from "../../../config/facts/ports";
+import type { NamedSpec } from "../../../config/schema/spec";
+import {
+  certificateNamesOf,
+  endpointText,
+  etcdEndpointsOf,
+  externalEtcdFiles,
+} from "../../../config/facts/topology";
+import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
+import { withFilesFolder } from "./controlPlaneFiles";
+import { isTree, merge, type Tree } from "../../text/merge";
+
+/** The settings that all kubeadm configurations of a cluster have in common. */
+export interface KubeadmCluster {
+  /** kubeadm's configuration API. */
+  readonly api: KubeadmApi;
+  readonly clusterName: string;
+  /** Without a leading v. */
+  readonly kubernetesVersion: string;
+  /** The control-plane endpoint, `host:port`. */
+  readonly endpoint: string;
+  readonly podSubnet: string;
+  readonly serviceSubnet: string;
+  readonly dnsDomain: string;
+  /** Names and addresses for the API servers' certificates, in addition to kubeadm's and the user's. */
+  readonly certificateNames: readonly string[];
+  /** How long the certificates that kubeadm issues are valid. */
+  readonly certificateValidityHours: number;
+  /** The client URLs of an external etcd; `undefined` with stacked etcd. */
+  readonly etcdEndpoints?: readonly string[];
+  /** Whether other hosts can read the components' metrics. */
+  readonly isMonitored: boolean;
+  /** kubeadm preflight checks whose errors are shown as warnings. */
+  readonly ignorePreflightErrors: readonly string[];
+  /** The user's settings, merged over the generated ones. */
+  readonly fragments: {
+    readonly cluster: Tree;
+    readonly kubelet: Tree;
+    readonly kubeProxy: Tree;
+  };
+}
+
+/** The kubeadm settings of a stack file. */
+export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
+  const { kubernetes, network } = spec;
+  return {
+    api: kubeadmApi(kubernetes.version),
+    clusterName: spec.name,
+    kubernetesVersion: kubernetes.version,
+    endpoint: endpointText(spec),
+    podSubnet: network.podSubnet,
+    serviceSubnet: network.serviceSubnet,
+    dnsDomain: network.dnsDomain,
+    certificateNames: certificateNamesOf(spec),
+    certificateValidityHours: kubernetes.certificates.validityHours,
+    ...(spec.etcd.topology === "external" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
+    isMonitored: spec.monitoring !== undefined,
+    ignorePreflightErrors: kubernetes.ignorePreflightErrors,
+    fragments: {
+      cluster: kubernetes.cluster,
+      kubelet: kubernetes.kubelet,
+      kubeProxy: kubernetes.kubeProxy,
+    },
+  };
+}
+
+/** The ClusterConfiguration: the user's settings over the generated ones. */
+export function clusterConfiguration(cluster: KubeadmCluster): Tree {
+  const { api, certificateValidityHours } = cluster;
+  const configuration = merge(
+    {
+      apiVersion: `kubeadm.k8s.io/${api}`,
+      kind: "ClusterConfiguration",
+      clusterName: cluster.clusterName,
+      kubernetesVersion: `v${cluster.kubernetesVersion}`,
+      controlPlaneEndpoint: cluster.endpoint,
+      networking: {
+        podSubnet: cluster.podSubnet,
+        serviceSubnet: cluster.serviceSubnet,
+        dnsDomain: cluster.dnsDomain,
+      },
+      ...(cluster.etcdEndpoints !== undefined && {
+        etcd: {
+          external: {
+            endpoints: [...cluster.etcdEndpoints],
+            ...externalEtcdFiles,
+          },
+        },
+      }),
+      // Like the cluster's CAs. v1beta3 does not have this setting.
+      ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
+      ...(certificateValidityHours !== kubeadmValidityHours && {
+        certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
+      }),
+    },
+    cluster.fragments.cluster,
+  );
+  const { apiServer } = configuration;
+  return withFilesFolder({
+    ...configuration,
+    // A fragment can have kubeadm's placeholders for these two.
+    clusterName: cluster.clusterName,
+    kubernetesVersion: `v${cluster.kubernetesVersion}`,
+    ...(cluster.isMonitored && readableComponents(cluster, configuration)),
+    ...(cluster.etcdEndpoints === undefined && { etcd: stackedEtcd(cluster, configuration) }),
+    apiServer: {
+      ...(isTree(apiServer) && apiServer),
+      certSANs: apiServerNames(cluster),
+      extraArgs: apiServerArguments(cluster),
+    },
+  });
+}
+
+/** Names and addresses that the API servers' certificates have in addition to kubeadm's: the stack's and the user's. */
+export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
+  const { certSANs } = userApiServer(cluster);
+  const own = Array.isArray(certSANs) ? certSANs.map(String) : [];
+  return [...new Set([...cluster.certificateNames, ...own])];
+}
+
+/** Without this argument an API server takes a minute to end, because it waits for its watches. */
+function apiServerArguments(cluster: KubeadmCluster): unknown {
+  const own = userApiServer(cluster)["extraArgs"];
+  return withArguments(cluster.api, own, { "shutdown-watch-termination-grace-period": "3s" });
+}
+
+/**
+ * The components that serve their metrics on the loopback address by default, on all addresses. kubeadm has one configuration for all
+ * control planes, which cannot contain a host's address.
+ */
+function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
+  const readable = (component: unknown): Tree => {
+    const own = isTree(component) ? component : {};
+    return {
+      ...own,
+      extraArgs: withArguments(api, own["extraArgs"], { "bind-address": "0.0.0.0" }),
+    };
+  };
+  const { controllerManager, scheduler } = configuration;
+  return { controllerManager: readable(controllerManager), scheduler: readable(scheduler) };
+}
+
+/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/adr/0035). */
+function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
+  const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
+  const local = isTree(etcd["local"]) ? etcd["local"] : {};
+  const extraArgs = withArguments(api, local["extraArgs"], {
+    "initial-cluster-state": "existing",
+    ...(isMonitored && { "listen-metrics-urls": `http://0.0.0.0:${etcdPorts.metrics}` }),
+  });
+  return { ...etcd, local: { ...local, extraArgs } };
+}
+
+/** The user's arguments of a component, and others that they can replace. */
+function withArguments(
+  api: KubeadmApi,
+  own: unknown,
+  others: Readonly<Record<string, string>>,
+): unknown {
+  if (api === "v1beta3") return { ...others, ...(isTree(own) && own) };
+  const list: readonly unknown[] = Array.isArray(own) ? own : [];
+  const added = Object.entries(others)
+    .map(([name, value]) => ({ name, value }))
+    .filter(({ name }) => !list.some((one) => isTree(one) && one["name"] === name));
+  return [...added, ...list];
+}
+
+function userApiServer({ fragments }: KubeadmCluster): Tree {
+  const { apiServer } = fragments.cluster;
+  return isTree(apiServer) ? apiServer : {};
+}

@@ -1,0 +1,126 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ManagedLoadBalancerSpec, Spec } from "../../config/schema/spec";
+import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/facts/topology";
+import type { Host } from "../hosts/host";
+import type { Hosts } from "../hosts/hosts";
+import type { ClusterNode } from "../kubernetes/clusterNode";
+import { isInState } from "../engine/existingResources";
+import { runStep } from "../engine/command";
+import { loadBalancerVerification } from "../steps/loadBalancerSteps";
+import { loadBalancerCheck } from "./render/loadBalancerCheck";
+import { haproxyConfig } from "./render/haproxy";
+import { keepalivedConfig } from "./render/keepalived";
+import { nginxConfig } from "./render/nginx";
+
+/** What a {@link LoadBalancer} needs. */
+export interface LoadBalancerArgs {
+  readonly spec: Spec;
+  readonly hosts: Hosts;
+  /** The cluster's CA: only API servers whose certificate it issued are healthy. */
+  readonly caCertificate: pulumi.Input<string>;
+}
+
+/**
+ * The load balancer in front of the API servers, and the virtual IP that moves between its hosts. These are configured one
+ * after the other, so that a change never takes all of them down at once. With an existing load balancer nothing is installed.
+ */
+export class LoadBalancer extends pulumi.ComponentResource {
+  /** The configuration of each host: it answers on its port. What needs the endpoint depends on these. */
+  readonly configured: readonly remote.Command[];
+
+  private readonly args: LoadBalancerArgs;
+  private readonly balancer: ManagedLoadBalancerSpec | undefined;
+  /** In the order of the stack file; none with an existing load balancer. */
+  private readonly hosts: readonly Host[];
+
+  constructor(name: string, args: LoadBalancerArgs, opts: pulumi.ComponentResourceOptions) {
+    super("kubeadm-ha:index:LoadBalancer", name, {}, opts);
+    this.args = args;
+    this.balancer = managedLoadBalancerOf(args.spec);
+    this.hosts = args.hosts.of(loadBalancerHostsOf(args.spec));
+    const configured: remote.Command[] = [];
+    if (this.balancer !== undefined) {
+      // New ones last: one that has the virtual IP must know them before they start.
+      const isNew = (host: Host): boolean => !isInState(`${host.resourceName}-configure`);
+      for (const host of [
+        ...this.hosts.filter((one) => !isNew(one)),
+        ...this.hosts.filter(isNew),
+      ]) {
+        configured.push(this.configure(this.balancer, host, configured.at(-1)));
+      }
+    }
+    this.configured = configured;
+    this.registerOutputs();
+  }
+
+  /**
+   * Verifies, after the joins, that every load balancer reaches every API server, and that the virtual IP leads to them. When a control
+   * plane has joined again, it runs again.
+   *
+   * @param after steps that may run for long on the same hosts.
+   */
+  verify(controlPlanes: readonly ClusterNode[], after: readonly remote.Command[]): void {
+    if (this.balancer === undefined) return;
+    for (const host of this.hosts) {
+      runStep(
+        `${host.resourceName}-verify`,
+        "verify-load-balancer",
+        host.target,
+        loadBalancerVerification(this.balancer, this.args.spec.controlPlanes),
+        {
+          parent: this,
+          runsAgainFor: {
+            JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((all) => all.join(" ")),
+          },
+          dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...after],
+          publicOutput: true,
+        },
+      );
+    }
+  }
+
+  private configure(
+    balancer: ManagedLoadBalancerSpec,
+    host: Host,
+    previous: remote.Command | undefined,
+  ): remote.Command {
+    const { spec, caCertificate } = this.args;
+    const { controlPlanes, etcd, monitoring } = spec;
+    const metricsAddress = monitoring === undefined ? undefined : host.address;
+    return runStep(
+      `${host.resourceName}-configure`,
+      "configure-load-balancer",
+      host.target,
+      {
+        ADDRESS: host.address,
+        KIND: balancer.kind,
+        PORT: String(balancer.port),
+        CA_CERTIFICATE: caCertificate,
+        BALANCER_CONFIG:
+          balancer.kind === "haproxy"
+            ? haproxyConfig(balancer, controlPlanes, {
+                etcdTopology: etcd.topology,
+                metricsAddress,
+              })
+            : nginxConfig(balancer, controlPlanes),
+        BALANCER_CHECK: loadBalancerCheck(balancer),
+        VIRTUAL_IP: balancer.virtualIp ?? "",
+        KEEPALIVED_CONFIG: this.keepalived(balancer, host),
+      },
+      { parent: this, dependsOn: [host.prepared, previous] },
+    );
+  }
+
+  private keepalived({ virtualIp, vrrp }: ManagedLoadBalancerSpec, own: Host): string {
+    if (virtualIp === undefined) return "";
+    return keepalivedConfig({
+      ...vrrp,
+      virtualIp,
+      own,
+      peers: this.hosts.filter((host) => host !== own),
+      position: this.hosts.indexOf(own),
+    });
+  }
+}

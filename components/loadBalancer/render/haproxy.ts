@@ -1,0 +1,120 @@
+import { apiServerPort } from "../../../config/facts/ports";
+import type { HostAddress } from "../../../config/schema/spec";
+import { header } from "../../text/header";
+
+/** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
+export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
+
+/** The path of HAProxy's statistics socket. */
+export const haproxySocket = "/run/haproxy.sock";
+
+/** The name of the backend with the API servers, as the statistics show it. */
+export const haproxyBackend = "kubernetes-backend";
+
+/** The settings of {@link haproxyConfig} from the stack file. */
+export interface HaproxySettings {
+  readonly port: number;
+  readonly check: { readonly intervalMs: number; readonly fall: number; readonly rise: number };
+  /** Where `/metrics` and `/healthz` are served, in addition to the loopback address. */
+  readonly metrics: { readonly address: string; readonly port: number };
+}
+
+/**
+ * HAProxy's configuration: TCP load balancing for the API servers, with a health check of `/readyz` over TLS.
+ *
+ * The timeouts are chosen for a control plane that fails without closing its connections, and the health check for an etcd that loses
+ * its leader (docs/adr/0007).
+ */
+export function haproxyConfig(
+  settings: HaproxySettings,
+  backends: readonly HostAddress[],
+  options: {
+    readonly etcdTopology: "stacked" | "external";
+    /** The host's own address, if its metrics are served there, too. */
+    readonly metricsAddress?: string | undefined;
+  },
+): string {
+  const { intervalMs, fall, rise } = settings.check;
+  const check = healthChecks[options.etcdTopology];
+  const servers = backends.map(
+    ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
+  );
+  // A host's name cannot have an underscore, so these names are unique.
+  const unchecked = backends.map(
+    ({ name, address }) => `  server ${name}_unchecked ${address}:${apiServerPort} backup`,
+  );
+  return `${header}
+global
+  # To read the log: journalctl -u haproxy
+  log stdout format raw local0 info
+  stats socket ${haproxySocket} user root group root mode 600 level admin expose-fd listeners
+  user haproxy
+  group haproxy
+  maxconn 8192
+  # After a reload, the old process keeps its connections, but no longer checks servers: end it after this time.
+  hard-stop-after 15m
+
+defaults
+  mode tcp
+  log global
+  option tcplog
+  option dontlognull
+  # A failed host does not refuse connections, it does not answer: try another server before clients time out.
+  timeout connect 500ms
+  retries 3
+  option redispatch 1
+  # Watches can be idle for minutes. The API server ends them after 5 to 10 minutes.
+  timeout client 15m
+  timeout server 15m
+  timeout check ${check.timeout}
+  option clitcpka
+  option srvtcpka
+
+frontend kubernetes-frontend
+  bind *:${settings.port}
+  default_backend ${haproxyBackend}
+
+backend ${haproxyBackend}
+  balance roundrobin
+  # An API server can accept connections before it is ready.
+  option httpchk
+  http-check connect ssl alpn http/1.1
+  http-check send meth GET uri ${check.path} ver HTTP/1.1 hdr Host kubernetes
+  http-check expect status 200
+  default-server inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise} verify required ca-file ${haproxyCaFile} on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
+${servers.join("\n")}
+  # If all servers are down, for example because etcd is slow, use all of them anyway: some may still answer.
+  option allbackups
+${unchecked.join("\n")}
+
+# Plain HTTP: /metrics for Prometheus, /healthz for health checks of HAProxy itself.
+frontend metrics
+  mode http
+  timeout client 10s
+${metricsBinds(settings.metrics, options.metricsAddress)}
+  http-request set-log-level silent
+  http-request use-service prometheus-exporter if { path /metrics }
+  http-request return status 200 content-type text/plain string "ok\\n" if { path /healthz }
+  http-request deny deny_status 404
+`;
+}
+
+/**
+ * With external etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server. With stacked
+ * etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the election of a
+ * new leader.
+ */
+const healthChecks = {
+  stacked: { path: "/readyz", timeout: "2s" },
+  external: { path: "/readyz?exclude=etcd&exclude=etcd-readiness", timeout: "1s" },
+} as const;
+
+/** Always includes the loopback address, which the host's own health check uses. */
+function metricsBinds(
+  { address, port }: HaproxySettings["metrics"],
+  own: string | undefined,
+): string {
+  const all = new Set(["127.0.0.1", address, ...(own === undefined ? [] : [own])]);
+  const addresses = address === "0.0.0.0" ? [address] : [...all];
+  return addresses.map((one) => `  bind ${one}:${port}`).join("\n");
+}

@@ -1,0 +1,79 @@
+import type { HostAddress } from "../../../config/schema/spec";
+import { loadBalancerCheckFile } from "./loadBalancerCheck";
+import { header } from "../../text/header";
+
+/** The settings of {@link keepalivedConfig}. */
+export interface KeepalivedSettings {
+  /** The VRRP virtual router ID, 1 to 255. */
+  readonly routerId: number;
+  /** Time between advertisements, in multiples of 10 ms. */
+  readonly advertIntervalMs: number;
+  readonly virtualIp: string;
+  readonly own: HostAddress;
+  /** The other load balancers. */
+  readonly peers: readonly HostAddress[];
+  /** The host's position in the stack file's list, starting at 0. */
+  readonly position: number;
+}
+
+/**
+ * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/adr/0012).
+ *
+ * The host replaces `@INTERFACE@` with the interface that has its address.
+ */
+export function keepalivedConfig(settings: KeepalivedSettings): string {
+  const { routerId, advertIntervalMs, virtualIp, own, peers, position } = settings;
+  // Different on each host: if the virtual IP's host fails, the one with the highest priority takes over.
+  const priority = 250 - position * Math.min(10, Math.floor(200 / (peers.length + 1)));
+  return `${header}
+global_defs {
+  router_id ${own.name}
+  vrrp_version 3
+  # VRRP 3 has no password: accept only the peers below. (Firewall rules of kubeadm-ha drop the packets of all others.)
+  vrrp_check_unicast_src
+  enable_script_security
+  script_user nobody nogroup
+  # Run at a high priority: if advertisements are late, another host takes over the virtual IP.
+  vrrp_priority -20
+}
+
+vrrp_script balancer {
+  script "${loadBalancerCheckFile}"
+  interval 1
+  # The script retries, so a single failure is enough.
+  timeout 4
+  fall 1
+  rise 2
+}
+
+vrrp_instance kubernetes {
+  # No host is preferred: the virtual IP stays where it is when a failed host comes back.
+  state BACKUP
+  nopreempt
+  interface @INTERFACE@
+  virtual_router_id ${routerId}
+  priority ${priority}
+  advert_int ${advertIntervalMs / 1000}
+  unicast_src_ip ${own.address}
+  unicast_ttl 255
+  unicast_peer {
+${peerLines(own, peers)}
+  }
+  # Repeat the gratuitous ARP: a load balancer that is removed from the stack keeps the address until the end of the run.
+  garp_master_refresh 5
+  virtual_ipaddress {
+    ${virtualIp}/32 dev @INTERFACE@
+  }
+  track_script {
+    balancer
+  }
+}
+`;
+}
+
+function peerLines(own: HostAddress, peers: readonly HostAddress[]): string {
+  // Without peers keepalived would use multicast. With its own address as the peer, no packet leaves the host.
+  return (peers.length === 0 ? [own] : peers)
+    .map(({ name, address }) => `    # ${name}\n    ${address}`)
+    .join("\n");
+}

@@ -1,0 +1,66 @@
+import { apiServerPort, nginxHealthPort } from "../../../config/facts/ports";
+import type { HostAddress } from "../../../config/schema/spec";
+import { header } from "../../text/header";
+
+/**
+ * nginx's complete configuration: TCP load balancing for the API servers with the stream module, and no web server.
+ *
+ * The open source version has no active health checks. It notices a failed server only when a connection fails, and never notices one
+ * that accepts connections but is not ready (docs/adr/0013).
+ */
+export function nginxConfig(
+  settings: { readonly port: number },
+  backends: readonly HostAddress[],
+): string {
+  const servers = backends.map(
+    ({ name, address }) =>
+      `    server ${address}:${apiServerPort} max_fails=1 fail_timeout=3s; # ${name}`,
+  );
+  return `${header}
+user www-data;
+worker_processes auto;
+worker_rlimit_nofile 16384;
+# After a reload, the old workers keep their connections, but have the old list of servers: end them after this time.
+worker_shutdown_timeout 15m;
+pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
+include /etc/nginx/modules-enabled/*.conf;
+
+events {
+  worker_connections 8192;
+}
+
+stream {
+  log_format kubernetes '$time_iso8601 $remote_addr:$remote_port $status "$upstream_addr" "$upstream_connect_time" '
+    '$session_time in $bytes_received out $bytes_sent';
+  access_log /var/log/nginx/kubernetes.log kubernetes;
+
+  upstream kubernetes {
+    # The workers share the state of the servers.
+    zone kubernetes 64k;
+    # After a failed connection, a server gets none for three seconds.
+${servers.join("\n")}
+  }
+
+  server {
+    listen ${settings.port} so_keepalive=30s:10s:3;
+    proxy_pass kubernetes;
+    # A failed host does not refuse connections, it does not answer: try another server before clients time out.
+    proxy_connect_timeout 500ms;
+    proxy_next_upstream on;
+    proxy_next_upstream_tries 4;
+    proxy_next_upstream_timeout 3s;
+    # Watches can be idle for minutes. The API server ends them after 5 to 10 minutes.
+    proxy_timeout 15m;
+    proxy_socket_keepalive on;
+  }
+
+  # For health checks of nginx itself.
+  server {
+    listen 127.0.0.1:${nginxHealthPort};
+    access_log off;
+    return "ok\\n";
+  }
+}
+`;
+}

@@ -1,0 +1,102 @@
+import type { Role } from "../../config/facts/topology";
+
+/** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
+export interface HostSteps {
+  preflight: {
+    HOST_NAME: string;
+    ADDRESS: string;
+    ROLE: Role;
+    CLUSTER_ID: string;
+    /** TCP ports that must be free, separated by spaces. */
+    PORTS: string;
+    /** What other hosts must reach this one at, such as `6443/tcp`, separated by spaces. */
+    OPEN_PORTS: string;
+    MINIMUM_CPUS: string;
+    MINIMUM_MEMORY_MIB: string;
+    MINIMUM_DISK_MIB: string;
+    /** Whether the kubelet and kubeadm are set to start on a host with cgroup v1. */
+    CGROUP_V1: "accepted" | "refused";
+    /** The stack file's. This and the next five are empty where the host is not a node. */
+    KUBERNETES_VERSION: string;
+    CONTAINERD_PACKAGE: string;
+    POD_SUBNET: string;
+    SERVICE_SUBNET: string;
+    /** Where the kubelet reads the name servers for pods. */
+    POD_RESOLV_CONF: string;
+    /** The setting `network.cni.plugin`. */
+    POD_NETWORK: string;
+    /** `address port` of the API's endpoint; empty where nobody would answer. */
+    REACH: string;
+    /**
+     * Suspected conflicts with other hosts, `kind value host` a line: an identity that must differ from that host's, or `peer`
+     * and an address that there must be a route to. In the preflight a virtual IP only, in the recheck what the comparison of
+     * all preflights has found.
+     */
+    SUSPECTED: string;
+    /** Empty where the host is no load balancer with one. */
+    VIRTUAL_IP: string;
+    /** The API's, `host:port`, on control planes; empty on other hosts. */
+    ENDPOINT: string;
+  };
+  "prepare-load-balancer": PrepareBaseParameters;
+  "prepare-etcd": PrepareBaseParameters & {
+    ETCD_VERSION: string;
+    /** Where `v<version>/etcd-v<version>-linux-<arch>.tar.gz` is. */
+    ETCD_SOURCE: string;
+    /** SHA-256 of the archive of an architecture; empty where it is not known. */
+    SHA256_AMD64: string;
+    SHA256_ARM64: string;
+  };
+  "prepare-node": PrepareBaseParameters & {
+    KUBERNETES_VERSION: string;
+    /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
+    KUBERNETES_REPOSITORY: string;
+    /** The address of that repository's key; empty with a mirror. */
+    KUBERNETES_KEY: string;
+    CONTAINERD_PACKAGE: string;
+    CONTAINERD_CONFIG: string;
+    /** `hosts.toml` for all registries; empty without a mirror. */
+    REGISTRY_MIRROR: string;
+    /** Further images to pull ahead, one a line. */
+    IMAGES: string;
+    /** Which of kubeadm's images this role runs, as alternatives of an extended regular expression. */
+    KUBEADM_IMAGES: string;
+    /** kubeadm's ClusterConfiguration, as far as it names images. */
+    KUBEADM_CONFIG: string;
+    /** The user's arguments of the kubelet, separated by spaces. */
+    KUBELET_ARGUMENTS: string;
+  };
+  teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
+  claim: { CLUSTER_ID: string };
+  "configure-monitoring": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    EXPORTER_PORT: string;
+    /** See `metricsRules`. */
+    METRICS_RULES: string;
+    /** See `exporterUnit`. */
+    EXPORTER_UNIT: string;
+    /** Whether the host has certificates and backups, about which it writes metrics itself. */
+    WRITES_METRICS: "yes" | "no";
+  };
+  "remove-monitoring": { HOST_NAME: string };
+  "write-metrics": { HOST_NAME: string; ADDRESS: string };
+}
+
+interface PrepareBaseParameters {
+  HOST_NAME: string;
+  ROLE: Role;
+  CLUSTER_ID: string;
+  /** From the distribution, separated by spaces. */
+  PACKAGES: string;
+  /** Services that must not start at their packages' installation, separated by spaces; empty for none. */
+  SERVICES: string;
+  /** The mirror as a line of apt's source list, which is then used alone; empty without a mirror. */
+  APT_SOURCE: string;
+  /** The mirror's key. */
+  APT_KEY: string;
+  /** What is reached without the host's HTTP proxy, beside its own exceptions; separated by commas. */
+  PROXY_EXCEPTIONS: string;
+  /** Lines for /etc/hosts; may be empty. */
+  HOSTS_ENTRIES: string;
+}

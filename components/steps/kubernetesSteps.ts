@@ -1,0 +1,132 @@
+import type { EtcdTopology } from "../../config/schema/spec";
+import type { Role } from "../../config/facts/topology";
+
+/** Kubernetes: its certificates, its nodes, and what runs in the cluster. */
+export interface KubernetesSteps {
+  "certificates-control-plane": {
+    HOST_NAME: string;
+    CA_CERTIFICATE: string;
+    CA_KEY: string;
+    FRONT_PROXY_CA_CERTIFICATE: string;
+    FRONT_PROXY_CA_KEY: string;
+    ETCD_CA_CERTIFICATE: string;
+    /** Empty with external etcd: no control plane may issue its certificates. */
+    ETCD_CA_KEY: string;
+    /** For etcdctl; with external etcd also for the API server, whose certificate kubeadm issues with stacked etcd. */
+    ETCD_CLIENT_CERTIFICATE: string;
+    ETCD_CLIENT_KEY: string;
+    SERVICE_ACCOUNT_KEY: string;
+    SERVICE_ACCOUNT_PUBLIC_KEY: string;
+    ADMIN_KUBECONFIG: string;
+    /** With the join credential. */
+    JOIN_KUBECONFIG: string;
+    /** See `backupSettings`; empty with external etcd, and if backups are disabled. */
+    BACKUP_SETTINGS: string;
+    /** The control planes' files, secret ones too: an object in JSON with the text of each. */
+    FILES: string;
+  };
+  "certificates-worker": {
+    HOST_NAME: string;
+    CA_CERTIFICATE: string;
+    /** With the join credential. */
+    JOIN_KUBECONFIG: string;
+  };
+  init: {
+    HOST_NAME: string;
+    ADDRESS: string;
+    CLUSTER_ID: string;
+    ENDPOINT: string;
+    /** What cannot change after the initialization, `key=value` a line. */
+    SETTINGS: string;
+    KUBEADM_CONFIG: string;
+    JOIN_RBAC: string;
+    /** Whether this stack sets up the load balancer. */
+    BALANCER: "built" | "existing";
+    /** Not empty if it is given again (`pulumi up --replace`): then the cluster must answer. */
+    EXISTS: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+  };
+  addons: {
+    HOST_NAME: string;
+    /** Empty if the user installs a pod network. */
+    CNI_MANIFEST: string;
+    /** kubeadm's complete configuration. */
+    KUBEADM_CONFIG: string;
+    DRAIN_RBAC: string;
+    DNS_ADDRESS: string;
+    DNS_DOMAIN: string;
+  };
+  "check-members": {
+    HOST_NAME: string;
+    CLUSTER_ID: string;
+    SETTINGS: string;
+    /** `name address identity role`, a line for each wanted node; the identity is `-` for a host in maintenance. */
+    MEMBERS: string;
+    KUBERNETES_VERSION: string;
+    /** kubeadm's ClusterConfiguration, as far as it names images. */
+    KUBEADM_CONFIG: string;
+    /** Names of checks that do not refuse an upgrade, separated by spaces. */
+    IGNORED_CHECKS: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+  };
+  join: {
+    HOST_NAME: string;
+    ROLE: Role;
+    ADDRESS: string;
+    CLUSTER_ID: string;
+    ENDPOINT: string;
+    /** Whose ~/.kube/config is written; empty for nobody's. */
+    KUBECONFIG_USER: string;
+    KUBEADM_CONFIG: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+  };
+  "update-control-plane": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    CLUSTER_ID: string;
+    KUBERNETES_VERSION: string;
+    /** kubeadm's complete configuration for this host. */
+    KUBEADM_CONFIG: string;
+    /** Names and addresses that the API server's certificate must have, separated by spaces. */
+    CERTIFICATE_NAMES: string;
+    /** kubeadm's certificates that expire before this time are renewed. */
+    CERTIFICATES_UNTIL: string;
+    /** Whose ~/.kube/config is written; empty for nobody's. */
+    KUBECONFIG_USER: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+    /** The user's arguments of the kubelet, separated by spaces. */
+    KUBELET_ARGUMENTS: string;
+    /** How long draining the node may take. */
+    DRAIN_SECONDS: string;
+  };
+  "update-worker": {
+    HOST_NAME: string;
+    KUBERNETES_VERSION: string;
+    /** The user's arguments of the kubelet, separated by spaces. */
+    KUBELET_ARGUMENTS: string;
+    DRAIN_SECONDS: string;
+  };
+  "renew-certificates": { HOST_NAME: string };
+  "reconcile-members": {
+    HOST_NAME: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+    /** `name uid labels taints`, a line for each node; `-` for none. */
+    NODES: string;
+    /** `name schedulable|dedicated`, a line for each control plane. */
+    CONTROL_PLANES: string;
+    /** How long draining a node may take. */
+    DRAIN_SECONDS: string;
+  };
+  verify: {
+    HOST_NAME: string;
+    KUBERNETES_VERSION: string;
+    ENDPOINT: string;
+    DNS_ADDRESS: string;
+    DNS_DOMAIN: string;
+    POD_NETWORK: "verify" | "none";
+    /** `name address role uid mode`, a line for each node; the mode is `normal` or `maintenance`. */
+    NODES: string;
+    /** What `reconcile-etcd-members` printed; empty with stacked etcd. */
+    ETCD_MEMBERS: string;
+  };
+}

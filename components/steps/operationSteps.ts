@@ -1,0 +1,129 @@
+import type { EtcdTopology } from "../../config/schema/spec";
+import type { Role } from "../../config/facts/topology";
+import type { EtcdMemberParameters } from "./etcdSteps";
+
+/** The operation of a running cluster: backups and restores, status, drills, and the maintenance of hosts. */
+export interface OperationSteps {
+  "schedule-backups": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    /** `OnCalendar=` of a systemd timer; empty if backups are disabled. */
+    CALENDAR: string;
+  };
+  backup: { HOST_NAME: string; ADDRESS: string };
+  "check-backups": {
+    HOST_NAME: string;
+    /** `name address`, a line for each host with an etcd member. */
+    MEMBERS: string;
+    INTERVAL_HOURS: string;
+  };
+  "list-backups": { HOST_NAME: string };
+  "keep-stack": {
+    HOST_NAME: string;
+    /** The stack's name. */
+    STACK: string;
+    /** What `pulumi stack export` prints: its secrets are encrypted. */
+    STATE_EXPORT: string;
+    STACK_FILE: string;
+  };
+  "rehearse-restore": {
+    HOST_NAME: string;
+    /** A snapshot, as in `restore.from`. */
+    FROM: string;
+  };
+  "fetch-snapshot": {
+    HOST_NAME: string;
+    /** `name address`, a line for each host with an etcd member. */
+    MEMBERS: string;
+    FROM: string;
+    /** Identifies the restore. */
+    RESTORE: string;
+    EVEN_IF_HEALTHY: "yes" | "no";
+  };
+  "stop-etcd": {
+    HOST_NAME: string;
+    /** `name address`, a line for each host with an etcd member. */
+    MEMBERS: string;
+    RESTORE: string;
+  };
+  "restore-etcd": EtcdMemberParameters & {
+    /** `name address identity`, a line for each wanted member. */
+    MEMBERS: string;
+    FROM: string;
+    RESTORE: string;
+  };
+  "restore-control-plane": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    ENDPOINT: string;
+    /** kubeadm's InitConfiguration of this host and the cluster's configuration: for a machine that has never joined. */
+    KUBEADM_CONFIG: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+    /** As in `check-members`. */
+    MEMBERS: string;
+    FROM: string;
+    RESTORE: string;
+  };
+  observe: {
+    HOST_NAME: string;
+    ADDRESS: string;
+    /** What the host has: `load-balancer`, `control-plane` and `etcd`, separated by spaces. */
+    PARTS: string;
+    /** The section of HAProxy's statistics; empty without HAProxy. */
+    BACKEND: string;
+    /** Empty without one. */
+    VIRTUAL_IP: string;
+    /** The nodes whose kubelets the API server on this host asks, a line each. */
+    NODE_NAMES: string;
+    /** The pods of the user's own pod network: `NAMESPACE/pods?labelSelector=SELECTOR`, a line for each DaemonSet. */
+    NETWORK_PODS: string;
+  };
+  /** See `clusterProofParameters`. */
+  probe: {
+    HOST_NAME: string;
+    ENDPOINT: string;
+    DNS_ADDRESS: string;
+    DNS_DOMAIN: string;
+    POD_NETWORK: "verify" | "none";
+    NODE_NAMES: string;
+  };
+  "begin-drill": {
+    HOST_NAME: string;
+    ACTION: "kill" | "stop" | "isolate";
+    /** The service or static pod to kill or stop; with `isolate` keepalived, or empty. */
+    TARGET: string;
+    /** Seconds until the fault ends. */
+    DURATION: string;
+    /** The addresses that an isolated host does not reach, separated by commas; empty for other faults. */
+    PEERS: string;
+  };
+  "plan-maintenance": {
+    HOST_NAME: string;
+    /** Whether to count the updates of the operating system. */
+    PACKAGES: "yes" | "no";
+    /** When to reboot the host. After `ask` it remembers until its next boot that it always has to be. */
+    REBOOT: "needed" | "always" | "ask";
+  };
+  "begin-maintenance": MaintenanceParameters & {
+    /** Whether to install the updates of the operating system. */
+    PACKAGES: "yes" | "no";
+    /** Whether to reboot the host in any case. Otherwise it is only rebooted if it needs that. */
+    REBOOT: "yes" | "no";
+    DRAIN_SECONDS: string;
+    /** The load balancer's. */
+    PORT: string;
+  };
+  "verify-host": MaintenanceParameters;
+  "end-maintenance": { HOST_NAME: string; ROLE: Role };
+}
+
+/** What a host is responsible for in the cluster. */
+interface MaintenanceParameters {
+  HOST_NAME: string;
+  ADDRESS: string;
+  ROLE: Role;
+  /** `name address`, a line for each host with an etcd member; empty if this host has none. */
+  MEMBERS: string;
+  /** Empty if the host is no load balancer, or if no other one can take the address over. */
+  VIRTUAL_IP: string;
+}

@@ -1,0 +1,93 @@
+import { coerce } from "semver";
+
+import { badEtcdRelease } from "../facts/etcdReleases";
+import { valueAt } from "../schema/fragments/tree";
+import type { HostSpec, Spec } from "../schema/spec";
+import {
+  dedicatedLoadBalancersOf,
+  etcdMembersOf,
+  hostsOf,
+  majorityOf,
+  nodesOf,
+} from "../facts/topology";
+
+/** From this number of nodes on, etcd needs machines of its own: docs/topologies.md, "How many machines, and how large". */
+const manyNodes = 100;
+
+/** What a valid stack file could do better: each with the way to improve it. */
+export function adviceOf(spec: Spec): readonly string[] {
+  return [...zoneAdvice(spec), ...sizeAdvice(spec), ...pastedAdvice(spec), ...etcdAdvice(spec)];
+}
+
+/** About zones whose failure would stop the Kubernetes API. */
+function zoneAdvice(spec: Spec): readonly string[] {
+  // Hosts that are all in one zone are not meant to survive its failure.
+  const zones = zonesOf(hostsOf(spec));
+  if (zones.length < 2) return [];
+
+  const members = etcdMembersOf(spec);
+  return [
+    ...concentrated("etcd members", members, majorityOf(members.length), "three"),
+    // With stacked etcd, control planes are etcd's members.
+    ...(spec.etcd.topology === "external"
+      ? concentrated("control planes", spec.controlPlanes, 1, "two")
+      : []),
+    ...concentrated("load balancers", dedicatedLoadBalancersOf(spec), 1, "two"),
+  ];
+}
+
+/** Names the zone without which fewer of the hosts would be left than needed. */
+function concentrated(
+  role: string,
+  hosts: readonly HostSpec[],
+  needed: number,
+  enough: string,
+): readonly string[] {
+  return zonesOf(hosts).flatMap((zone) => {
+    const lost = hosts.filter((host) => host.zone === zone).map(({ name }) => name);
+    if (hosts.length - lost.length >= needed) return [];
+    return `If zone ${zone} fails, the Kubernetes API stops: ${lost.length} of ${hosts.length} ${role} are there (${lost.join(", ")}).\n  fix: distribute the ${role} over at least ${enough} zones`;
+  });
+}
+
+function zonesOf(hosts: readonly HostSpec[]): readonly string[] {
+  return [...new Set(hosts.flatMap(({ zone }) => zone ?? []))];
+}
+
+function sizeAdvice(spec: Spec): readonly string[] {
+  const nodes = nodesOf(spec).length;
+  if (spec.etcd.topology === "external" || nodes < manyNodes) return [];
+  return [
+    `The cluster has ${nodes} nodes. From about ${manyNodes} nodes on, etcd should not share its disks and CPUs with the API servers.\n  fix: set \`etcd.topology: external\` before you create the cluster; in a running cluster, give the control planes fast local disks`,
+  ];
+}
+
+/** About settings that are usual in kubeadm's files, and do not do here what they seem to. */
+function pastedAdvice({ name, kubernetes }: Spec): readonly string[] {
+  const placeholder = (key: string, setting: string, value: unknown): readonly string[] =>
+    [undefined, value].includes(kubernetes.cluster[key])
+      ? []
+      : [
+          `kubernetes.cluster.${key} has kubeadm's placeholder, and is not used: the setting ${setting} decides.\n  fix: remove kubernetes.cluster.${key}`,
+        ];
+  return [
+    ...placeholder("clusterName", "name", name),
+    ...placeholder("kubernetesVersion", "kubernetes.version", kubernetes.version),
+    ...(valueAt(kubernetes, "kubelet.failSwapOn") === false
+      ? [
+          "kubernetes.kubelet.failSwapOn does not keep swap on: kubeadm-ha turns it off on all nodes.\n  fix: remove this setting",
+        ]
+      : []),
+  ];
+}
+
+/** About a release of stacked etcd that loses data. It is not refused, because a cluster may run it already. */
+function etcdAdvice(spec: Spec): readonly string[] {
+  const tag = valueAt(spec.kubernetes.cluster, "etcd.local.imageTag");
+  const version = typeof tag === "string" ? coerce(tag)?.version : undefined;
+  const reason = version === undefined ? undefined : badEtcdRelease(version);
+  if (reason === undefined) return [];
+  return [
+    `etcd ${version} is not safe: ${reason}.\n  fix: set kubernetes.cluster.etcd.local.imageTag to a later patch release`,
+  ];
+}

@@ -1,0 +1,44 @@
+import type { z } from "zod";
+
+import { specSchema } from "../schema/spec";
+import { childrenOf, keysOf, kindsOf } from "./schemaTree";
+
+/**
+ * The settings with every section that was left empty, such as `workers:`, read as one without entries. Single values that were left
+ * empty stay mistakes, and what is inside another program's settings is not touched: there an empty value removes a key.
+ */
+export function withEmptySections(
+  values: Readonly<Record<string, unknown>>,
+): Record<string, unknown> {
+  return filled(values, [specSchema]) as Record<string, unknown>;
+}
+
+/** @param schemas those of the value: one for each kind if it is a union. */
+function filled(value: unknown, schemas: readonly unknown[]): unknown {
+  if (schemas.length === 0 || typeof value !== "object" || value === null) return value;
+  const below = (part: string | number): unknown[] =>
+    schemas.flatMap((schema) => childrenOf(schema, part));
+  if (Array.isArray(value)) return value.map((entry, i) => filled(entry, below(i)));
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
+      const schema = schemas
+        .map((one) => keysOf(one) ?? {})
+        .find((keys) => Object.hasOwn(keys, key))?.[key] as z.ZodType | undefined;
+      if (schema === undefined) return [[key, inner]];
+      // Pulumi passes an empty key directly below `config:` as an empty text.
+      const empty = inner === null || inner === "" ? emptyValueOf(kindsOf(schema)[0]) : undefined;
+      if (empty === undefined) return [[key, filled(inner, below(key))]];
+      const hasDefault = schema.safeParse(undefined).data !== undefined;
+      return hasDefault ? [] : [[key, empty]];
+    }),
+  );
+}
+
+/** What a section without entries is; `undefined` if the schema is that of a single value. */
+function emptyValueOf(schema: unknown): object | undefined {
+  const { def } = schema as { def: { type: string; innerType?: unknown; in?: unknown } };
+  const inner = def.innerType ?? def.in;
+  if (inner !== undefined) return emptyValueOf(inner);
+  if (def.type === "array") return [];
+  return def.type === "object" || def.type === "record" ? {} : undefined;
+}

@@ -1,0 +1,95 @@
+import { specSchema } from "../schema/spec";
+import { secretKeys } from "../sources/stackFile";
+import { settingOf, type StackText } from "../sources/stackText";
+import type { Problem } from "./problem";
+import { childrenOf, keysOf } from "./schemaTree";
+
+/** The keys directly below `config:` that this program reads. */
+const settings: readonly string[] = [...Object.keys(specSchema.shape), ...secretKeys];
+
+/** The keys in column 0 that Pulumi reads. It ignores all others without a word. */
+const keysOfPulumi = ["config", "secretsprovider", "encryptedkey", "encryptionsalt", "environment"];
+
+/** Settings that are in a stack file, and that Pulumi does not pass on, or passes on by chance. */
+export function layoutProblems(text: StackText): Problem[] {
+  const afterSeparator = {
+    path: "config",
+    message: "Pulumi ignores everything after the line `---`; remove that line",
+  };
+  return [
+    ...duplicateProblems(text),
+    ...columnZeroProblems(text),
+    ...prefixProblems(text),
+    ...(text.hasMoreDocuments ? [afterSeparator] : []),
+  ];
+}
+
+/** Warnings about other keys in column 0: they may be notes, keys of a newer Pulumi, or parts of a setting. */
+export function layoutWarnings(text: StackText): string[] {
+  return ignoredKeys(text).map(
+    (key) =>
+      `Pulumi ignores the key ${key} (${placeOf(key, text, "top")}), because it is not below \`config:\`.\n  fix: indent it if it belongs to a setting; else remove it, or rename it to x-${key}`,
+  );
+}
+
+function duplicateProblems(text: StackText): Problem[] {
+  return settings.flatMap((path) => {
+    const keys = Object.keys(text.config).filter((key) => settingOf(key, text.project) === path);
+    if (keys.length < 2) return [];
+    const places = keys.map((key) => `as ${key} (${placeOf(key, text, "config")})`).join(" and ");
+    const message = `is set more than once, ${places}, and Pulumi takes one of them at random in each run; merge them into one`;
+    return [{ path, message }];
+  });
+}
+
+function columnZeroProblems(text: StackText): Problem[] {
+  return ignoredKeys(text).flatMap((key) => {
+    const path = settingOf(key, text.project) ?? "";
+    if (!settings.includes(path)) return [];
+    const message = `must be indented below \`config:\` (${placeOf(key, text, "top")}); Pulumi ignores it where it is`;
+    return [{ path, message }];
+  });
+}
+
+/** Keys such as `kubeadm_ha:protect` and `backup:repository`, which Pulumi takes for those of another project. */
+function prefixProblems(text: StackText): Problem[] {
+  const plain = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
+  return Object.keys(text.config).flatMap((key) => {
+    const [prefix = "", name] = key.split(":");
+    if (name === undefined || prefix === text.project) return [];
+    const ignored = `Pulumi takes ${key} (${placeOf(key, text, "config")}) for a key of another project`;
+    if (plain(prefix) === plain(text.project)) {
+      return [{ path: name, message: `${ignored}; write ${name} or ${text.project}:${name}` }];
+    }
+    const sections = settings.includes(prefix) ? childrenOf(specSchema, prefix) : [];
+    if (!sections.some((section) => Object.hasOwn(keysOf(section) ?? {}, name))) return [];
+    return [{ path: `${prefix}.${name}`, message: `${ignored}; write ${name} below ${prefix}:` }];
+  });
+}
+
+/** The keys in column 0 that have no effect. One with a YAML anchor has it through its aliases. */
+function ignoredKeys(text: StackText): string[] {
+  return Object.keys(text.top).filter(
+    (key) =>
+      !keysOfPulumi.includes(key) &&
+      !key.startsWith("x-") &&
+      !/:\s+&\S/.test(text.lines[lineOf(key, text, "top") ?? -1] ?? ""),
+  );
+}
+
+type Level = "top" | "config";
+
+function placeOf(key: string, text: StackText, level: Level): string {
+  const line = lineOf(key, text, level);
+  return line === undefined ? "inside { }" : `line ${line + 1}`;
+}
+
+/** The index of the line that begins with a key. Sections may have a key of the same name, with more indentation. */
+function lineOf(key: string, { lines }: StackText, level: Level): number | undefined {
+  const found = lines.flatMap((line, index) => {
+    const [, indentation, , name] = /^( *)(["']?)([^\s"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
+    const isHere = name === key && (indentation === "") === (level === "top");
+    return isHere ? [{ index, depth: indentation?.length ?? 0 }] : [];
+  });
+  return found.sort((a, b) => a.depth - b.depth)[0]?.index;
+}

@@ -1,0 +1,110 @@
+import { parseChecksums, type Architecture } from "../facts/etcdReleases";
+import { hostKeyProblems } from "../facts/logins";
+import { rule, type Rule, type Settings } from "./rules/rule";
+import type { Spec } from "../schema/spec";
+import { etcdVersionOf } from "../facts/topology";
+import type { Problem } from "./problem";
+import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
+import { shellPath } from "../sources/shellPath";
+import { privateKeyFault } from "../sources/sshPrivateKey";
+
+/**
+ * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. As with the rules, each check
+ * runs if the settings that it needs are valid.
+ *
+ * @param secretKey the secret `sshPrivateKey`, if the stack has one.
+ */
+export function localFileProblems(
+  settings: Partial<Settings>,
+  secretKey: string | undefined,
+): Problem[] {
+  const checks: readonly Rule[] = [
+    rule(["ssh"], ({ ssh }) => sshKeyProblems(ssh, secretKey)),
+    rule(["ssh", "hosts"], hostKeyProblems),
+    rule(["mirror"], ({ mirror: { apt } }) => unreadable("mirror.apt.keyFile", apt?.keyFile)),
+    rule(["network"], ({ network: { cni } }) =>
+      unreadable("network.cni.file", cni.plugin === "manifest" ? cni.file : undefined),
+    ),
+    rule(["etcd", "kubernetes"], checksumProblems),
+  ];
+  return checks.flatMap((check) => check(settings));
+}
+
+/** SHA-256 of an external etcd's release archives, by architecture. */
+export function etcdChecksumsOf(spec: Spec): Partial<Record<Architecture, string>> {
+  if (spec.etcd.topology === "stacked") return {};
+  const { checksumsFile = "" } = spec.etcd;
+  return parseChecksums(readLocalFile(checksumsFile) ?? "", etcdVersionOf(spec, spec.etcd));
+}
+
+function sshKeyProblems(
+  { agent, privateKeyFile }: Spec["ssh"],
+  secretKey: string | undefined,
+): Problem[] {
+  if (agent) {
+    if (process.env["SSH_AUTH_SOCK"]) return [];
+    const message =
+      'no SSH agent is running ($SSH_AUTH_SOCK is not set); start one and add your key with `eval "$(ssh-agent)" && ssh-add`';
+    return [{ path: "ssh.agent", message }];
+  }
+  if (secretKey !== undefined) {
+    const fault = privateKeyFault(secretKey);
+    if (fault === undefined) return [];
+    const message =
+      fault === "damaged"
+        ? "is cut off or damaged; set it again with `pulumi config set --secret sshPrivateKey < FILE`"
+        : "is no private key without a passphrase; choose another one, or set ssh.agent: true";
+    return [{ path: "sshPrivateKey", message }];
+  }
+  if (privateKeyFile !== undefined) return privateKeyFileProblems(privateKeyFile);
+  const message =
+    "there is no SSH key; set ssh.privateKeyFile or ssh.agent, or run `pulumi config set --secret sshPrivateKey < FILE`";
+  return [{ path: "ssh", message }];
+}
+
+function privateKeyFileProblems(file: string): Problem[] {
+  const path = "ssh.privateKeyFile";
+  const text = readLocalFile(file);
+  if (text === undefined) {
+    const remedy = `to create a new key, run \`ssh-keygen -t ed25519 -f ${shellPath(file)}\` and add the public key to the login user's authorized_keys on every host`;
+    return unreadable(path, file).map(({ message }) => ({
+      path,
+      message: `${message}; ${remedy}`,
+    }));
+  }
+  switch (privateKeyFault(text)) {
+    case undefined:
+      return [];
+    case "no private key": {
+      const message = `${file} is not a private key; choose a file that begins with -----BEGIN … PRIVATE KEY----- (a file that ends in .pub is the public key)`;
+      return [{ path, message }];
+    }
+    case "damaged": {
+      const message = `${file} is cut off or damaged; copy the whole key again, with all its lines from -----BEGIN to -----END`;
+      return [{ path, message }];
+    }
+    case "encrypted": {
+      const message = `${file} has a passphrase, which Pulumi cannot ask for; run \`ssh-add ${shellPath(file)}\`, and replace this setting with ssh.agent: true`;
+      return [{ path, message }];
+    }
+  }
+}
+
+function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">): Problem[] {
+  if (etcd.topology === "stacked") return [];
+  const path = "etcd.checksumsFile";
+  const version = etcdVersionOf({ kubernetes }, etcd);
+  const { checksumsFile: file } = etcd;
+  const url = `https://github.com/etcd-io/etcd/releases/download/v${version}/SHA256SUMS`;
+  const remedy = `download etcd's own file with \`curl -fLo etcd-SHA256SUMS ${url}\`, and set this to etcd-SHA256SUMS`;
+  if (file === undefined) return [{ path, message: `is missing; ${remedy}` }];
+  const text = readLocalFile(file);
+  if (text === undefined) return unreadable(path, file);
+  if (Object.keys(parseChecksums(text, version)).length > 0) return [];
+  return [{ path, message: `${file} has no checksums for etcd ${version}; ${remedy}` }];
+}
+
+function unreadable(path: string, file: string | undefined): Problem[] {
+  const message = file === undefined ? undefined : whyUnreadable(file);
+  return message === undefined ? [] : [{ path, message }];
+}

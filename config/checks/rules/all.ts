@@ -1,0 +1,84 @@
+import type { Problem } from "../problem";
+import { anonymousAccessProblems, sshProblems } from "./access";
+import { argumentNameProblems } from "./argumentNames";
+import {
+  clusterNameProblems,
+  controlPlaneEndpointProblems,
+  decidedSettingProblems,
+  externalEtcdProblems,
+  networkingProblems,
+} from "./decidedSettings";
+import {
+  etcdCertificateProblems,
+  etcdTimingProblems,
+  etcdVersionProblems,
+  externalEtcdCountProblems,
+  stackedEtcdCountProblems,
+} from "./etcd";
+import { containerdProblems, flannelProblems, kubernetesFragmentProblems } from "./fragments";
+import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
+import {
+  endpointProblems,
+  loadBalancerHostProblems,
+  loadBalancerPortProblems,
+  metricsAddressProblems,
+  virtualIpProblems,
+} from "./loadBalancer";
+import { certificateProblems, localEtcdProblems } from "./kubernetes";
+import { goneProblems } from "./lostHosts";
+import { goneInMaintenanceProblems, maintenanceProblems } from "./maintenance";
+import { aptProblems } from "./mirror";
+import {
+  endpointAddressProblems,
+  hostAddressProblems,
+  podSubnetCapacityProblems,
+  subnetOverlapProblems,
+  subnetSizeProblems,
+} from "./network";
+import { restoreHostProblems } from "./restore";
+import { rule, type Rule, type Settings } from "./rule";
+import { kubernetesVersionProblems } from "./versions";
+
+const rules: readonly Rule[] = [
+  rule(["kubernetes"], kubernetesVersionProblems),
+  rule(["kubernetes"], anonymousAccessProblems),
+  rule(["kubernetes"], decidedSettingProblems),
+  rule(["kubernetes", "name"], clusterNameProblems),
+  rule(["kubernetes", "network"], networkingProblems),
+  rule(["kubernetes", "endpoint", "loadBalancer", "controlPlanes"], controlPlaneEndpointProblems),
+  rule(["kubernetes", "etcd"], externalEtcdProblems),
+  rule(["kubernetes"], certificateProblems),
+  rule(["kubernetes"], kubernetesFragmentProblems),
+  rule(["kubernetes"], argumentNameProblems),
+  rule(["kubernetes", "network"], flannelProblems),
+  rule(["containerd"], containerdProblems),
+  rule(["etcd", "kubernetes"], localEtcdProblems),
+  rule(["ssh"], sshProblems),
+  rule(["hosts"], duplicateHostProblems),
+  rule(["hosts", "ssh"], duplicateLoginProblems),
+  rule(["network"], subnetOverlapProblems),
+  rule(["network"], subnetSizeProblems),
+  rule(["network", "hosts"], hostAddressProblems),
+  rule(["endpoint", "loadBalancer", "network"], endpointAddressProblems),
+  rule(["network", "controlPlanes", "workers", "kubernetes"], podSubnetCapacityProblems),
+  rule(["hosts"], goneProblems),
+  rule(["hosts"], goneInMaintenanceProblems),
+  rule(["hosts", "loadBalancer", "etcd", "controlPlanes"], maintenanceProblems),
+  rule(["etcd", "controlPlanes", "hosts"], stackedEtcdCountProblems),
+  rule(["etcd", "hosts"], externalEtcdCountProblems),
+  rule(["etcd", "kubernetes"], etcdVersionProblems),
+  rule(["etcd"], etcdTimingProblems),
+  rule(["etcd"], etcdCertificateProblems),
+  rule(["loadBalancer", "network", "hosts"], virtualIpProblems),
+  rule(["loadBalancer", "etcd"], loadBalancerPortProblems),
+  rule(["loadBalancer"], loadBalancerHostProblems),
+  rule(["loadBalancer", "hosts"], metricsAddressProblems),
+  rule(["endpoint", "loadBalancer", "hosts"], endpointProblems),
+  rule(["restore", "etcd", "controlPlanes", "hosts"], restoreHostProblems),
+  rule(["mirror"], aptProblems),
+];
+
+/** Checks everything that the schema cannot express: mostly settings that do not fit together. */
+export function ruleProblems(settings: Partial<Settings>): Problem[] {
+  return rules.flatMap((check) => check(settings));
+}

@@ -1,0 +1,151 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { isPlaceholder } from "../../schema/fragments/fragments";
+import { secondsOf } from "../../schema/fragments/scalars";
+import { isTree, valueAt } from "../../schema/fragments/tree";
+import { apiServerPort } from "../../facts/ports";
+import {
+  endpointOf,
+  etcdEndpointsOf,
+  externalEtcdFiles,
+  loadBalancerHostsOf,
+} from "../../facts/topology";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+// The fragments of kubeadm's configuration may repeat what the stack file has elsewhere, and defaults that the steps on hosts need, as
+// most kubeadm files do. They cannot have other values.
+
+const criSockets = ["run", "var/run"].map((run) => `unix:///${run}/containerd/containerd.sock`);
+
+/** The values that each of these settings can have. The message names the first one. */
+const fixed: Readonly<Record<string, readonly string[]>> = {
+  "cluster.apiVersion": ["kubeadm.k8s.io/v1beta4", "kubeadm.k8s.io/v1beta3"],
+  "cluster.kind": ["ClusterConfiguration"],
+  "cluster.certificatesDir": ["/etc/kubernetes/pki", "/etc/kubernetes/pki/"],
+  "cluster.etcd.local.dataDir": ["/var/lib/etcd", "/var/lib/etcd/"],
+  "kubelet.apiVersion": ["kubelet.config.k8s.io/v1beta1"],
+  "kubelet.kind": ["KubeletConfiguration"],
+  "kubelet.cgroupDriver": ["systemd"],
+  "kubelet.staticPodPath": ["/etc/kubernetes/manifests", "/etc/kubernetes/manifests/"],
+  "kubelet.containerRuntimeEndpoint": criSockets,
+  "kubeProxy.apiVersion": ["kubeproxy.config.k8s.io/v1alpha1"],
+  "kubeProxy.kind": ["KubeProxyConfiguration"],
+  "kubeletArguments.cgroup-driver": ["systemd"],
+  "kubeletArguments.pod-manifest-path": ["/etc/kubernetes/manifests", "/etc/kubernetes/manifests/"],
+};
+
+/** What is different on each node, or is a whole configuration, with the setting to use instead. */
+const replaced: Readonly<Record<string, string>> = {
+  "kubeProxy.hostnameOverride": "the node's name",
+  "kubeletArguments.config": "kubernetes.kubelet",
+  "kubeletArguments.node-ip": "the node's address",
+  "kubeletArguments.hostname-override": "the node's name",
+};
+
+/** The settings that depend on nothing outside `kubernetes`. */
+export function decidedSettingProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  const { version, certificates } = kubernetes;
+  const hours = (count: number) => (value: unknown) => secondsOf(value) === count * 3600;
+  return [
+    ...Object.entries(fixed).flatMap(([path, values]) =>
+      unless(kubernetes, path, oneOf(values), `can only be ${values[0]}; remove this setting`),
+    ),
+    ...Object.entries(replaced).flatMap(([path, instead]) =>
+      unless(kubernetes, path, oneOf([]), `set ${instead} instead`),
+    ),
+    ...unless(
+      kubernetes,
+      "cluster.kubernetesVersion",
+      oneOf([version, `v${version}`]),
+      differs("kubernetes.version"),
+    ),
+    ...unless(
+      kubernetes,
+      "cluster.certificateValidityPeriod",
+      hours(certificates.validityHours),
+      differs("kubernetes.certificates.validityHours"),
+    ),
+    ...unless(
+      kubernetes,
+      "cluster.caCertificateValidityPeriod",
+      hours(87_600),
+      "has no effect: Pulumi creates the CAs, which are valid for ten years; remove this setting",
+    ),
+  ];
+}
+
+/** The cluster has one name. */
+export function clusterNameProblems({
+  kubernetes,
+  name,
+}: Settings<"kubernetes" | "name">): Problem[] {
+  return unless(kubernetes, "cluster.clusterName", oneOf([name]), differs("name"));
+}
+
+/** kubeadm's `networking` is `network`. */
+export function networkingProblems({
+  kubernetes,
+  network,
+}: Settings<"kubernetes" | "network">): Problem[] {
+  return (["podSubnet", "serviceSubnet", "dnsDomain"] as const).flatMap((key) =>
+    unless(
+      kubernetes,
+      `cluster.networking.${key}`,
+      oneOf([network[key]]),
+      differs(`network.${key}`),
+    ),
+  );
+}
+
+/** kubeadm's `controlPlaneEndpoint` is the load balancer's. */
+export function controlPlaneEndpointProblems(
+  settings: Settings<"kubernetes" | "endpoint" | "loadBalancer" | "controlPlanes">,
+): Problem[] {
+  const { kubernetes, loadBalancer } = settings;
+  // Another rule reports that there is no load balancer.
+  if (loadBalancer.kind !== "existing" && loadBalancerHostsOf(settings).length === 0) return [];
+  const { host, port } = endpointOf(settings);
+  const values = [`${host}:${port}`, ...(port === apiServerPort ? [host] : [])];
+  const setting = loadBalancer.kind === "existing" ? "loadBalancer.endpoint" : "endpoint";
+  const message = `differs from the cluster's endpoint, ${host}:${port}; remove it, and set ${setting} or loadBalancer.port instead`;
+  return unless(kubernetes, "cluster.controlPlaneEndpoint", oneOf(values), message);
+}
+
+/** kubeadm's `etcd.external` is `etcd`. */
+export function externalEtcdProblems({
+  kubernetes,
+  etcd,
+}: Settings<"kubernetes" | "etcd">): Problem[] {
+  const isGenerated = (value: unknown): boolean => {
+    if (etcd.topology === "stacked" || !isTree(value)) return false;
+    const { endpoints } = value;
+    return isDeepStrictEqual(
+      { ...value, endpoints: Array.isArray(endpoints) && endpoints.toSorted() },
+      { endpoints: etcdEndpointsOf(etcd), ...externalEtcdFiles },
+    );
+  };
+  return unless(kubernetes, "cluster.etcd.external", isGenerated, differs("etcd"));
+}
+
+function differs(setting: string): string {
+  return `differs from ${setting}; remove it, and set ${setting} instead`;
+}
+
+function oneOf(values: readonly unknown[]): (value: unknown) => boolean {
+  return (value) => values.includes(value);
+}
+
+/** A problem if a setting has a value, and not a right one. */
+function unless(
+  kubernetes: Settings["kubernetes"],
+  path: string,
+  isRight: (value: unknown) => boolean,
+  message: string,
+): Problem[] {
+  const value = valueAt(kubernetes, path) ?? undefined;
+  // An empty key is one that is not set, but an empty argument replaces the generated one.
+  const isUnset = value === undefined || (value === "" && !path.startsWith("kubeletArguments."));
+  if (isUnset || isRight(value) || isPlaceholder(kubernetes, path)) return [];
+  return [{ path: `kubernetes.${path}`, message }];
+}

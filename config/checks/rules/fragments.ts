@@ -1,0 +1,72 @@
+import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
+import { isTree, valueAt } from "../../schema/fragments/tree";
+import type { Problem } from "../problem";
+import { nodeMaskOf } from "./network";
+import type { Settings } from "./rule";
+
+/** kubeadm, the kubelet and kube-proxy understand each of their settings, and each can have its effect. */
+export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  const { settings, problems } = readKubernetes(kubernetes);
+  const path = "kubelet.memorySwap.swapBehavior";
+  const swap = valueAt(settings, path) ?? "";
+  if (swap === "" || swap === "NoSwap") return [...problems];
+  const message = "has no effect: kubeadm-ha turns swap off on all nodes; remove this setting";
+  return [...problems, { path: `kubernetes.${path}`, message }];
+}
+
+/** flannel gives pods the addresses of their node's subnet, and leaves Services to kube-proxy. Other pod networks may do neither. */
+export function flannelProblems({
+  kubernetes,
+  network,
+}: Settings<"kubernetes" | "network">): Problem[] {
+  if (network.cni.plugin !== "flannel") return [];
+  const { settings } = readKubernetes(kubernetes);
+  const mask = nodeMaskOf(kubernetes);
+  // A few of the addresses are not for pods, and a few pods have the node's address.
+  const addresses = 2 ** (32 - mask);
+  const problems = ["kubelet.maxPods", "kubeletArguments.max-pods"]
+    .filter((path) => Number(valueAt(settings, path)) > addresses)
+    .map((path) => ({
+      path: `kubernetes.${path}`,
+      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size`,
+    }));
+  if (valueAt(settings, "cluster.proxy.disabled") !== true) return problems;
+  const message =
+    "Services do not work with flannel and without kube-proxy; remove this setting, or set network.cni to a pod network that replaces kube-proxy";
+  return [...problems, { path: "kubernetes.cluster.proxy.disabled", message }];
+}
+
+/** containerd understands each of its settings, and they fit the generated ones. */
+export function containerdProblems({ containerd }: Settings<"containerd">): Problem[] {
+  const { settings: read, problems } = readContainerd(containerd);
+  const at = (path: string): unknown => valueAt(read.settings, path);
+  const found: [path: string, message: string][] = [];
+
+  const cgroup = "containerd.runtimes.runc.options.SystemdCgroup";
+  if (at(cgroup) === false || at(cgroup) === null) {
+    found.push([cgroup, "can only be true, because the kubelet uses systemd; remove this setting"]);
+  }
+  if (at("systemd_cgroup") === true) {
+    found.push([
+      "systemd_cgroup",
+      "is for an old runtime, and runc uses systemd already; remove it",
+    ]);
+  }
+  const mirrors = at("registry.mirrors");
+  const folder = at("registry.config_path");
+  if (isTree(mirrors) && Object.keys(mirrors).length > 0 && folder !== null && folder !== "") {
+    const message =
+      "containerd refuses it together with registry.config_path; set mirror.images instead, or put a hosts.toml into /etc/containerd/certs.d/<registry>/ on the nodes";
+    found.push(["registry.mirrors", message]);
+  }
+  const runtimes = valueAt(containerd.settings, "containerd.runtimes");
+  for (const [name, runtime] of Object.entries(isTree(runtimes) ? runtimes : {})) {
+    if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {
+      found.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
+    }
+  }
+  return [
+    ...problems,
+    ...found.map(([path, message]) => ({ path: `containerd.settings.${path}`, message })),
+  ];
+}

@@ -1,0 +1,46 @@
+import { sshServerOf } from "../../facts/logins";
+import type { HostSpec } from "../../schema/spec";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+const onlyOneEntry = "each machine must have exactly one entry";
+
+/** No two hosts have the same name or address. */
+export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
+  return (["name", "address"] as const).flatMap((field) =>
+    repeated(hosts, (host) => host[field]).map(({ path, first, value }) => ({
+      path: `${path}.${field}`,
+      message: `${value} is already used by ${first}; ${onlyOneEntry}`,
+    })),
+  );
+}
+
+/** No two hosts have the same SSH address and port. Hosts with the same `address` are reported by {@link duplicateHostProblems}. */
+export function duplicateLoginProblems({ hosts, ssh }: Settings<"hosts" | "ssh">): Problem[] {
+  const reported = new Set(
+    repeated(hosts, ({ address }) => address).map(({ path, first }) => `${path} ${first}`),
+  );
+  return repeated(hosts, (one) => {
+    const { host, port } = sshServerOf(ssh, one);
+    return `${host}:${port}`;
+  })
+    .filter(({ path, first }) => !reported.has(`${path} ${first}`))
+    .map(({ path, first, value }) => ({
+      path: `${path}.ssh`,
+      message: `${value} is already used by ${first}; ${onlyOneEntry}`,
+    }));
+}
+
+/** The hosts that have the same value as an earlier host, each with the path of that earlier one. */
+function repeated(
+  hosts: Settings<"hosts">["hosts"],
+  valueOf: (host: HostSpec) => string,
+): readonly { readonly path: string; readonly first: string; readonly value: string }[] {
+  const seen = new Map<string, string>();
+  return hosts.flatMap(({ path, host }) => {
+    const value = valueOf(host);
+    const first = seen.get(value);
+    if (first === undefined) seen.set(value, path);
+    return first === undefined ? [] : [{ path, first, value }];
+  });
+}

@@ -1,0 +1,50 @@
+import { valueAt } from "../../schema/fragments/tree";
+import type { Problem } from "../problem";
+import { kubeadmApi, kubeadmValidityHours } from "../../facts/versions";
+import { argumentsOf } from "./extraArgs";
+import type { Settings } from "./rule";
+
+/** Arguments of a stacked etcd that the steps on hosts need as they are. */
+const fixedEtcdArguments: readonly string[] = [
+  ...["name", "data-dir", "wal-dir", "initial-cluster", "initial-cluster-state"],
+];
+
+/** A stacked etcd's settings are kubeadm's, and those of an external one are in `etcd`. */
+export function localEtcdProblems({
+  etcd,
+  kubernetes,
+}: Settings<"etcd" | "kubernetes">): Problem[] {
+  // An empty value would remove the external etcd from the API servers' settings.
+  const isEmpty = valueAt(kubernetes, "cluster.etcd") === null;
+  const path = isEmpty ? "cluster.etcd" : "cluster.etcd.local";
+  if (etcd.topology === "stacked") {
+    return (
+      argumentsOf(valueAt(kubernetes, "cluster.etcd.local"))
+        .filter(([name]) => fixedEtcdArguments.includes(String(name)))
+        // It is the generated one.
+        .filter(([name, value]) => !(name === "initial-cluster-state" && value === "existing"))
+        .map(([name]) => ({
+          path: "kubernetes.cluster.etcd.local.extraArgs",
+          message: `${String(name)} must keep its default; remove this argument`,
+        }))
+    );
+  }
+  if (valueAt(kubernetes, path) === undefined) return [];
+  return [{ path: `kubernetes.${path}`, message: "is only for stacked etcd; set etcd instead" }];
+}
+
+/** Certificates are renewed before they expire, and kubeadm can set their validity. */
+export function certificateProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  const { version, certificates } = kubernetes;
+  const { validityHours, earlyRenewalHours } = certificates;
+  const path = "kubernetes.certificates";
+  if (earlyRenewalHours >= validityHours) {
+    const message = `${earlyRenewalHours} is too high; it must be less than ${path}.validityHours, ${validityHours}`;
+    return [{ path: `${path}.earlyRenewalHours`, message }];
+  }
+  if (kubeadmApi(version) === "v1beta3" && validityHours !== kubeadmValidityHours) {
+    const message = `kubeadm ${version} only issues certificates for a year; remove this setting`;
+    return [{ path: `${path}.validityHours`, message }];
+  }
+  return [];
+}

@@ -1,0 +1,134 @@
+import {
+  apiServerPort,
+  etcdPorts,
+  metricsPorts,
+  nginxHealthPort,
+  nodeHealthPorts,
+} from "../../facts/ports";
+import {
+  loadBalancerOfRole,
+  managedLoadBalancerOf,
+  loadBalancerOnControlPlanes,
+} from "../../facts/topology";
+import type { Problem } from "../problem";
+import { addressInSubnetProblems } from "./network";
+import type { Settings } from "./rule";
+
+/** The virtual IP is no host's address, and in no subnet of the cluster. */
+export function virtualIpProblems({
+  loadBalancer,
+  network,
+  hosts,
+}: Settings<"loadBalancer" | "network" | "hosts">): Problem[] {
+  const virtualIp = managedLoadBalancerOf({ loadBalancer })?.virtualIp;
+  if (virtualIp === undefined) return [];
+  const path = "loadBalancer.virtualIp";
+  const owner = hosts.find(({ host }) => host.address === virtualIp)?.path;
+  const message = `${virtualIp} is already the address of ${owner ?? ""}; choose a free address`;
+  return [
+    ...(owner === undefined ? [] : [{ path, message }]),
+    ...addressInSubnetProblems(network, path, virtualIp),
+  ];
+}
+
+/** The ports of other programs on the load balancers' hosts. Preflight finds them free: nothing runs there yet. */
+function usedPorts({ loadBalancer, etcd }: Settings<"loadBalancer" | "etcd">): readonly number[] {
+  // Also without `monitoring`, which may be added later.
+  if (!loadBalancerOnControlPlanes({ loadBalancer })) return [metricsPorts.host];
+  const ofEtcd = etcd.topology === "stacked" ? Object.values(etcdPorts) : [];
+  return [apiServerPort, ...Object.values(metricsPorts), ...nodeHealthPorts, ...ofEtcd];
+}
+
+/** The load balancer's ports differ from one another, and from those of other programs on the same machines. */
+export function loadBalancerPortProblems({
+  loadBalancer,
+  etcd,
+}: Settings<"loadBalancer" | "etcd">): Problem[] {
+  const { kind, port } = loadBalancer;
+  if (kind === "existing") return [];
+  const used = usedPorts({ loadBalancer, etcd });
+  const problem = (setting: string, message: string): Problem[] => [
+    { path: `loadBalancer.${setting}`, message: `${message}; choose another one` },
+  ];
+  const whose = (one: number): string =>
+    one === apiServerPort
+      ? `the API servers already use port ${one} on the control planes`
+      : `other programs on these hosts use port ${one}`;
+  if (used.includes(port)) return problem("port", whose(port));
+  if (kind === "nginx") {
+    const isTaken = port === nginxHealthPort;
+    return isTaken
+      ? problem("port", `nginx already uses port ${port} for its own health check`)
+      : [];
+  }
+  const metrics = loadBalancer.metrics.port;
+  if (metrics === port) return problem("metrics.port", `${port} is already loadBalancer.port`);
+  return used.includes(metrics) ? problem("metrics.port", whose(metrics)) : [];
+}
+
+/** A load balancer that the product installs has dedicated hosts, or runs on the control planes. */
+export function loadBalancerHostProblems({ loadBalancer }: Settings<"loadBalancer">): Problem[] {
+  const hosts = managedLoadBalancerOf({ loadBalancer })?.hosts;
+  if (hosts === undefined || hosts.length > 0 !== loadBalancerOnControlPlanes({ loadBalancer }))
+    return [];
+  const message =
+    hosts.length > 0
+      ? "cannot be used with loadBalancer.onControlPlanes: true; remove one of them"
+      : "is missing; add a host, or set loadBalancer.onControlPlanes: true";
+  return [{ path: "loadBalancer.hosts", message }];
+}
+
+/** Every load balancer can listen at the address for its metrics: HAProxy would not start otherwise. */
+export function metricsAddressProblems({
+  loadBalancer,
+  hosts,
+}: Settings<"loadBalancer" | "hosts">): Problem[] {
+  if (loadBalancer.kind !== "haproxy") return [];
+  const { address } = loadBalancer.metrics;
+  const other = hosts.some(
+    ({ role, host }) =>
+      loadBalancerOfRole(role, { loadBalancer }) !== undefined && host.address !== address,
+  );
+  if (["127.0.0.1", "0.0.0.0"].includes(address) || !other) return [];
+  const message = `${address} is not an address of every load balancer; use 0.0.0.0, or monitoring.scrapers`;
+  return [{ path: "loadBalancer.metrics.address", message }];
+}
+
+/** There is exactly one endpoint, and it is not a host that does not run the load balancer. */
+export function endpointProblems({
+  endpoint,
+  loadBalancer,
+  hosts,
+}: Settings<"endpoint" | "loadBalancer" | "hosts">): Problem[] {
+  const exists = loadBalancer.kind === "existing";
+  const problems: Problem[] = [];
+  if (exists && endpoint !== undefined) {
+    const message =
+      "cannot be used with an existing load balancer; remove it and use loadBalancer.endpoint";
+    problems.push({ path: "endpoint", message });
+  }
+  if (
+    !exists &&
+    endpoint === undefined &&
+    loadBalancer.virtualIp === undefined &&
+    hosts.filter(({ role }) => loadBalancerOfRole(role, { loadBalancer }) !== undefined).length > 1
+  ) {
+    const message =
+      "is missing; with several load balancers set loadBalancer.virtualIp, or set this to a DNS name for all of them";
+    problems.push({ path: "endpoint", message });
+  }
+  const [path, wanted] = exists
+    ? ["loadBalancer.endpoint", loadBalancer.endpoint]
+    : ["endpoint", endpoint];
+  const other = hosts.find(
+    ({ role, host: { name, address } }) =>
+      loadBalancerOfRole(role, { loadBalancer }) === undefined &&
+      (address === wanted || name === wanted),
+  )?.host;
+  if (other !== undefined) {
+    const what = wanted === other.name ? "name" : "address";
+    const message = `${wanted ?? ""} is the ${what} of the host ${other.name}; the endpoint must point to the load balancer`;
+    problems.push({ path, message });
+  }
+  return problems;
+}

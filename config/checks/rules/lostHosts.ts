@@ -1,0 +1,26 @@
+import type { Role } from "../../facts/topology";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** The roles of which a cluster needs at least one host, each with its list. */
+const requiredRoles = [
+  ["load-balancer", "loadBalancer.hosts"],
+  ["etcd", "etcd.hosts"],
+  ["control-plane", "controlPlanes"],
+] as const;
+
+/** At least one host of each role is left: without it the cluster cannot be repaired. */
+export function goneProblems({ hosts }: Settings<"hosts">): Problem[] {
+  return requiredRoles.flatMap(([role, path]) => {
+    const entries = hosts.filter((entry) => entry.role === role);
+    if (entries.length === 0 || entries.some(({ host }) => !host.gone)) return [];
+    const message =
+      "all hosts have gone: true, but at least one must be left; if all are lost, reinstall one under its old name, without gone: true (docs/disaster-recovery.md)";
+    return [{ path, message }];
+  });
+}
+
+/** Whether a role has a host with `gone: true`. The number of hosts then does not matter: that one leaves them with this run. */
+export function hasGoneHost({ hosts }: Settings<"hosts">, role: Role): boolean {
+  return hosts.some((entry) => entry.role === role && entry.host.gone);
+}

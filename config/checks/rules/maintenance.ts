@@ -1,0 +1,45 @@
+import { etcdHostsOf, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** No host is in maintenance and permanently lost at the same time. */
+export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem[] {
+  return hosts.flatMap(({ path, host: { gone, maintenance } }) => {
+    const message = "cannot be used with gone: true; remove one of them";
+    return gone && maintenance ? [{ path: `${path}.maintenance`, message }] : [];
+  });
+}
+
+/** Without the hosts in maintenance there is still a load balancer, a control plane, and a majority of etcd members. */
+export function maintenanceProblems(
+  settings: Settings<"hosts" | "loadBalancer" | "etcd" | "controlPlanes">,
+): Problem[] {
+  const { hosts, controlPlanes, etcd } = settings;
+  const lists = [
+    {
+      role: "load-balancer",
+      path: "loadBalancer.hosts",
+      count: loadBalancerHostsOf(settings).length,
+      needs: () => 1,
+    },
+    {
+      role: "control-plane",
+      path: "controlPlanes",
+      count: controlPlanes.length,
+      needs: etcd.topology === "stacked" ? majorityOf : () => 1,
+    },
+    { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needs: majorityOf },
+  ];
+  return lists.flatMap(({ role, path, count, needs }) => {
+    const entries = hosts.filter((entry) => entry.role === role).map(({ host }) => host);
+    const away = entries.filter(({ gone, maintenance }) => gone || maintenance).length;
+    const hasMaintenance = entries.some(({ maintenance }) => maintenance);
+    if (!hasMaintenance || count - away >= needs(count)) return [];
+    const why =
+      needs === majorityOf
+        ? "etcd needs a majority of its members"
+        : "the cluster needs at least one";
+    const message = `only ${count - away} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
+    return [{ path, message }];
+  });
+}

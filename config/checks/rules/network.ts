@@ -1,0 +1,92 @@
+import { Netmask } from "netmask";
+
+import { ipv4 } from "../../schema/values";
+import type { Problem } from "../problem";
+import { argumentValues } from "./extraArgs";
+import type { Settings } from "./rule";
+
+/** The subnets of pods and Services do not overlap. */
+export function subnetOverlapProblems({ network }: Settings<"network">): Problem[] {
+  const { podSubnet, serviceSubnet } = network;
+  const [pods, services] = [new Netmask(podSubnet), new Netmask(serviceSubnet)];
+  if (!pods.contains(services.base) && !services.contains(pods.base)) return [];
+  const message = `${serviceSubnet} overlaps with network.podSubnet ${podSubnet}; choose another network`;
+  return [{ path: "network.serviceSubnet", message }];
+}
+
+/** kubeadm accepts the sizes of the subnets. A pod subnet that is too small is reported by {@link podSubnetCapacityProblems}. */
+export function subnetSizeProblems({
+  network: { podSubnet, serviceSubnet },
+}: Settings<"network">): Problem[] {
+  const problems: Problem[] = [];
+  // kubeadm's constant PodSubnetNodeMaskMaxDiff: a node's /24 is at most 16 bits longer than the pod subnet.
+  if (new Netmask(podSubnet).bitmask < 8) {
+    const message = `${podSubnet} is too large; kubeadm accepts at most a /8`;
+    problems.push({ path: "network.podSubnet", message });
+  }
+  // kubeadm's constants MaximumBitsForServiceSubnet, 20, and MinimumAddressesInServiceSubnet, 10.
+  const { bitmask } = new Netmask(serviceSubnet);
+  if (bitmask < 12 || bitmask > 28) {
+    const size = bitmask < 12 ? "large" : "small";
+    const message = `${serviceSubnet} is too ${size}; kubeadm accepts /12 to /28`;
+    problems.push({ path: "network.serviceSubnet", message });
+  }
+  return problems;
+}
+
+/** The endpoint's address is in no subnet of the cluster: nodes would not send packets for it to the network. */
+export function endpointAddressProblems({
+  endpoint,
+  loadBalancer,
+  network,
+}: Settings<"endpoint" | "loadBalancer" | "network">): Problem[] {
+  const [path, wanted] =
+    loadBalancer.kind === "existing"
+      ? ["loadBalancer.endpoint", loadBalancer.endpoint]
+      : ["endpoint", endpoint];
+  return ipv4.safeParse(wanted).success ? addressInSubnetProblems(network, path, wanted ?? "") : [];
+}
+
+/** No host's address is in a subnet of the cluster. */
+export function hostAddressProblems({ network, hosts }: Settings<"network" | "hosts">): Problem[] {
+  return hosts.flatMap(({ path, host }) =>
+    addressInSubnetProblems(network, `${path}.address`, host.address),
+  );
+}
+
+/** Reports an address that is in the subnet of the pods or of the Services. */
+export function addressInSubnetProblems(
+  network: Settings<"network">["network"],
+  path: string,
+  address: string,
+): Problem[] {
+  return (["podSubnet", "serviceSubnet"] as const)
+    .filter((key) => new Netmask(network[key]).contains(address))
+    .map((key) => {
+      const message = `${address} is in network.${key} ${network[key]}; choose another subnet or address`;
+      return { path, message };
+    });
+}
+
+/** The prefix length of the subnet that the controller manager gives each node. */
+export function nodeMaskOf({ cluster }: Settings["kubernetes"]): number {
+  const own = ["node-cidr-mask-size", "node-cidr-mask-size-ipv4"].flatMap((name) =>
+    argumentValues(cluster["controllerManager"], name),
+  );
+  return Number(own.at(-1) ?? 24);
+}
+
+/** The pod subnet is large enough for all nodes. */
+export function podSubnetCapacityProblems({
+  network: { podSubnet },
+  controlPlanes,
+  workers,
+  kubernetes,
+}: Settings<"network" | "controlPlanes" | "workers" | "kubernetes">): Problem[] {
+  const mask = nodeMaskOf(kubernetes);
+  const capacity = Math.floor(2 ** (mask - new Netmask(podSubnet).bitmask));
+  const nodes = controlPlanes.length + workers.length;
+  if (nodes <= capacity) return [];
+  const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
+  return [{ path: "network.podSubnet", message }];
+}

@@ -1,0 +1,28 @@
+import type { Spec } from "../../schema/spec";
+import type { HostEntry } from "../../facts/topology";
+import type { Problem } from "../problem";
+
+/** The settings of a stack file, and its hosts. */
+interface AllSettings extends Spec {
+  /** All hosts whose entries are valid. Rules read entries only here, see {@link validPartOf}. */
+  readonly hosts: readonly HostEntry[];
+}
+
+/** Some settings of a stack file, by name. */
+export type Settings<K extends keyof AllSettings = keyof AllSettings> = Pick<AllSettings, K>;
+
+/** A rule that runs only if all the settings that it needs are valid. */
+export type Rule = (settings: Partial<Settings>) => readonly Problem[];
+
+/**
+ * Makes a {@link Rule} of a function.
+ *
+ * @param needs the settings that the function reads; the compiler ensures that it reads no others.
+ */
+export function rule<K extends keyof Settings>(
+  needs: readonly K[],
+  find: (settings: Settings<K>) => readonly Problem[],
+): Rule {
+  return (settings) =>
+    needs.every((name) => name in settings) ? find(settings as Settings<K>) : [];
+}

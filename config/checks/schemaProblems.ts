@@ -1,0 +1,67 @@
+import type { z } from "zod";
+
+import { specSchema } from "../schema/spec";
+import { nearestKey } from "./nearestKey";
+import type { Problem } from "./problem";
+import { childrenOf, keysOf, kindsOf } from "./schemaTree";
+
+/** What the user reads about one of the schema's issues. */
+export function schemaProblems(issue: z.core.$ZodIssue): Problem[] {
+  const path = pathText(issue.path);
+  if (issue.code === "unrecognized_keys") {
+    const known = knownKeys(issue.path, issue.input);
+    return issue.keys.map((key) => ({
+      path: pathText([...issue.path, key]),
+      message: `unknown key${suggestion(key, known)}`,
+    }));
+  }
+  if (valueOf(issue) === undefined) return [{ path, message: "is missing" }];
+  // For an invalid key of a map, such as a label's, zod has the message one level below.
+  if (issue.code === "invalid_key") {
+    return issue.issues.map(({ message }) => ({ path, message }));
+  }
+  return [{ path, message: issue.message }];
+}
+
+/** The value at an issue's path. If a union's kind is invalid, zod has the whole object as the input. */
+function valueOf(issue: z.core.$ZodIssue): unknown {
+  if (issue.code !== "invalid_union" || issue.discriminator === undefined) return issue.input;
+  return (issue.input as Record<string, unknown>)[issue.discriminator];
+}
+
+function pathText(path: readonly PropertyKey[]): string {
+  return path.reduce<string>((text, part) => {
+    if (typeof part === "number") return `${text}[${part}]`;
+    return text === "" ? String(part) : `${text}.${String(part)}`;
+  }, "");
+}
+
+/** The keys that the schema has at a path. Of a union only those of the input's kind. */
+function knownKeys(path: readonly PropertyKey[], input: unknown): readonly string[] {
+  let schemas = kindsOf(specSchema);
+  for (const part of path) {
+    schemas = schemas.flatMap((schema) => childrenOf(schema, part));
+  }
+  const sameKind = schemas.filter((schema) => isKindOf(schema, input));
+  return [...new Set(sameKind.flatMap((schema) => Object.keys(keysOf(schema) ?? {})))];
+}
+
+/** Whether the input has the value of every literal in the schema, such as a union's `kind`. */
+function isKindOf(schema: unknown, input: unknown): boolean {
+  return Object.entries(keysOf(schema) ?? {}).every(([key, value]) => {
+    const literals = (value as { values?: unknown }).values;
+    return (
+      !(literals instanceof Set) ||
+      literals.has((input as Record<string, unknown> | undefined)?.[key])
+    );
+  });
+}
+
+function suggestion(key: string, known: readonly string[]): string {
+  const nearest = nearestKey(key, known);
+  return nearest !== undefined
+    ? `; did you mean ${nearest}?`
+    : known.length > 0
+      ? `; known keys: ${known.join(", ")}`
+      : "";
+}

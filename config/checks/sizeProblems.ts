@@ -1,0 +1,50 @@
+import { limits } from "../facts/limits";
+import type { StackFile } from "../sources/stackFile";
+import type { Problem } from "./problem";
+
+const shrink =
+  "move host keys from `ssh.hostKey` to `ssh.knownHosts`, set long labels with kubectl, and shorten `kubernetes.files` and `secretFiles`";
+
+const kibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
+
+/** What is too large to be validated any further. The check is quick for an input of any size. */
+export function sizeProblems({ values, bytes = 0 }: StackFile): Problem[] {
+  const { workers } = values;
+  const problems = Object.keys(values)
+    .filter((key) => isDeeperThan(limits.nesting, values[key]))
+    .map((path) => ({
+      path,
+      message: `has more than ${limits.nesting} levels of objects and lists; check its indentation and its aliases`,
+    }));
+  if (Array.isArray(workers) && workers.length > limits.workers) {
+    const message = `has ${workers.length} entries, and at most ${limits.workers} are possible; create several clusters`;
+    problems.push({ path: "workers", message });
+  }
+  // Other systems allow longer environment variables.
+  if (process.platform === "linux" && bytes > limits.settingsBytes) {
+    const message = `the settings have ${kibibytes(bytes)}, and Pulumi can pass at most ${kibibytes(limits.settingsBytes)} to a program ("argument list too long"); ${shrink}`;
+    problems.push({ path: "config", message });
+  }
+  return problems;
+}
+
+/** Warnings about a stack file that comes close to a limit. */
+export function sizeWarnings({ values: { workers }, bytes = 0 }: StackFile): string[] {
+  const warnings: string[] = [];
+  if (bytes > limits.settingsWarningBytes) {
+    warnings.push(
+      `The settings have ${kibibytes(bytes)}. On Linux, Pulumi fails with "argument list too long" above ${kibibytes(limits.settingsBytes)}.\n  fix: ${shrink}`,
+    );
+  }
+  if (Array.isArray(workers) && workers.length > limits.workersWarning) {
+    warnings.push(
+      `The cluster has ${workers.length} workers. kubeadm-ha was measured with up to ${limits.workersWarning}, and accepts ${limits.workers}.\n  fix: create several clusters, or give Pulumi the memory that docs/performance.md names`,
+    );
+  }
+  return warnings;
+}
+
+function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner));
+}

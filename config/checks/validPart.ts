@@ -1,0 +1,66 @@
+import type { z } from "zod";
+
+import type { Settings } from "./rules/rule";
+import { controlPlane, host, node } from "../schema/hosts";
+import { specSchema, type HostSpec } from "../schema/spec";
+import type { HostEntry, Role } from "../facts/topology";
+
+/** Takes the place of an invalid entry, so that its list keeps its length. */
+const placeholder = { name: "x", address: "192.0.2.1" };
+
+/** The lists of hosts: a setting itself, or its key `hosts`. */
+const lists: readonly {
+  readonly role: Role;
+  readonly setting: keyof Settings;
+  readonly key?: "hosts";
+  readonly entry: z.ZodType<HostSpec>;
+}[] = [
+  { role: "load-balancer", setting: "loadBalancer", key: "hosts", entry: host },
+  { role: "etcd", setting: "etcd", key: "hosts", entry: host },
+  { role: "control-plane", setting: "controlPlanes", entry: controlPlane },
+  { role: "worker", setting: "workers", entry: node },
+];
+
+/**
+ * The valid settings of a stack file that has invalid ones too, so that the rules can still check them. A list with an invalid entry
+ * counts as valid: a placeholder takes the entry's place.
+ */
+export function validPartOf(input: unknown): Partial<Settings> {
+  const values = isObject(input) ? { ...input } : {};
+  const hosts: HostEntry[] = [];
+  for (const { role, setting, key, entry } of lists) {
+    const value = values[setting];
+    const list = key === undefined ? value : isObject(value) ? value[key] : undefined;
+    if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, value))) continue;
+    const parsed = Array.from(list as unknown[], (one) => entry.safeParse(one));
+    const path = key === undefined ? setting : `${setting}.${key}`;
+    hosts.push(
+      ...parsed.flatMap(({ data }, i) =>
+        data ? [{ role, path: `${path}[${i}]`, host: data }] : [],
+      ),
+    );
+    const kept = Array.from(list as unknown[], (one, i) =>
+      parsed[i]?.success ? one : placeholder,
+    );
+    values[setting] = key === undefined ? kept : { ...(value as object), [key]: kept };
+  }
+  const valid = Object.entries(specSchema.shape).flatMap(([setting, schema]) => {
+    const parsed = schema.safeParse(values[setting]);
+    return parsed.success ? [[setting, parsed.data] as const] : [];
+  });
+  return { ...(Object.fromEntries(valid) as Partial<Settings>), hosts };
+}
+
+/** Whether a setting does not have this key, such as `hosts` with an existing load balancer. */
+function isUnknownKey(setting: keyof Settings, key: string, value: unknown): boolean {
+  const schema = (specSchema.shape as Record<string, z.ZodType>)[setting];
+  const issues = schema?.safeParse(value).error?.issues ?? [];
+  return issues.some(
+    (issue) =>
+      issue.code === "unrecognized_keys" && issue.path.length === 0 && issue.keys.includes(key),
+  );
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

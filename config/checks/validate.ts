@@ -1,0 +1,29 @@
+import { withReadFragments } from "../schema/fragments/fragments";
+import { ruleProblems } from "./rules/all";
+import { specSchema, type Spec } from "../schema/spec";
+import type { Problem } from "./problem";
+import { schemaMessage } from "./schemaMessages";
+import { schemaProblems } from "./schemaProblems";
+import { validPartOf } from "./validPart";
+
+/** The validated settings, or every problem found. */
+export type Validation =
+  | { readonly ok: true; readonly spec: Spec }
+  | { readonly ok: false; readonly problems: readonly Problem[] };
+
+/**
+ * Validates the settings of a stack file and reports all problems at once.
+ *
+ * @param settings those of the input that are valid.
+ */
+export function validate(input: unknown, settings = validPartOf(input)): Validation {
+  // `reportInput` adds the value to each issue, so a missing value can be told from one of the wrong type.
+  const parsed = specSchema.safeParse(input, { reportInput: true, error: schemaMessage });
+  const problems = [
+    ...(parsed.error?.issues ?? []).flatMap(schemaProblems),
+    ...ruleProblems(settings),
+  ];
+  return parsed.success && problems.length === 0
+    ? { ok: true, spec: withReadFragments(parsed.data) }
+    : { ok: false, problems };
+}

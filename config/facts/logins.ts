@@ -1,0 +1,106 @@
+import { findHostKeys, knownHostsName } from "../sources/knownHosts";
+import { readLocalFile, tooLarge, whyUnreadable } from "../sources/readLocalFile";
+import { shellPath } from "../sources/shellPath";
+import type { Settings } from "../checks/rules/rule";
+import type { HostSpec, Spec } from "../schema/spec";
+import { hostsOf } from "./topology";
+import type { Problem } from "../checks/problem";
+
+/** How to log in to a host by SSH. */
+export interface SshLogin {
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  /** The expected host key, such as `ssh-ed25519 AAAA…`; `undefined` if host keys are not checked. */
+  readonly hostKey: string | undefined;
+}
+
+/** The logins of all hosts, by name, and of the jump host. */
+export function loginsOf(spec: Spec): {
+  readonly logins: ReadonlyMap<string, SshLogin>;
+  readonly bastion: SshLogin | undefined;
+} {
+  const { ssh } = spec;
+  const keyOf = knownKeys(ssh, hostsOf(spec));
+  const bastion = bastionOf(ssh);
+  const login = (host: HostSpec): SshLogin => {
+    const server = sshServerOf(ssh, host);
+    const hostKey = host.ssh?.hostKey ?? keyOf(server);
+    return { ...server, user: host.ssh?.user ?? ssh.user, hostKey };
+  };
+  return {
+    logins: new Map(hostsOf(spec).map((host) => [host.name, login(host)])),
+    bastion: bastion && { ...bastion, hostKey: keyOf(bastion) },
+  };
+}
+
+/** Reports hosts whose host key is unknown, each with the command that gets the key. */
+export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Problem[] {
+  if (!ssh.checkHostKeys) return [];
+  // A file that is missing is like an empty one: the commands below create it.
+  const unreadable = whyUnreadable(ssh.knownHosts);
+  if (unreadable === tooLarge(ssh.knownHosts))
+    return [{ path: "ssh.knownHosts", message: unreadable }];
+  const keyOf = knownKeys(
+    ssh,
+    hosts.map(({ host }) => host),
+  );
+  // Machines that are lost or in maintenance are not contacted, so their keys may be missing.
+  const contacted = hosts.filter(
+    ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
+  );
+  const servers = [
+    ...(ssh.bastion === undefined ? [] : [["ssh.bastion", ssh.bastion, undefined] as const]),
+    ...contacted.map(({ path, host }) => [path, sshServerOf(ssh, host), bastionOf(ssh)] as const),
+  ];
+  return servers
+    .filter(([, server]) => keyOf(server) === undefined)
+    .map(([path, { host, port }, bastion]) => {
+      const command = `${keyScan({ host, port }, bastion)} >> ${shellPath(ssh.knownHosts)}`;
+      const message = `${ssh.knownHosts} has no ed25519 key for ${host} port ${port}; add it with \`${command}\`, and compare its fingerprint with the one on the machine's console`;
+      return { path, message };
+    });
+}
+
+/** How to log in to the jump host. */
+function bastionOf({
+  bastion,
+  user,
+}: Spec["ssh"]): Pick<SshLogin, "host" | "port" | "user"> | undefined {
+  return bastion && { host: bastion.host, port: bastion.port, user: bastion.user ?? user };
+}
+
+/**
+ * The command that prints a host's key.
+ *
+ * @param bastion the jump host on which the command runs, if only that one can reach the host.
+ */
+export function keyScan(
+  { host, port }: Pick<SshLogin, "host" | "port">,
+  bastion?: Pick<SshLogin, "host" | "port" | "user">,
+): string {
+  const onBastion =
+    bastion === undefined ? "" : `ssh -p ${bastion.port} ${bastion.user}@${bastion.host} `;
+  return `${onBastion}ssh-keyscan -t ed25519 -p ${port} ${host}`;
+}
+
+/** Where a host is reached by SSH. */
+export function sshServerOf(
+  ssh: Spec["ssh"],
+  { address, ssh: own }: HostSpec,
+): Pick<SshLogin, "host" | "port"> {
+  return { host: own?.host ?? address, port: own?.port ?? ssh.port };
+}
+
+/** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. It has none if host keys are not checked. */
+function knownKeys(
+  ssh: Spec["ssh"],
+  hosts: readonly HostSpec[],
+): (server: Pick<SshLogin, "host" | "port">) => string | undefined {
+  const text = ssh.checkHostKeys ? (readLocalFile(ssh.knownHosts) ?? "") : "";
+  const servers = hosts
+    .filter((host) => host.ssh?.hostKey === undefined)
+    .map((host) => sshServerOf(ssh, host));
+  const keys = findHostKeys(text, [...(ssh.bastion ? [ssh.bastion] : []), ...servers]);
+  return ({ host, port }) => keys.get(knownHostsName(host, port));
+}

@@ -1,0 +1,21 @@
+/** The port of the API server on every control plane. */
+export const apiServerPort = 6443;
+
+/** The port of nginx's health check on the loopback address of a load balancer host (components/loadBalancer/render/nginx.ts). */
+export const nginxHealthPort = 8405;
+
+/** The ports of an etcd member. Metrics are plain HTTP. */
+export const etcdPorts = { clients: 2379, peers: 2380, metrics: 2381 } as const;
+
+/** Where the other components serve their metrics. HAProxy's port is in the stack file. */
+export const metricsPorts = {
+  /** The exporter that the setting `monitoring` installs on every host. kube-prometheus-stack's exporter has 9100. */
+  host: 9110,
+  kubeProxy: 10249,
+  controllerManager: 10257,
+  scheduler: 10259,
+  kubelet: 10250,
+} as const;
+
+/** Where the kubelet and kube-proxy answer for their health, on every node. */
+export const nodeHealthPorts = [10248, 10256] as const;

@@ -1,0 +1,176 @@
+import { defaultEtcdVersion } from "./etcdReleases";
+import { etcdPorts } from "./ports";
+import type {
+  ExternalEtcdSpec,
+  HostSpec,
+  ManagedLoadBalancerSpec,
+  NodeSpec,
+  Spec,
+} from "../schema/spec";
+
+/** What a host is in the cluster. */
+export type Role = "load-balancer" | "etcd" | "control-plane" | "worker";
+
+/** Where clients reach the Kubernetes API. */
+export interface Endpoint {
+  /** DNS name or address. */
+  readonly host: string;
+  readonly port: number;
+}
+
+/**
+ * The cluster's control-plane endpoint. With an existing load balancer it is that one's; otherwise the setting `endpoint`, the
+ * virtual IP or the address of the only load balancer, in this order.
+ */
+export function endpointOf(
+  spec: Pick<Spec, "endpoint" | "loadBalancer" | "controlPlanes">,
+): Endpoint {
+  const { loadBalancer } = spec;
+  if (loadBalancer.kind === "existing")
+    return { host: loadBalancer.endpoint, port: loadBalancer.port };
+  const { port, virtualIp } = loadBalancer;
+  const [first] = loadBalancerHostsOf(spec);
+  const host = spec.endpoint ?? virtualIp ?? first?.address;
+  if (host === undefined) throw new Error("validation accepts no stack file without an endpoint");
+  return { host, port };
+}
+
+/** The endpoint as kubeadm and kubeconfigs have it: `host:port`. */
+export function endpointText(spec: Spec): string {
+  const { host, port } = endpointOf(spec);
+  return `${host}:${port}`;
+}
+
+/** The load balancer that the product installs; `undefined` with an existing one. */
+export function managedLoadBalancerOf({
+  loadBalancer,
+}: Pick<Spec, "loadBalancer">): ManagedLoadBalancerSpec | undefined {
+  return loadBalancer.kind === "existing" ? undefined : loadBalancer;
+}
+
+/** Whether the load balancer runs on the control planes. */
+export function loadBalancerOnControlPlanes(spec: Pick<Spec, "loadBalancer">): boolean {
+  return managedLoadBalancerOf(spec)?.onControlPlanes === true;
+}
+
+/** The load balancer that the product runs on hosts of a role; `undefined` where there is none. */
+export function loadBalancerOfRole(
+  role: Role,
+  spec: Pick<Spec, "loadBalancer">,
+): ManagedLoadBalancerSpec | undefined {
+  const runs =
+    role === "load-balancer" || (role === "control-plane" && loadBalancerOnControlPlanes(spec));
+  return runs ? managedLoadBalancerOf(spec) : undefined;
+}
+
+/** The hosts that run the load balancer: dedicated hosts or the control planes. */
+export function loadBalancerHostsOf(
+  spec: Pick<Spec, "loadBalancer" | "controlPlanes">,
+): readonly HostSpec[] {
+  return loadBalancerOnControlPlanes(spec) ? spec.controlPlanes : dedicatedLoadBalancersOf(spec);
+}
+
+/** The dedicated load balancer hosts. */
+export function dedicatedLoadBalancersOf(spec: Pick<Spec, "loadBalancer">): readonly HostSpec[] {
+  return managedLoadBalancerOf(spec)?.hosts ?? [];
+}
+
+/** The dedicated etcd hosts; none with stacked etcd. */
+export function etcdHostsOf({ etcd }: Pick<Spec, "etcd">): readonly HostSpec[] {
+  return etcd.topology === "external" ? etcd.hosts : [];
+}
+
+/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. */
+export function etcdMembersOf(spec: Pick<Spec, "etcd" | "controlPlanes">): readonly HostSpec[] {
+  return spec.etcd.topology === "external" ? spec.etcd.hosts : spec.controlPlanes;
+}
+
+/** Whether hosts of a role are nodes of Kubernetes. */
+export function isKubernetesNode(role: Role): boolean {
+  return role === "control-plane" || role === "worker";
+}
+
+/** Whether hosts of a role have an etcd member. */
+export function hasEtcd(role: Role, { etcd }: Pick<Spec, "etcd">): boolean {
+  return role === (etcd.topology === "external" ? "etcd" : "control-plane");
+}
+
+/** How many of an etcd's members must work. */
+export function majorityOf(members: number): number {
+  return Math.floor(members / 2) + 1;
+}
+
+/** The client URLs of an external etcd, sorted: API servers restart when the list changes, but not for another order in the stack file. */
+export function etcdEndpointsOf({ hosts }: Pick<ExternalEtcdSpec, "hosts">): readonly string[] {
+  return hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
+}
+
+/** The files on control planes with which the API servers log in to an external etcd, by kubeadm's keys. */
+export const externalEtcdFiles = {
+  caFile: "/etc/kubernetes/pki/etcd/ca.crt",
+  certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+  keyFile: "/etc/kubernetes/pki/apiserver-etcd-client.key",
+} as const;
+
+/** The version of an external etcd: the stack file's, or the default for its Kubernetes version. */
+export function etcdVersionOf(
+  { kubernetes }: Pick<Spec, "kubernetes">,
+  { version }: Pick<ExternalEtcdSpec, "version">,
+): string {
+  return version ?? defaultEtcdVersion(kubernetes.version);
+}
+
+/** All Kubernetes nodes, control planes first. */
+export function nodesOf(spec: Spec): readonly NodeSpec[] {
+  return [...spec.controlPlanes, ...spec.workers];
+}
+
+/** The first control plane that is not in maintenance. Steps for the whole cluster run on it, such as `kubeadm init`. */
+export function firstControlPlaneOf(spec: Spec): NodeSpec {
+  const first = spec.controlPlanes.find(({ maintenance }) => !maintenance);
+  if (first === undefined)
+    throw new Error("validation accepts no stack file without an active control plane");
+  return first;
+}
+
+/**
+ * Names and addresses for the API servers' certificates, in addition to kubeadm's: the endpoint, the virtual IP and every load
+ * balancer.
+ */
+export function certificateNamesOf(spec: Spec): readonly string[] {
+  const loadBalancers = loadBalancerHostsOf(spec).flatMap(({ name, address }) => [name, address]);
+  const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
+  return [
+    ...new Set([
+      endpointOf(spec).host,
+      ...(virtualIp === undefined ? [] : [virtualIp]),
+      ...loadBalancers,
+      "127.0.0.1",
+    ]),
+  ];
+}
+
+/** A host as the stack file has it. */
+export interface HostEntry {
+  readonly role: Role;
+  /** Where it is in the stack file, such as `controlPlanes[1]`. */
+  readonly path: string;
+  readonly host: HostSpec;
+}
+
+/** All hosts with their roles: load balancers and etcd hosts first, then the nodes. */
+export function hostEntriesOf(spec: Spec): readonly HostEntry[] {
+  const under = (path: string, role: Role, hosts: readonly HostSpec[]): HostEntry[] =>
+    hosts.map((host, i) => ({ role, path: `${path}[${i}]`, host }));
+  return [
+    ...under("loadBalancer.hosts", "load-balancer", dedicatedLoadBalancersOf(spec)),
+    ...under("etcd.hosts", "etcd", etcdHostsOf(spec)),
+    ...under("controlPlanes", "control-plane", spec.controlPlanes),
+    ...under("workers", "worker", spec.workers),
+  ];
+}
+
+/** All hosts, in the order of {@link hostEntriesOf}. */
+export function hostsOf(spec: Spec): readonly HostSpec[] {
+  return hostEntriesOf(spec).map(({ host }) => host);
+}

@@ -1,0 +1,87 @@
+import type { Spec } from "../spec";
+import type { Problem } from "../../checks/problem";
+import { kubeadmApi } from "../../facts/versions";
+import type { Fragment } from "./keyTable";
+import { readFragment, withoutIndexes } from "./readFragment";
+import { secondsOf } from "./scalars";
+import { valueAt, without, type Tree } from "./tree";
+
+/** Settings as their programs read them, and what they would not understand. */
+interface Read<T> {
+  readonly settings: T;
+  readonly problems: readonly Problem[];
+}
+
+/** What the product decides. A fragment may repeat it (config/checks/rules/decidedSettings.ts), which changes nothing. */
+const decided = [
+  ...["cluster", "kubelet", "kubeProxy"].flatMap((one) => [`${one}.apiVersion`, `${one}.kind`]),
+  ...["clusterName", "kubernetesVersion", "controlPlaneEndpoint", "certificateValidityPeriod"]
+    .concat("networking.podSubnet", "networking.serviceSubnet", "networking.dnsDomain")
+    .concat("certificatesDir", "etcd.external", "etcd.local.dataDir")
+    .map((path) => `cluster.${path}`),
+  ...["kubelet.cgroupDriver", "kubelet.staticPodPath"],
+];
+
+/**
+ * Whether a setting has the value that `kubeadm config print init-defaults` prints in place of the cluster's own. Such a value stays in
+ * the settings, so that the user gets a warning, and is not rendered.
+ */
+export function isPlaceholder(kubernetes: Spec["kubernetes"], path: string): boolean {
+  const placeholders: Tree = {
+    "cluster.clusterName": "kubernetes",
+    "cluster.kubernetesVersion": kubernetes.version.replace(/\d+$/, "0"),
+  };
+  return path in placeholders && valueAt(kubernetes, path) === placeholders[path];
+}
+
+/** Reads the parts of the configurations of kubeadm, the kubelet and kube-proxy. */
+export function readKubernetes(kubernetes: Spec["kubernetes"]): Read<Spec["kubernetes"]> {
+  const { version, allowUnknownKeys } = kubernetes;
+  const timeout = "cluster.apiServer.timeoutForControlPlane";
+  const dropped = [
+    ...decided.filter((path) => !isPlaceholder(kubernetes, path)),
+    // v1beta3 files have it. v1beta4 has no such key, and waits as long.
+    ...(kubeadmApi(version) === "v1beta4" && secondsOf(valueAt(kubernetes, timeout)) === 240
+      ? [timeout]
+      : []),
+  ];
+  const rest = dropped.reduce<Tree>(without, kubernetes);
+  const { read, problems } = reader(version, allowUnknownKeys);
+  const own = (fragment: Fragment): Tree => read(fragment, (rest[fragment] ?? {}) as Tree);
+  const cluster = own("cluster");
+  const settings = {
+    ...kubernetes,
+    // Whatever it had is dropped or refused by now.
+    cluster: without(cluster, "networking"),
+    kubelet: own("kubelet"),
+    kubeProxy: own("kubeProxy"),
+  };
+  return { settings, problems };
+}
+
+/** Reads the part of containerd's configuration. */
+export function readContainerd(containerd: Spec["containerd"]): Read<Spec["containerd"]> {
+  // No key of containerd depends on the version of Kubernetes.
+  const { read, problems } = reader("1.0.0", containerd.allowUnknownKeys);
+  const settings = { ...containerd, settings: read("containerd", containerd.settings) };
+  return { settings, problems };
+}
+
+/** Valid settings, with all fragments as their programs read them. */
+export function withReadFragments(spec: Spec): Spec {
+  return {
+    ...spec,
+    kubernetes: readKubernetes(spec.kubernetes).settings,
+    containerd: readContainerd(spec.containerd).settings,
+  };
+}
+
+function reader(
+  version: string,
+  allowed: readonly string[] = [],
+): { read: (fragment: Fragment, input: Tree) => Tree; problems: readonly Problem[] } {
+  const problems: Problem[] = [];
+  const report = (path: string, message: string): void => void problems.push({ path, message });
+  const context = { version, allowed: allowed.map(withoutIndexes), report };
+  return { read: (fragment, input) => readFragment(fragment, input, context), problems };
+}

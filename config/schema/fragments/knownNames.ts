@@ -1,0 +1,57 @@
+import { minor as minorOf } from "semver";
+
+import { nearestKey } from "../../checks/nearestKey";
+import { supportedMinors } from "../../facts/versions";
+import names from "./names.json";
+
+/** A program with arguments, or the feature gates that Kubernetes' components share. */
+export type NameList = Exclude<keyof typeof names, "$comment">;
+
+/** The first and the last minor version of Kubernetes that have a key or a name. */
+export type Minors = readonly [first: number, last: number];
+
+/** The versions in a line of the generated tables. Without them, all versions have it. */
+export function minorsOf(words: readonly string[]): Minors {
+  const [first = 0, last = Infinity] = words.filter(Boolean).map(Number);
+  return [first, last];
+}
+
+/** Why a version cannot use something; `undefined` if it can. An unsupported version counts as the nearest supported one. */
+export function versionProblem([first, last]: Minors, version: string): string | undefined {
+  const { lowest, highest } = supportedMinors;
+  const minor = Math.min(Math.max(minorOf(version), lowest), highest);
+  if (first <= minor && minor <= last) return undefined;
+  const when = minor < first ? `from 1.${first} on` : `up to 1.${last}`;
+  return `only ${when}, and not in ${version}; remove it`;
+}
+
+/**
+ * Why a program would not start with an argument or a feature gate; `undefined` if it knows the name.
+ *
+ * @param path what `kubernetes.allowUnknownKeys` must have to pass the name on unchecked.
+ */
+export function nameProblem(
+  list: NameList,
+  name: string,
+  path: string,
+  { version, allowed }: { readonly version: string; readonly allowed: readonly string[] },
+): string | undefined {
+  if (allowed.includes(path)) return undefined;
+  const known: Readonly<Record<string, string>> = names[list];
+  const problemOf = (one: string): string | undefined =>
+    versionProblem(minorsOf(known[one]?.split(" ") ?? []), version);
+  // Kubernetes' components read an underscore in an argument's name as a dash.
+  const plain = list === "etcd" || list === "featureGates" ? name : name.replaceAll("_", "-");
+  if (Object.hasOwn(known, plain)) {
+    const problem = problemOf(plain);
+    return problem && `Kubernetes has this ${problem}`;
+  }
+  const nearest = nearestKey(
+    name,
+    Object.keys(known).filter((one) => problemOf(one) === undefined),
+  );
+  const advice = nearest
+    ? `did you mean ${nearest}?`
+    : `if your version has it, add its path to kubernetes.allowUnknownKeys`;
+  return `unknown ${list === "featureGates" ? "feature gate" : "argument"}; ${advice}`;
+}

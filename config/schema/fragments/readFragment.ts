@@ -1,0 +1,163 @@
+import { nearestKey } from "../../checks/nearestKey";
+import { kubeadmApi } from "../../facts/versions";
+import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
+import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
+import { versionProblem } from "./knownNames";
+import { readArguments, type Report } from "./readArguments";
+import { commaAdvice, readScalar, readText, wrong, type Reading } from "./scalars";
+import { isTree, type Tree } from "./tree";
+
+/** What the reading of a fragment depends on, and where its problems go. */
+export interface Context {
+  /** The version of Kubernetes. */
+  readonly version: string;
+  /** The paths that are passed on unchecked, without the indexes of lists. */
+  readonly allowed: readonly string[];
+  readonly report: Report;
+}
+
+/** What config.toml has outside the CRI plugin's section. */
+const containerdTopLevel = [
+  ...["version", "root", "state", "temp", "oom_score", "imports", "plugins", "proxy_plugins"],
+  ...["disabled_plugins", "required_plugins", "grpc", "ttrpc", "debug", "metrics", "cgroup"],
+  ...["timeouts", "stream_processors"],
+];
+
+/**
+ * Checks a part of another program's configuration against that program's keys, and returns it as the program reads it. What was
+ * already in that form stays as it is, with the order of its keys: a change of the text would restart the program.
+ */
+export function readFragment(fragment: Fragment, input: Tree, context: Context): Tree {
+  const table = keyTable(fragment);
+  return readObject(input, table, table.path, context);
+}
+
+function read(input: unknown, key: Key, path: string, context: Context): unknown {
+  const result = (reading: Reading): unknown => valueOf(reading, path, context);
+  if (key.type === "arguments") {
+    return readArguments(input, path, kubeadmApi(context.version), context.report);
+  }
+  if (key.type === "list") {
+    return Array.isArray(input)
+      ? readList(input, key, path, context)
+      : result(wrong("a list", input));
+  }
+  if (key.type === "object" || key.type === "map") {
+    if (!isTree(input)) return result(wrong("a map", input));
+    return (key.children.has("*") ? readMap : readObject)(input, key, path, context);
+  }
+  const isDuration = durations.includes(key.path) && input !== "" && !isAllowed(path, context);
+  const value = result(readScalar(isDuration ? "duration" : key.type, input));
+  const values = choices[key.path];
+  if (typeof value !== "string" || value === "" || (values?.includes(value) ?? true)) return value;
+  if (isAllowed(path, context)) return value;
+  return result({ problem: `must be one of ${values?.join(", ")}` });
+}
+
+function readObject(input: Tree, key: Key, path: string, context: Context): Tree {
+  const exists = ({ minors }: Key): boolean => !versionProblem(minors, context.version);
+  const entries = Object.entries(input).flatMap(([name, value]): [string, unknown][] => {
+    const [child, inner] = [key.children.get(name), `${path}.${name}`];
+    if (child !== undefined && exists(child)) {
+      // Without a value, a key is removed from the generated settings.
+      if (value === null) return [[name, value]];
+      const isRunc = name === "options" && isRuncRuntime(input, key, path);
+      return [[name, read(value, isRunc ? runcOptionsKey : child, inner, context)]];
+    }
+    if (isAllowed(inner, context)) return [[name, value]];
+    if (child === undefined) {
+      const known = [...key.children].filter(([, one]) => exists(one)).map(([one]) => one);
+      context.report(inner, unknownKey(name, value, known, path));
+    } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
+      context.report(inner, `Kubernetes has this ${versionProblem(child.minors, context.version)}`);
+    }
+    return [];
+  });
+  return Object.fromEntries(entries);
+}
+
+function readList(input: readonly unknown[], key: Key, path: string, context: Context): unknown[] {
+  const required = requiredKeys[key.path.slice(key.path.lastIndexOf(".") + 1)] ?? [];
+  return input.map((item, i) => {
+    const inner = `${path}[${i}]`;
+    if (item === null) return valueOf({ problem: "is empty; remove the item" }, inner, context);
+    for (const name of required) {
+      if (isTree(item) && (item[name] ?? "") === "")
+        context.report(`${inner}.${name}`, "is missing");
+    }
+    return read(item, entryOf(key), inner, context);
+  });
+}
+
+function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
+  const [entry, limits] = [entryOf(key), limitedMaps[key.path]];
+  const readEntry = (name: string, value: unknown, inner: string): unknown => {
+    if (limits && !limits.keys.includes(name) && !isAllowed(inner, context)) {
+      return valueOf({ problem: unknownKey(name, value, limits.keys, path) }, inner, context);
+    }
+    if (value === null && ["object", "any"].includes(entry.type)) return value;
+    if (entry.type !== "text") return read(value, entry, inner, context);
+    const text = valueOf(readText(value), inner, context);
+    const [wanted, isRight] = limits?.values ?? [];
+    if (typeof text !== "string" || (isRight?.(text) ?? true)) return text;
+    return valueOf({ problem: `must be ${wanted}` }, inner, context);
+  };
+  return Object.fromEntries(
+    Object.entries(input).map(([name, value]) => [name, readEntry(name, value, `${path}.${name}`)]),
+  );
+}
+
+function unknownKey(name: string, value: unknown, known: readonly string[], path: string): string {
+  if (path === "containerd.settings" && containerdTopLevel.includes(name)) {
+    return "has no effect here: containerd.settings is only the CRI plugin's section of config.toml; put other settings into a file in /etc/containerd/conf.d/ on the nodes";
+  }
+  const [place, ...otherPlaces] = placesOf(name);
+  const nearest = nearestKey(name, known);
+  if (place && otherPlaces.length === 0 && nearest?.toLowerCase() !== name.toLowerCase()) {
+    return `unknown key; it belongs in ${place}`;
+  }
+  if (nearest !== undefined && (value !== null || name.length > 3)) {
+    return `unknown key; did you mean ${nearest}?`;
+  }
+  if (value === null) return `unknown key; ${commaAdvice}`;
+  const list = known.length <= 10 ? `known keys: ${known.join(", ")}; ` : "";
+  const setting = `${path.slice(0, path.indexOf("."))}.allowUnknownKeys`;
+  return `unknown key; ${list}if your version has it, add its path to ${setting}`;
+}
+
+const leaf = (type: string): Key => ({
+  path: "",
+  type,
+  minors: [0, Infinity],
+  children: new Map(),
+});
+
+const runcOptionsKey: Key = {
+  ...leaf("object"),
+  children: new Map(Object.entries(runcOptions).map(([name, type]) => [name, leaf(type)])),
+};
+
+function isRuncRuntime(runtime: Tree, key: Key, path: string): boolean {
+  const runc = "io.containerd.runc.v2";
+  const type = runtime["runtime_type"] ?? (path.endsWith(".runtimes.runc") && runc);
+  return key.path.endsWith(".runtimes.*") && type === runc;
+}
+
+function entryOf(key: Key): Key {
+  return key.children.get("*") ?? leaf("any");
+}
+
+function isAllowed(path: string, { allowed }: Context): boolean {
+  return allowed.includes(withoutIndexes(path));
+}
+
+/** A path that stands for all entries of its lists. */
+export function withoutIndexes(path: string): string {
+  return path.replace(/\[\d+\]/g, "");
+}
+
+function valueOf(reading: Reading, path: string, { report }: Context): unknown {
+  if ("value" in reading) return reading.value;
+  report(path, reading.problem);
+  return undefined;
+}

@@ -1,0 +1,105 @@
+import { z } from "zod";
+
+import { backup, restore } from "./backup";
+import { etcd } from "./etcd";
+import { controlPlane, type host, node } from "./hosts";
+import { containerd, kubernetes } from "./kubernetes";
+import { loadBalancer } from "./loadBalancer";
+import { mirror } from "./mirror";
+import { monitoring } from "./monitoring";
+import { network } from "./network";
+import { ssh } from "./ssh";
+import { dnsLabel, hostOrAddress } from "./values";
+
+/**
+ * All settings of a stack file. The types, the validation and the reference documentation are all derived from this schema.
+ */
+export const specSchema = z.strictObject({
+  name: dnsLabel
+    .optional()
+    .describe(
+      "Name of the cluster. Default: the name of the Pulumi stack. It cannot change in a running cluster.",
+    )
+    .meta({ examples: ["prod"] }),
+  protect: z
+    .boolean()
+    .default(false)
+    .describe(
+      "Protect the cluster from accidental deletion. `pulumi destroy` then fails until you set this to `false` and run `pulumi up`.",
+    )
+    .meta({ examples: [true] }),
+  kubernetes: kubernetes.describe("Kubernetes and the configuration of its components."),
+  containerd: containerd.describe("The container runtime of the nodes."),
+  endpoint: hostOrAddress
+    .optional()
+    .describe(
+      "DNS name or address of the Kubernetes API. Default: the virtual IP, or the address of the only load balancer. It cannot change in a running cluster.",
+    )
+    .meta({ examples: ["api.example.com"] }),
+  ssh: ssh.describe("How Pulumi logs in to the hosts."),
+  loadBalancer: loadBalancer.describe("The load balancer in front of the API servers."),
+  etcd: etcd.describe("Where etcd runs: on the control planes or on dedicated hosts."),
+  backup: backup.describe(
+    "Snapshots of etcd. The rest of a backup is Pulumi's state and this file.",
+  ),
+  restore: restore
+    .optional()
+    .describe(
+      "Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section afterwards.",
+    )
+    .meta({ examples: [{ from: "latest", reason: "2027-03-01 all control planes lost" }] }),
+  monitoring: monitoring
+    .optional()
+    .describe(
+      "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
+    )
+    .meta({ examples: [{ scrapers: ["192.168.1.40"] }] }),
+  controlPlanes: z
+    .array(controlPlane)
+    .min(1)
+    .max(7)
+    .describe(
+      "The control planes: 1, 3, 5 or 7 with stacked etcd, 1 to 7 with external etcd. `kubeadm init` runs on the first one.",
+    )
+    .meta({ examples: [[{ name: "cp1", address: "192.168.1.11" }]] }),
+  workers: z
+    .array(node)
+    .default([])
+    .describe(
+      "The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned.",
+    )
+    .meta({ examples: [[{ name: "w1", address: "192.168.1.21" }]] }),
+  network: network.describe("The cluster's networks."),
+  mirror: mirror
+    .prefault({})
+    .describe("Where packages, images and release archives come from, if not from upstream."),
+  loginUserKubeconfig: z
+    .boolean()
+    .default(true)
+    .describe(
+      "Write a kubeconfig with administrator rights to `~/.kube/config` of the login user on every control plane. An existing file that contains other clusters is not changed.",
+    ),
+});
+
+/** A stack file as the user writes it, without defaults. */
+export type SpecInput = z.input<typeof specSchema>;
+/** The validated settings with all defaults applied. */
+export type Spec = z.output<typeof specSchema>;
+/** Settings with the cluster's name: if the stack file has none, it is that of the Pulumi stack. */
+export type NamedSpec = Spec & { readonly name: string };
+/** What the entries of all hosts have in common. */
+export type HostSpec = z.output<typeof host>;
+/** How other hosts know a host. */
+export type HostAddress = Pick<HostSpec, "name" | "address">;
+/** A control plane or a worker. */
+export type NodeSpec = z.output<typeof node>;
+/** The pod network. */
+export type CniSpec = Spec["network"]["cni"];
+/** Where packages and images come from, if not from upstream. */
+export type MirrorSpec = Spec["mirror"];
+/** A load balancer that the product installs: any kind but `existing`. */
+export type ManagedLoadBalancerSpec = Extract<Spec["loadBalancer"], { readonly hosts: unknown }>;
+/** etcd on dedicated hosts. */
+export type ExternalEtcdSpec = Extract<Spec["etcd"], { readonly topology: "external" }>;
+/** Whether etcd runs on the control planes or on dedicated hosts. */
+export type EtcdTopology = Spec["etcd"]["topology"];

@@ -1,0 +1,73 @@
+import type { Spec } from "../schema/spec";
+import type { Problem } from "../checks/problem";
+
+/** Environment variables for restic, by name. All values are secret. */
+export type BackupCredentials = Readonly<Record<string, string>>;
+
+/** `NAME=`, a value in quotes if there is one, and the rest of its last line; or any other line. */
+const entry =
+  /^(?:[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=(?:[ \t]*(["'`])([^]*?)\2)?)?(.*)$/gm;
+
+/** Node's `parseEnv` does not do: it silently ends a value at a `#` or at an inner quote, and skips what it cannot read. */
+function read(secret = ""): { credentials: BackupCredentials; mistakes: string[] } {
+  const text = secret.replace(/^\uFEFF|\r/g, "");
+  const values = new Map<string, string>();
+  const mistakes: string[] = [];
+  for (const { 1: name, 3: quoted, 2: quote, 4: rest = "", index } of text.matchAll(entry)) {
+    const isComment = /^\s*(#|$)/.test(rest);
+    if (name === undefined) {
+      if (isComment || mistakes.length > 0) continue;
+      const line = text.slice(0, index).split("\n").length;
+      mistakes.push(`line ${line} is not NAME=value; put a value of several lines in quotes`);
+    } else if (quoted === undefined) {
+      values.set(name, rest.replace(/[ \t]#.*/, "").trim());
+    } else {
+      // Keys are often written on one line. A password is what the user has saved.
+      const hasEscapes = quote === '"' && name !== "RESTIC_PASSWORD";
+      values.set(name, hasEscapes ? quoted.replaceAll("\\n", "\n") : quoted);
+      if (isComment) continue;
+      mistakes.push(
+        `${name} goes on after its closing quote; put it in another kind of quotes (", ' or \`), but if backups have worked with this line, keep only the part before that quote: the rest was never used`,
+      );
+    }
+  }
+  return { credentials: Object.fromEntries(values), mistakes };
+}
+
+/**
+ * Reads the secret `backupCredentials`: lines `NAME=value`, as in a .env file. A `#` only begins a comment at the start of a line,
+ * after a space, or after a closing quote. The names are restic's own, such as RESTIC_PASSWORD and AWS_ACCESS_KEY_ID;
+ * SFTP_PRIVATE_KEY is the SSH key for an SFTP server.
+ */
+export function parseBackupCredentials(text: string | undefined): BackupCredentials {
+  return read(text).credentials;
+}
+
+/** Reports what a backup repository needs and the stack does not have. No message contains a value of the secret. */
+export function backupCredentialsProblems(
+  { repository, enabled }: Spec["backup"],
+  text: string | undefined,
+): Problem[] {
+  if (!enabled) return [];
+  const path = "backup.repository";
+  const { credentials, mistakes } = read(text);
+  const named = credentials["RESTIC_REPOSITORY"];
+  if (named !== undefined && named !== repository) {
+    const message =
+      "RESTIC_REPOSITORY in the secret backupCredentials has no effect; name the repository here, and remove that line";
+    return [{ path, message }];
+  }
+  if (repository === undefined) return [];
+  const needed = [
+    "RESTIC_PASSWORD",
+    ...(repository.startsWith("sftp:") ? ["SFTP_PRIVATE_KEY"] : []),
+  ];
+  const missing = needed.filter((name) => !credentials[name]);
+  if (missing.length === 0 && mistakes.length === 0) return [];
+  const what =
+    mistakes.length > 0
+      ? `in the secret backupCredentials, ${mistakes.join("; ")}`
+      : `needs ${missing.join(" and ")} in the secret backupCredentials`;
+  const message = `${what}; write a file with lines such as RESTIC_PASSWORD="…", and run \`pulumi config set --secret backupCredentials < FILE\``;
+  return [{ path, message }];
+}

@@ -1,0 +1,56 @@
+import { fileTexts } from "../schema/values";
+import type { Spec } from "../schema/spec";
+import type { Problem } from "../checks/problem";
+
+/** The folder on control planes that has these files. Settings of Kubernetes' components name them with it. */
+export const controlPlaneFilesPath = "/etc/kubernetes/files";
+
+/** The contents of files on the control planes, by name. */
+export type ControlPlaneFiles = Readonly<Record<string, string>>;
+
+/** Reads the secret `secretFiles`, such as a configuration with encryption keys. Without it, or if it is invalid, there are no secret files. */
+export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
+  return fileTexts.safeParse(parseObject(text)).data ?? {};
+}
+
+/**
+ * Reports a secret that is not a set of files, and settings that name a file which does not exist. No message contains a value of the
+ * secret.
+ */
+export function controlPlaneFilesProblems(
+  { files, cluster }: Pick<Spec["kubernetes"], "files" | "cluster">,
+  text: string | undefined,
+): Problem[] {
+  const add = `pulumi config set --secret --path 'secretFiles["NAME"]' < FILE`;
+  const { data: secret } = fileTexts.safeParse(parseObject(text));
+  if (secret === undefined) {
+    const message = `must have a text for each file name; remove it with \`pulumi config rm secretFiles\`, and add each file with \`${add}\``;
+    return [{ path: "secretFiles", message }];
+  }
+  const known = new Set([...Object.keys(files), ...Object.keys(secret)]);
+  const twice = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
+  const used = JSON.stringify(cluster).matchAll(
+    new RegExp(`${controlPlaneFilesPath}/([\\w.-]+)`, "g"),
+  );
+  const missing = new Set(
+    [...used].map(([, name = ""]) => name).filter((name) => !known.has(name)),
+  );
+  return [
+    ...twice.map((name) => ({
+      path: `kubernetes.files.${name}`,
+      message: `the secret secretFiles has a file with this name, too; remove one of them`,
+    })),
+    ...[...missing].map((name) => ({
+      path: "kubernetes.cluster",
+      message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with \`${add}\``,
+    })),
+  ];
+}
+
+function parseObject(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? "{}");
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,53 @@
+import { closeSync, openSync, readSync } from "node:fs";
+import { homedir } from "node:os";
+import { resolve } from "node:path";
+
+import { limits } from "../facts/limits";
+
+/** The text of a file on the machine that runs Pulumi; `undefined` if it cannot be read: see {@link whyUnreadable}. */
+export function readLocalFile(file: string): string | undefined {
+  const bytes = bytesOf(file);
+  if (typeof bytes === "string") return undefined;
+  // Windows' editors and PowerShell's `>` write a byte order mark, and the latter UTF-16. TextDecoder drops the mark.
+  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
+  return new TextDecoder(isUtf16 ? "utf-16le" : "utf-8").decode(bytes);
+}
+
+/** The message about a file that {@link readLocalFile} cannot read; `undefined` if it can. */
+export function whyUnreadable(file: string): string | undefined {
+  const bytes = bytesOf(file);
+  if (bytes === "unreadable") return `cannot read the file ${file}`;
+  return bytes === "too large" ? tooLarge(file) : undefined;
+}
+
+/** The message about a file above the limit. */
+export function tooLarge(file: string): string {
+  return `${file} has more than ${limits.fileBytes / 1024 ** 2} MiB; check that it is the right file`;
+}
+
+/** The absolute path of a file that the stack file names. A leading `~/` is the home directory. */
+export function absolutePath(file: string): string {
+  return resolve(file.replace(/^~(?=\/)/, homedir()));
+}
+
+/** It stops at the limit, because the size of a pipe or a device is not known before. */
+function bytesOf(file: string): Buffer | "unreadable" | "too large" {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(absolutePath(file), "r");
+    const chunks: Buffer[] = [];
+    for (let size = 0; size <= limits.fileBytes;) {
+      const chunk = Buffer.allocUnsafe(64 * 1024);
+      const length = readSync(descriptor, chunk);
+      if (length === 0) return Buffer.concat(chunks);
+      chunks.push(chunk.subarray(0, length));
+      size += length;
+    }
+    return "too large";
+  } catch {
+    // It does not exist, is a directory, or its permissions are wrong. The user gets a message with its name.
+    return "unreadable";
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}

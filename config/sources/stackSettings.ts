@@ -1,0 +1,84 @@
+import { backupCredentialsProblems } from "./backupCredentials";
+import { controlPlaneFilesProblems } from "./controlPlaneFiles";
+import { secrecyProblems } from "../checks/secrecyProblems";
+import { localFileProblems } from "../checks/localFileProblems";
+import { loginsOf, type SshLogin } from "../facts/logins";
+import { separateLostHosts } from "../facts/lostHosts";
+import { dnsLabel } from "../schema/values";
+import type { NamedSpec } from "../schema/spec";
+import type { StackFile } from "./stackFile";
+import type { HostEntry } from "../facts/topology";
+import { validate } from "../checks/validate";
+import { withEmptySections } from "../checks/emptySections";
+import { layoutProblems } from "../checks/layoutProblems";
+import type { Problem } from "../checks/problem";
+import { sizeProblems } from "../checks/sizeProblems";
+import { sortProblems } from "../checks/sortProblems";
+import { validPartOf } from "../checks/validPart";
+
+/** The validated settings of a cluster. They do not need Pulumi's library, which takes a second to load. */
+export interface StackSettings {
+  /** The settings with all defaults applied, without the hosts in {@link lostHosts}. */
+  readonly spec: NamedSpec;
+  /** Permanently lost machines that are still in the stack file. */
+  readonly lostHosts: readonly HostEntry[];
+  /** How to log in to each host, by host name. */
+  readonly logins: ReadonlyMap<string, SshLogin>;
+  /** How to log in to the jump host; `undefined` if there is none. */
+  readonly bastion: SshLogin | undefined;
+}
+
+/** A stack file with problems. The message has each of them with its path. */
+export class InvalidStackFile extends Error {}
+
+/**
+ * Validates a stack file and the local files that it names.
+ *
+ * @throws InvalidStackFile
+ */
+export function resolveSettings(file: StackFile): StackSettings {
+  const { fileName, defaultName, sshPrivateKey } = file;
+  const tooLarge = sizeProblems(file);
+  if (tooLarge.length > 0) throw invalid(fileName, tooLarge);
+  const misplaced = file.text === undefined ? [] : layoutProblems(file.text);
+  const values = withEmptySections(file.values);
+  const settings = validPartOf(values);
+  const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
+  const found = validation.ok ? [] : validation.problems;
+  const { backup, kubernetes } = settings;
+  const problems = [
+    ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
+    ...misplaced,
+    // A setting that is in the wrong place is not reported as missing, too.
+    ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
+    ...localFileProblems(settings, sshPrivateKey).filter(({ path }) => !dependsOn(path, found)),
+    ...secrecyProblems(file),
+    ...(backup === undefined ? [] : backupCredentialsProblems(backup, file.backupCredentials)),
+    ...(kubernetes === undefined ? [] : controlPlaneFilesProblems(kubernetes, file.secretFiles)),
+  ];
+  if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);
+  const { spec } = validation;
+  return { ...separateLostHosts({ ...spec, name: spec.name ?? defaultName }), ...loginsOf(spec) };
+}
+
+/** The cluster's default name is the stack's. Pulumi accepts names that Kubernetes does not. */
+function defaultNameProblems(name: string): Problem[] {
+  if (dnsLabel.safeParse(name).success) return [];
+  const message = `the stack's name ${name} is not a valid DNS label; set another name for the cluster here: lowercase letters, digits and dashes, at most 63 characters, with a letter or digit at both ends`;
+  return [{ path: "name", message }];
+}
+
+/** Whether a problem with a local file may change or disappear when other problems are fixed. */
+function dependsOn(path: string, others: readonly Problem[]): boolean {
+  // The versions decide which checksums are needed.
+  const decisive = path === "etcd.checksumsFile" ? ["etcd.version", "kubernetes.version"] : [];
+  return others.some((other) => other.path.startsWith(`${path}.`) || decisive.includes(other.path));
+}
+
+function invalid(fileName: string, problems: readonly Problem[]): InvalidStackFile {
+  const lines = sortProblems(problems).map(({ path, message }) => `  ${path}: ${message}`);
+  const count = problems.length === 1 ? "a problem" : `${problems.length} problems`;
+  return new InvalidStackFile(
+    `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`,
+  );
+}

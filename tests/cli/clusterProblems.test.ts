@@ -1,0 +1,26 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { clusterProblems, lastingProblems, runbookOf } from "../../cli/clusterProblems";
+
+const root = join(__dirname, "..", "..");
+const [, ...sections] = readFileSync(join(root, "docs/runbooks.md"), "utf8").split(/^## /m);
+
+it("docs/runbooks.md has a section for each problem, which begins with its meaning", () => {
+  const found = sections.map((text) => text.split("\n\n").slice(0, 2));
+  expect(found).toEqual([...Object.entries(clusterProblems), ...Object.entries(lastingProblems)]);
+});
+
+it("each section says what users notice, where to look, and how to fix it", () => {
+  for (const text of sections) {
+    const parts = [...text.matchAll(/^- \*\*(.*?):\*\* /gm)].map(([, part]) => part);
+    expect([text.split("\n")[0], parts]).toEqual([
+      expect.anything(),
+      ["Users notice", "Look", "Fix"],
+    ]);
+  }
+});
+
+it("the link to a section is the one that Markdown gives its heading", () => {
+  expect(runbookOf("EtcdMemberDown")).toBe("docs/runbooks.md#etcdmemberdown");
+});

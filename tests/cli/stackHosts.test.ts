@@ -1,0 +1,103 @@
+// jest is used as a global, because only then its mocks are moved above the imports.
+import { spawn } from "node:child_process";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { Failure } from "../../cli/failure";
+import { groupsOf, StackHosts } from "../../cli/stackHosts";
+import type { Stack } from "../../cli/stack";
+
+jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
+const { spawn: start, execFileSync } =
+  jest.requireActual<typeof import("node:child_process")>("child_process");
+
+const login = { host: "192.168.1.21", port: 22, user: "admin", hostKey: "ssh-ed25519 AAAA" };
+const other = { ...login, host: "192.168.1.22", port: 2222 };
+const logins = new Map([
+  ["cp1", login],
+  ["cp2", other],
+]);
+const settings = { logins, spec: { ssh: { agent: true } } };
+
+// Each StackHosts listens for the end of the process.
+process.setMaxListeners(20);
+
+const temporary = mkdtempSync(path.join(tmpdir(), "with a space "));
+process.env["TMPDIR"] = temporary;
+afterAll(() => rmSync(temporary, { recursive: true }));
+const hosts = new StackHosts({ settings } as unknown as Stack);
+
+/** Runs a step with a program in bash instead of `ssh`. */
+function run(program: string, seconds?: number, on = hosts): Promise<string> {
+  // The login user's .bashrc prints a line first.
+  const instead = (name: string, args: readonly string[]) =>
+    start("bash", ["-c", `echo hello; echo kubeadm-ha:begin; ${program}`, name, ...args]);
+  jest.mocked(spawn).mockImplementation(instead);
+  const timeLimit = seconds === undefined ? undefined : AbortSignal.timeout(seconds * 1000);
+  return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
+}
+
+it("a step gets its parameters on standard input", async () => {
+  expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(
+    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n",
+  );
+});
+
+it("ssh knows the keys of the hosts, by the names that it looks for", async () => {
+  // ssh splits the value at spaces, as bash does.
+  const print = 'for word; do [[ $word != UserKnownHostsFile=* ]] || eval "cat ${word#*=}"; done';
+  expect(await run(print)).toBe(
+    "192.168.1.21 ssh-ed25519 AAAA\n[192.168.1.22]:2222 ssh-ed25519 AAAA\n",
+  );
+});
+
+describe("ssh gets a key that it can read", () => {
+  const file = path.join(temporary, "id_ed25519");
+  execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", file]);
+  const text = readFileSync(file, "utf8");
+  const readKey = 'while [[ $1 != -i ]]; do shift; done; ssh-keygen -y -f "$2"';
+
+  it.each([
+    ["as ssh-keygen writes it", text, 0o600],
+    ["with Windows line endings", text.replaceAll("\n", "\r\n"), 0o600],
+    ["without a last line break", text.trimEnd(), 0o600],
+    ["with text in front of it", `the key of prod\n${text}`, 0o600],
+    ["that others can read", text, 0o644],
+  ])("from a file or a secret %s", async (_, written, mode) => {
+    writeFileSync(file, written);
+    chmodSync(file, mode);
+    const spec = { ssh: { agent: false, privateKeyFile: file } };
+    for (const sshPrivateKey of [undefined, written]) {
+      const on = new StackHosts({ settings: { logins, spec }, sshPrivateKey } as unknown as Stack);
+      expect(await run(readKey, undefined, on)).toBe(readFileSync(`${file}.pub`, "utf8"));
+    }
+    expect(readFileSync(file, "utf8")).toBe(written);
+  });
+});
+
+it("an error names the host, and has what a step has printed", async () => {
+  await expect(run("echo 'cp1: backup: full' >&2; exit 1")).rejects.toThrow(/^cp1: backup: full$/);
+  const failure = new Failure("cp1: sudo: a password is required", "one\n");
+  const fails = "echo one; echo 'sudo: a password is required' >&2; exit 1";
+  await expect(run(fails)).rejects.toEqual(failure);
+  await expect(run("exit 127")).rejects.toThrow("cp1: kubeadm-ha is not installed there");
+});
+
+it("a host that does not answer is reported when its time is over", async () => {
+  const message = "cp1: cannot connect by SSH: no answer within 1 s";
+  await expect(run("exec sleep 9", 0.8)).rejects.toEqual(new Failure(message));
+});
+
+it("at most eight hosts are asked at the same time", () => {
+  expect(groupsOf([1, 2, 3, 4, 5, 6, 7, 8, 9])).toEqual([[1, 2, 3, 4, 5, 6, 7, 8], [9]]);
+  expect(groupsOf([])).toEqual([]);
+});
+
+it("the files that ssh reads are deleted when the process ends, however it ends", async () => {
+  const print = 'for word; do [[ $word != UserKnownHostsFile=* ]] || eval "echo ${word#*=}"; done';
+  const file = (await run(print)).trim();
+  expect(existsSync(file)).toBe(true);
+  process.emit("exit", 0);
+  expect(existsSync(file)).toBe(false);
+});

@@ -1,0 +1,240 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import { plan, standardInput, type Plan } from "../../support/product";
+import type { Registration } from "../../support/registrations";
+import { sshKey } from "../../support/sshKey";
+import { hostKey, stackFile } from "../../support/stackFile";
+
+const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-commands-"));
+let product: Plan;
+let all: Registration[];
+beforeAll(async () => {
+  const privateKeyFile = join(folder, "id_ed25519");
+  writeFileSync(privateKeyFile, sshKey);
+  const bastion = { host: "jump.example.com" };
+  const knownHosts = join(folder, "known_hosts");
+  writeFileSync(knownHosts, `jump.example.com ${hostKey("jump")}\n`);
+  product = await plan(
+    stackFile({}, { ssh: { user: "admin", privateKeyFile, knownHosts, bastion } }),
+  );
+  all = [...product.commands.values()];
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** A value for each Command by its name, so that a failure shows the name. */
+function each<T>(value: (command: Registration) => T): Record<string, T> {
+  return Object.fromEntries(all.map((command) => [command.name, value(command)]));
+}
+function same<T>(value: T): Record<string, T> {
+  return each(() => value);
+}
+const hasKeys = ({ name }: Registration): boolean => name.endsWith("-certificates");
+const isTeardown = ({ name }: Registration): boolean => name.endsWith("-teardown");
+const isClaim = ({ name }: Registration): boolean => name.endsWith("-claim");
+const hasDelete = ({ inputs }: Registration): boolean => "delete" in inputs;
+
+describe("every Command", () => {
+  it("does not show its output live, and does not send its previous output as environment variables", () => {
+    expect(each(({ inputs }) => [inputs["logging"], inputs["addPreviousOutputInEnv"]])).toEqual(
+      same(["none", false]),
+    );
+  });
+
+  it("has no triggers, no environment, and no other input of the plugin", () => {
+    expect(each(({ inputs }) => Object.keys(inputs).sort())).toEqual(
+      each((command) =>
+        [
+          "addPreviousOutputInEnv",
+          "connection",
+          ...(isTeardown(command) ? [] : ["create"]),
+          ...(hasDelete(command) ? ["delete"] : []),
+          "logging",
+          "stdin",
+        ].sort(),
+      ),
+    );
+  });
+
+  it("runs one short line as root, with a time limit, and gets everything else on standard input", () => {
+    const line =
+      /^sudo -n timeout -k 30 (900|3600) (bash -s( claim)?|\/usr\/local\/lib\/kubeadm-ha\/scripts\/run [a-z-]+)$/;
+    for (const { name, inputs } of all) {
+      if (name.endsWith("-preflight")) continue;
+      expect([name, inputs["create"] ?? inputs["delete"]]).toEqual([
+        name,
+        expect.stringMatching(line),
+      ]);
+    }
+  });
+
+  it("runs without sudo for the login user root, who may have none", async () => {
+    const asRoot = await plan(stackFile({ workers: 1 }, { ssh: { user: "root", agent: true } }));
+    for (const { name, inputs } of asRoot.commands.values()) {
+      expect(`${name}: ${JSON.stringify(inputs)}`).not.toMatch(/sudo -n /);
+    }
+  });
+
+  it("runs an installed script, but for the first steps on a host, the preparation, the claim and the teardown", () => {
+    const withProgram = all.filter((command) => standardInput(command).program !== "");
+    expect(withProgram.map(({ name }) => name).sort()).toEqual(
+      all
+        .map(({ name }) => name)
+        .filter((name) => /-(preflight|prepare|claim|teardown)$/.test(name))
+        .sort(),
+    );
+  });
+
+  it("is the first to use sudo in a preflight, which explains why sudo refuses", () => {
+    const { inputs } = product.command("w1-preflight");
+    expect(inputs["create"]).toBe("bash -s");
+    expect(inputs["stdin"]).toMatch(/^\{ sudo -n timeout -k 30 900 bash -s; code=/);
+    expect(inputs["stdin"]).toContain(
+      "w1: preflight: user admin cannot use sudo without a password",
+    );
+  });
+
+  it("is never replaced because of a change, so that nothing runs twice; a claim is released before it is created again", () => {
+    expect(
+      each(({ options }) => [options.deleteBeforeReplace, options.retainOnDelete, options.protect]),
+    ).toEqual(each((command) => [isClaim(command), false, false]));
+  });
+
+  it("connects to its host through the jump host, and checks both host keys", () => {
+    const connection = (dialErrorLimit: number) => ({
+      host: "192.168.1.101",
+      port: 22,
+      user: "admin",
+      privateKey: sshKey,
+      hostKey: hostKey("w1"),
+      dialErrorLimit,
+      perDialTimeout: 10,
+      proxy: {
+        host: "jump.example.com",
+        port: 22,
+        user: "admin",
+        privateKey: sshKey,
+        hostKey: hostKey("jump"),
+        dialErrorLimit,
+        perDialTimeout: 10,
+      },
+    });
+    for (const step of ["preflight", "prepare", "certificates", "join"]) {
+      expect(product.command(`w1-${step}`).inputs["connection"]).toEqual(connection(0));
+    }
+    // A deletion runs without the hook that retries connections.
+    for (const step of ["claim", "teardown"]) {
+      expect(product.command(`w1-${step}`).inputs["connection"]).toEqual(connection(10));
+    }
+  });
+
+  it("waits until its host answers before it connects, and explains a connection that fails", () => {
+    const before = each(({ options }) => [options.beforeCreate, options.beforeUpdate]);
+    const contact = ["kubeadm-ha-contact"];
+    expect(before).toEqual(each((one) => (isTeardown(one) ? [[], []] : [contact, contact])));
+    // `pulumi destroy` would need the hook, too, and does not run the program that has it.
+    expect(each(({ options }) => options.onError)).toEqual(
+      each((command) => (hasDelete(command) ? [] : ["kubeadm-ha-connection"])),
+    );
+  });
+});
+
+describe("secrets", () => {
+  it("are all connections, and the standard input with keys", () => {
+    expect(each(({ secretInputs }) => [...secretInputs].sort())).toEqual(
+      each((command) => (hasKeys(command) ? ["connection", "stdin"] : ["connection"])),
+    );
+  });
+
+  it("are in no other input", () => {
+    // A private key as PEM, and as in a kubeconfig.
+    const secret = /BEGIN [A-Z ]*PRIVATE KEY|LS0tLS1CRUdJTiBFQyBQUklWQVRF/;
+    const readable = each(({ inputs, secretInputs }) =>
+      JSON.stringify(Object.entries(inputs).filter(([key]) => !secretInputs.includes(key))),
+    );
+    for (const [name, text] of Object.entries(readable)) {
+      expect([name, secret.exec(text)]).toEqual([name, null]);
+    }
+    // The expression finds keys where they are.
+    expect(String(product.command("cp1-certificates").inputs["stdin"])).toMatch(secret);
+    expect(Buffer.from("-----BEGIN EC PRIVATE KEY-----").toString("base64")).toMatch(secret);
+  });
+
+  it("of the CAs are on no worker", () => {
+    const { parameters } = standardInput(product.command("w1-certificates"));
+    expect(Object.keys(parameters)).toEqual([
+      "GENERATION",
+      "HOST_NAME",
+      "CA_CERTIFICATE",
+      "JOIN_KUBECONFIG",
+      "RESTORED",
+    ]);
+    expect(parameters["CA_CERTIFICATE"]).not.toContain("PRIVATE KEY");
+    const [, key = ""] = /client-key-data: (\S+)/.exec(parameters["JOIN_KUBECONFIG"] ?? "") ?? [];
+    expect(Buffer.from(key, "base64").toString()).toMatch(/PRIVATE KEY.*of joiner/s);
+    expect(standardInput(product.command("cp1-certificates")).parameters["CA_KEY"]).toContain(
+      "PRIVATE KEY",
+    );
+  });
+
+  it("are all outputs but those of preflights, joins, verifications, backups, the check of members, and the time of workers' certificates", () => {
+    const isPublic = (name: string): boolean =>
+      /(^|-)(preflight|join|verify|schedule-backups)$|^w\d-certificates$/.test(name) ||
+      ["check-members", "backups-check"].includes(name);
+    // The SDK adds the connection. The output of a deletion is never in the state.
+    expect(each(({ options }) => [...options.additionalSecretOutputs].sort())).toEqual(
+      each((command) => [
+        "connection",
+        ...(hasDelete(command) ? [] : ["stderr"]),
+        ...(hasDelete(command) || isPublic(command.name) ? [] : ["stdout"]),
+      ]),
+    );
+  });
+
+  it("are in the kubeconfig, and not in the output of the verification", async () => {
+    const { kubeconfig, health } = product.outputs;
+    await expect(pulumi.isSecret(kubeconfig)).resolves.toBe(true);
+    await expect(pulumi.isSecret(health)).resolves.toBe(false);
+  });
+});
+
+it("only the claim and the teardown run something when they are deleted", () => {
+  const withDelete = all.filter(hasDelete);
+  expect(withDelete.map(({ name }) => name).sort()).toEqual(
+    all
+      .filter((command) => isTeardown(command) || isClaim(command))
+      .map(({ name }) => name)
+      .sort(),
+  );
+});
+
+it("a host has at most eight Commands", () => {
+  const counts = new Map<string, number>();
+  for (const { name } of all) {
+    const host = /^(\w+\d)-/.exec(name)?.[1];
+    if (host !== undefined) counts.set(host, (counts.get(host) ?? 0) + 1);
+  }
+  expect([...counts.keys()].sort()).toEqual(["cp1", "cp2", "cp3", "lb1", "w1", "w2"]);
+  for (const count of counts.values()) expect(count).toBeLessThanOrEqual(8);
+});
+
+// A file or object-store backend writes the whole state at the beginning and end of every step, and it has all inputs twice.
+it.each([
+  // ADR 0027 allows 250 KB for each host.
+  ["w1", 250],
+  ["lb1", 250],
+  // Control planes need more scripts. There are at most seven of these hosts.
+  ["cp2", 460],
+])("the state of %s has at most %d KB", (host, kilobytes) => {
+  const own = all.filter(({ name }) => name.startsWith(`${host}-`));
+  expect(own.length).toBeGreaterThanOrEqual(5);
+  const texts = own.flatMap(({ inputs }) => [inputs["stdin"], inputs["create"], inputs["delete"]]);
+  const size = texts.reduce<number>(
+    (sum, text) => sum + (typeof text === "string" ? text.length : 0),
+    0,
+  );
+  expect(size * 2).toBeLessThan(kilobytes * 1000);
+});

@@ -1,0 +1,43 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { readExistingResources, refusal } from "../../../components/engine/existingResources";
+import { plan } from "../../support/product";
+import { agent, stackFile } from "../../support/stackFile";
+
+it("the replacement of a key is refused with its name and a fix", () => {
+  const text = refusal(
+    "urn:pulumi:prod::kubeadm-ha::a$tls:index/privateKey:PrivateKey::cluster-ca",
+    "identity",
+  );
+  expect(text).toMatch(/^cluster-ca is part of the cluster's identity and cannot be replaced/);
+  expect(text).toContain("pulumi up --replace '**Command::*'");
+});
+
+it("a Pulumi that cannot list a stack's resources stops the run, with a version that can", async () => {
+  const unknown = ({ token }: { token: string }): never => {
+    // As gRPC reports the engine's answer.
+    throw Object.assign(new Error(), { details: `unrecognized function name: '${token}'` });
+  };
+  const mocks = { call: unknown, newResource: () => ({ id: "", state: {} }) };
+  await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "test", false, "organization");
+  const error = await readExistingResources().catch((thrown: unknown) => thrown);
+  expect(pulumi.RunError.isInstance(error)).toBe(true);
+  expect(String(error)).toMatch(/nothing was changed: .*unrecognized function name.*\n.*3\.259\.0/);
+});
+
+it("the hook checks all keys, CAs and the cluster's id before they are created, and no other resource", async () => {
+  const { resources } = await plan(stackFile({ etcd: 3 }, agent));
+  const checked = resources.filter(({ options }) =>
+    options.beforeCreate.includes("kubeadm-ha-keep-identity"),
+  );
+  // These two have no value that anything uses.
+  const replaceable = ["hosts-ready", "protection"];
+  const permanent = resources.filter(
+    ({ type, name, options }) =>
+      /^(tls|random):/.test(type) &&
+      !replaceable.includes(name) &&
+      options.ignoreChanges.includes("*"),
+  );
+  expect(checked.map(({ urn }) => urn)).toEqual(permanent.map(({ urn }) => urn));
+  expect(checked.length).toBeGreaterThan(10);
+});

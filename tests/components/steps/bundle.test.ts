@@ -1,0 +1,70 @@
+import { spawnSync } from "node:child_process";
+
+import {
+  installedScripts,
+  preflightProgram,
+  preparationProgram,
+} from "../../../components/steps/bundle";
+import type { PrepareStep } from "../../../components/steps/steps";
+import type { Role } from "../../../config/facts/topology";
+
+const preparations: [PrepareStep, Role][] = [
+  ["prepare-load-balancer", "load-balancer"],
+  ["prepare-etcd", "etcd"],
+  ["prepare-node", "control-plane"],
+  ["prepare-node", "worker"],
+];
+
+/** The functions that a text defines. */
+const functionsIn = (text: string): string[] =>
+  [...text.matchAll(/^([a-z0-9_]+)\(\) /gm)].map((found) => found[1] ?? "");
+
+it("a preflight brings its whole program, which shellcheck accepts", () => {
+  const program = preflightProgram();
+  expect(program).toMatch(/\nrun_step preflight\n$/);
+  // Parameters are set in front of the program.
+  const check = spawnSync(
+    "shellcheck",
+    ["--shell=bash", "--exclude=SC2034,SC2153,SC2154", "--format=gcc", "-"],
+    {
+      input: program,
+      encoding: "utf8",
+    },
+  );
+  expect([check.error, check.stdout]).toEqual([undefined, ""]);
+});
+
+describe.each(preparations)("%s of a %s", (step, role) => {
+  const scripts = installedScripts(role);
+
+  it("installs the scripts of its role, and runs from them", () => {
+    const program = preparationProgram(step, role);
+    for (const [name, text] of scripts) {
+      expect(program).toContain(`script ${name} <<'END_OF_SCRIPT'\n${text}END_OF_SCRIPT\n`);
+    }
+    expect(scripts.has(`steps/${step}.sh`)).toBe(true);
+    expect(program).toMatch(new RegExp(`\\nrun_step ${step}\\n$`));
+  });
+
+  it("has no line so long, and no line end, that a person or a plugin would stumble over it", () => {
+    for (const line of preparationProgram(step, role).split("\n"))
+      expect(line.length).toBeLessThanOrEqual(1000);
+    expect(preparationProgram(step, role)).not.toContain("\r");
+  });
+
+  it("brings no function twice to one step", () => {
+    const entries = [...scripts].map(([name, text]) => [name, functionsIn(text)] as const);
+    const shared = entries.filter(([name]) => name.startsWith("shared/"));
+    const all = shared.flatMap(([, names]) => names);
+    expect(all.filter((name, i) => all.indexOf(name) !== i)).toEqual([]);
+    for (const [name, own] of entries.filter(([path]) => path.startsWith("steps/"))) {
+      expect([name, own.filter((one) => all.includes(one))]).toEqual([name, []]);
+    }
+  });
+
+  it("keeps kubectl's cache out of root's home", () => {
+    const text = [...scripts.values()].join("\n");
+    if (/^[^#\n]*\bkubectl --/m.test(text)) expect(text).toMatch(/^export KUBECACHEDIR=\/run\//m);
+    else expect(["load-balancer", "etcd"]).toContain(role);
+  });
+});

@@ -1,0 +1,110 @@
+import { installedScripts } from "../../../components/steps/bundle";
+import type { Role } from "../../../config/facts/topology";
+import {
+  scriptContract,
+  scriptNames,
+  scriptText,
+  typedContracts,
+} from "../../support/stepContracts";
+
+const typed = typedContracts();
+const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
+
+/** Shared scripts that read parameters of a single step. */
+const partsOf: Readonly<Record<string, readonly string[]>> = {
+  "prepare-node": ["kubelet", "containerd"],
+  join: ["join-control-plane"],
+  "check-members": ["check-upgrade"],
+  "update-control-plane": [
+    "kubeadm-certificates",
+    "join-control-plane",
+    "update-node",
+    "kubelet",
+    "drain",
+    "former-manifests",
+  ],
+  "update-worker": ["update-node", "kubelet", "drain"],
+  addons: ["cluster-proof"],
+  verify: ["cluster-proof"],
+  probe: ["cluster-proof"],
+  "reconcile-members": ["drain"],
+  teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
+  preflight: ["peers", "preflight-warnings"],
+  "begin-maintenance": ["drain"],
+};
+
+/** A step's whole contract: the preparation of every host begins with prepare-base.sh. */
+function contractOf(step: string): { required: string[]; mayBeEmpty: string[] } {
+  const own = scriptContract(step);
+  if (!step.startsWith("prepare-")) return own;
+  const base = scriptContract("prepare-base");
+  return {
+    required: [...base.required, ...own.required],
+    mayBeEmpty: [...base.mayBeEmpty, ...own.mayBeEmpty],
+  };
+}
+
+it("reads the types as they are, intersections too", () => {
+  expect(typed.get("addons")).toEqual([
+    "HOST_NAME",
+    "CNI_MANIFEST",
+    "KUBEADM_CONFIG",
+    "DRAIN_RBAC",
+    "DNS_ADDRESS",
+    "DNS_DOMAIN",
+  ]);
+  expect(typed.get("prepare-load-balancer")).toEqual(
+    expect.arrayContaining(["APT_SOURCE", "PACKAGES"]),
+  );
+});
+
+it("every step has a script, and every script is installed on the hosts of some role", () => {
+  // A claim needs nothing that steps share, and no lock: a teardown waits for it.
+  expect([...scriptNames("steps"), "claim"].sort()).toEqual([...typed.keys()].sort());
+  const installed = new Set(
+    roles.flatMap((role) =>
+      [...installedScripts(role).keys()].map((path) => path.split("/").at(-1)),
+    ),
+  );
+  const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
+  expect(missing.sort()).toEqual(["peers", "preflight", "preflight-warnings"]);
+});
+
+describe.each([...typed.keys()])("%s", (step) => {
+  const { required, mayBeEmpty } = contractOf(step);
+
+  it("takes in shell what it takes in TypeScript, each once", () => {
+    expect([...required, ...mayBeEmpty].sort()).toEqual([...(typed.get(step) ?? [])].sort());
+  });
+
+  it("uses no parameter that it does not name, and names none that it does not use", () => {
+    const common = [
+      "lib",
+      "changes",
+      "packages",
+      "node",
+      "cluster",
+      "members",
+      "etcdctl",
+      "restore",
+    ];
+    const files = [...(partsOf[step] ?? []), "prepare-base", "etcd-member", ...common, step];
+    const body = files
+      .map(scriptText)
+      .join("\n")
+      .split("\n")
+      .filter((line) => !line.trimStart().startsWith(": "))
+      .join("\n");
+    const unused = [...required, ...mayBeEmpty].filter(
+      (name) => !new RegExp(`\\b${name}\\b`).test(body),
+    );
+    expect(unused).toEqual([]);
+    const parameters = new Set([...typed.values()].flat());
+    const used = [...scriptText(step).matchAll(/\$\{?([A-Z0-9_]{2,})\b/g)].map(
+      (found) => found[1] ?? "",
+    );
+    const own = [...scriptText(step).matchAll(/^([A-Z0-9_]+)=/gm)].map((found) => found[1] ?? "");
+    const known = new Set([...required, ...mayBeEmpty, ...own]);
+    expect(used.filter((name) => parameters.has(name) && !known.has(name))).toEqual([]);
+  });
+});

@@ -1,0 +1,28 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+
+import { ownOutput } from "../../../components/steps/ownOutput";
+import { root } from "../../support/stackFiles";
+
+// The parameters end it before it loads a step.
+const { stdout: begun } = spawnSync("bash", [join(root, "components/scripts/launch/run.sh")], {
+  input: "exit 1",
+  encoding: "utf8",
+});
+
+it("a step that fails has printed nothing that a user sees", () => {
+  expect(begun).toMatch(/^\s+$/);
+});
+
+describe.each([
+  ["this release", begun],
+  ["an earlier release", "kubeadm-ha:begin\n"],
+])("the output of a step of %s", (_, beginning) => {
+  it("is without what the login has printed", () => {
+    expect(ownOutput(`Welcome\n\n${beginning}one\n\n\ttwo`)).toBe("one\n\n\ttwo");
+  });
+
+  it("is empty if Pulumi has stored nothing but the beginning, without its line break", () => {
+    expect(ownOutput(`Welcome\n${beginning.slice(0, -1)}`)).toBe("");
+  });
+});

@@ -1,0 +1,44 @@
+import { installedStep } from "../../../components/steps/stepCommand";
+import { plan, type Plan } from "../../support/product";
+import type { Registration } from "../../support/registrations";
+import { agent, stackFile } from "../../support/stackFile";
+import { documentedSudoCommands, documentedSudoersRule } from "../../support/sudoersRule";
+
+/** Together, these have every kind of host in every topology. */
+const shapes = [{}, { etcd: 3, kind: "nginx" }, { balancers: 2, virtualIp: true }] as const;
+/** These have steps of their own. */
+const more = {
+  restore: { from: "latest", reason: "all lost" },
+  monitoring: { scrapers: ["192.168.1.40"] },
+};
+/** What the commands in commands/ run, beside steps that Pulumi runs, too. */
+const ofCommands = [
+  ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
+  ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
+  ...(["observe", "begin-drill"] as const),
+] as const;
+
+/** The commands that a Command runs with sudo, without sudo's options; a preflight does so on standard input. */
+function commandsOf({ inputs }: Registration): string[] {
+  const texts = [inputs["create"], inputs["delete"], inputs["stdin"]].map(String);
+  const found = texts.flatMap((text) => [
+    ...text.matchAll(/sudo -n (timeout -k \d+ \d+ [a-z/ -]+)/g),
+  ]);
+  return found.map(([, command = "nothing"]) => `/usr/bin/${command}`);
+}
+
+it("the documented sudo rule allows exactly the commands that the product runs", async () => {
+  const plans: Plan[] = [];
+  for (const shape of shapes) plans.push(await plan(stackFile(shape, { ...agent, ...more })));
+  const commands = [
+    ...plans.flatMap((one) => [...one.commands.values()].flatMap(commandsOf)),
+    ...ofCommands.map((step) => installedStep(step, "admin").replace("sudo -n ", "/usr/bin/")),
+  ];
+  expect([...documentedSudoCommands()].sort()).toEqual([...new Set(commands)].sort());
+});
+
+it("the rule allows one user to run them, and only as root", () => {
+  const [last, ...rest] = documentedSudoersRule().trim().split("\n").reverse();
+  expect(last).toBe("admin ALL=(root) NOPASSWD: KUBEADM_HA");
+  expect(rest.filter((line) => /ALL|\*/.test(line))).toEqual([]);
+});

@@ -1,0 +1,33 @@
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
+import { checkout } from "../../lab/lab";
+import { scenarios } from "../runner/scenarios";
+import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
+
+/** The commands of docs/disaster-recovery.md, and the scenario that runs each of them. */
+const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
+  [/^npm run backup -- (list )?--stack prod$/, "stacked/lostControlPlanes"],
+  [/^npm run backup -- rehearse --stack prod$/, "stacked/restore"],
+  [/^pulumi up$/, "stacked/restore"],
+  [/^pulumi stack import --file state.json$/, "stacked/oldState"],
+  [/^pulumi config set --secret backupCredentials < backup.env$/, "stacked/lostControlPlanes"],
+  [/^restic dump latest \/NAME-\S+ --path \/NAME-\S+ > \S+$/, "stacked/lostControlPlanes"],
+];
+
+/** Commands that only prepare those. */
+const untested = [
+  /^pulumi stack init prod$/,
+  /^export RESTIC_REPOSITORY=/,
+  /^restic snapshots --tag stack$/,
+];
+
+it("a scenario runs every command of docs/disaster-recovery.md", () => {
+  const text = readFileSync(path.join(checkout, "docs", "disaster-recovery.md"), "utf8");
+  const commands = shellBlocks(text).flatMap((block) => block.commands);
+  const known = [...tested.map(([command]) => command), ...untested];
+  expect(commands.filter((command) => !known.some((one) => one.test(command)))).toEqual([]);
+  expect(known.filter((one) => !commands.some((command) => one.test(command)))).toEqual([]);
+  const names = scenarios.map(({ scenario }) => scenario);
+  for (const [, scenario] of tested) expect(names).toContain(scenario);
+});

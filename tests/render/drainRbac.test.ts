@@ -1,4 +1,0 @@
-import { drainRbac } from "../../components/render/drainRbac";
-import { testGoldens } from "../support/golden";
-
-testGoldens("drainRbac", { "rbac.yaml": drainRbac });

@@ -1,0 +1,92 @@
+import { Command, Option } from "commander";
+
+import { Failure } from "../../lab/failure";
+import { duration, lines } from "../../lab/output";
+import { layers, type Layer } from "./layers";
+import { ensureTestPackages } from "./packages";
+import type { Outcome } from "./recap";
+import { parts, type Wanted } from "./scenarios";
+
+interface Selection {
+  readonly unit?: boolean;
+  readonly e2e?: boolean | string[];
+  readonly part: Wanted["part"];
+  readonly layers?: string[];
+}
+
+/** The selected layers. If none is named: the fast ones for `npm test`, all for CI. */
+function chosen({ unit, e2e, part, layers: names }: Selection): readonly Layer[] {
+  const wanted = [...(names ?? []), ...(unit === true ? ["units"] : []), ...(e2e ? ["e2e"] : [])];
+  if (wanted.length > 0) return layers.filter(({ name }) => wanted.includes(name));
+  return layers.filter(({ slow }) => slow === undefined || part !== "core");
+}
+
+/** Runs a layer. One that cannot start has failed, and the next one runs. */
+async function outcomeOf(layer: Layer, wanted: Wanted): Promise<Outcome> {
+  try {
+    return await layer.run(wanted);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    process.stdout.write(`${error.message}\n`);
+    return { passed: 0, failed: 1 };
+  }
+}
+
+async function main(selection: Selection): Promise<void> {
+  const report = lines((text) => process.stdout.write(text));
+  const names = Array.isArray(selection.e2e) ? selection.e2e : [];
+  const wanted = { names, part: selection.part };
+  const sum = { passed: 0, failed: 0, skipped: 0 };
+  const bad: string[] = [];
+  const recaps: string[] = [];
+  await ensureTestPackages(report);
+  // A signal, such as Ctrl-C's, ends the program of the running layer.
+  let isStopped = false;
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
+    process.once(signal, () => (isStopped = true));
+  for (const layer of chosen(selection)) {
+    if (isStopped) {
+      bad.push(`${layer.name} (not run)`);
+      continue;
+    }
+    const begin = performance.now();
+    process.stdout.write(`\n== ${layer.name}\n`);
+    const { passed, failed, skipped = 0, recap = [] } = await outcomeOf(layer, wanted);
+    const seconds = duration((performance.now() - begin) / 1000);
+    process.stdout.write(`== ${layer.name}: ${passed} passed, ${failed} failed (${seconds})\n`);
+    sum.passed += passed;
+    sum.failed += failed;
+    sum.skipped += skipped;
+    recaps.push(...recap);
+    // A layer in which no test ran has failed.
+    if (failed > 0 || passed === 0) bad.push(layer.name);
+  }
+  const total = duration(performance.now() / 1000);
+  const verdict = bad.length === 0 ? "all layers passed" : `failed layers: ${bad.join(", ")}`;
+  for (const recap of recaps) process.stdout.write(`\nfailed: ${recap}\n`);
+  const skipped = sum.skipped === 0 ? "" : `, ${sum.skipped} skipped`;
+  process.stdout.write(
+    `\n${verdict} (${total})\n${sum.passed} passed, ${sum.failed} failed${skipped}\n`,
+  );
+  if (bad.length > 0) process.exitCode = 1;
+}
+
+new Command("npm test --")
+  .description("Runs the tests: each layer under its own heading, with the sum at the end")
+  .option("--unit", "only the unit tests")
+  .option(
+    "--e2e [scenario...]",
+    "only the scenarios on the lab's hosts: all, or those that are named",
+  )
+  .addOption(new Option("--part <part>", "how much to test").choices(parts).default("core"))
+  .addOption(
+    new Option("--layers <layer...>", "only these layers").choices(layers.map(({ name }) => name)),
+  )
+  .action(main)
+  .parseAsync()
+  .catch((error: unknown) => {
+    const text =
+      error instanceof Failure ? error.message : error instanceof Error ? error.stack : "unknown";
+    process.stderr.write(`error: ${text ?? ""}\n`);
+    process.exitCode = 1;
+  });
