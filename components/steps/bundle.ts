@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, readdirSync } from "node:fs";
+import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
 import type { PrepareStep, Step } from "./steps";
@@ -9,6 +9,13 @@ export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
 
 /** Everything that runs on hosts. */
 const folder = join(__dirname, "..", "scripts");
+
+/** Each script's file by its name. Hosts have no folders by subject, so no two scripts may have the same name. */
+const files = new Map(
+  readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".sh"))
+    .map((path) => [basename(path, ".sh"), join(folder, path)]),
+);
 
 const ofEveryHost = ["lib", "changes", "packages", "prepare-base", "maintenance", "monitoring"];
 const ofEveryNode = [
@@ -27,7 +34,7 @@ const ofEtcdMembers = [
   ...["schedule", "snapshots", "repository", "restore"],
 ];
 
-/** What the steps of a host share, by role: files of `components/scripts/shared`. */
+/** What the steps of a host share, by role. */
 const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": [...ofEveryHost, "ports", "load-balancer", "teardown-load-balancer"],
   etcd: [...ofEveryHost, ...ofEtcdMembers, "certificates", "etcd-member", "teardown-etcd"],
@@ -59,7 +66,7 @@ const maintenanceSteps = [
 /** Steps of `npm run status` and `npm run drill`. */
 const statusAndDrillSteps = ["observe", "begin-drill"] as const;
 
-/** The steps that a host may have to run, by role: files of `components/scripts/steps`. */
+/** The steps that a host may have to run, by role. */
 const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
   "load-balancer": [
     "prepare-load-balancer",
@@ -98,11 +105,13 @@ const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
 };
 
 /**
- * A script of `components/scripts`, by its path there without `.sh`. Comment lines are left empty, because the state has the text twice
+ * A script of `components/scripts`, by its name without `.sh`. Comment lines are left empty, because the state has the text twice
  * for each host; line numbers in messages stay true. The mark of our files is no comment, but part of a text that a script writes.
  */
 function script(name: string): string {
-  const text = readFileSync(join(folder, `${name}.sh`), "utf8");
+  const file = files.get(basename(name));
+  if (file === undefined) throw new Error(`${folder} has no ${basename(name)}.sh`);
+  const text = readFileSync(file, "utf8");
   return text.replace(/^ *# (?!Written by kubeadm-ha|shellcheck ).*$/gm, "");
 }
 
@@ -132,12 +141,12 @@ export function preflightProgram(): string {
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
 export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
   const end = "END_OF_SCRIPT";
-  const files = [...installedScripts(...roles)].map(
+  const texts = [...installedScripts(...roles)].map(
     ([name, text]) => `script ${name} <<'${end}'\n${text}${end}\n`,
   );
   return [
     script("launch/install"),
-    ...files,
+    ...texts,
     `source "$NEW_SCRIPTS/load.sh" "$NEW_SCRIPTS" ${step}\n`,
     `run_step ${step}\n`,
   ].join("");

@@ -1,4 +1,4 @@
-/** The warnings in what a step has printed, as `warn` of `components/scripts/shared/lib.sh` writes them. */
+/** The warnings in what a step has printed, as `warn` of `components/scripts/lib/lib.sh` writes them. */
 export function warningsIn(printed: string): string[] {
   return [...printed.matchAll(/^warning (.+)\t(.+)$/gm)].map(
     ([, what, fix]) => `${what}\n  fix: ${fix}`,

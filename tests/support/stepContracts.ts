@@ -1,27 +1,34 @@
-import { existsSync, readFileSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, readdirSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 
 import ts from "typescript";
 
 const components = join(__dirname, "..", "..", "components");
 
 const scripts = join(components, "scripts");
-/** What the folders of components/scripts hold. */
-const kinds = ["steps", "shared", "launch"] as const;
+const paths = readdirSync(scripts, { recursive: true, encoding: "utf8" }).filter((path) =>
+  path.endsWith(".sh"),
+);
 
-/** The names of all scripts, or of those of one folder, without `.sh`. */
-export function scriptNames(...of: readonly (typeof kinds)[number][]): string[] {
-  const folders = of.length > 0 ? of : kinds;
-  return folders.flatMap((kind) =>
-    readdirSync(join(scripts, kind)).flatMap((name) => /^(.+)\.sh$/.exec(name)?.[1] ?? []),
-  );
+type Kind = "steps" | "shared" | "launch";
+
+function kindOf(path: string): Kind {
+  const folder = basename(dirname(path));
+  return folder === "steps" || folder === "launch" ? folder : "shared";
+}
+
+/** The names of all scripts, or of those of some kinds, without `.sh`. */
+export function scriptNames(...of: readonly Kind[]): string[] {
+  return paths
+    .filter((path) => of.length === 0 || of.includes(kindOf(path)))
+    .map((path) => basename(path, ".sh"));
 }
 
 /** A script's text, comments and all. */
 export function scriptText(name: string): string {
-  const kind = kinds.find((one) => existsSync(join(scripts, one, `${name}.sh`)));
-  if (kind === undefined) throw new Error(`there is no ${name}.sh`);
-  return readFileSync(join(scripts, kind, `${name}.sh`), "utf8");
+  const path = paths.find((one) => basename(one, ".sh") === name);
+  if (path === undefined) throw new Error(`there is no ${name}.sh`);
+  return readFileSync(join(scripts, path), "utf8");
 }
 
 /** The parameters that a script says it takes, by `: "${NAME:?}"` or, where they may be empty, `: "${NAME?}"`. */

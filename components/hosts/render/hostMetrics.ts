@@ -5,7 +5,7 @@ import { header } from "../../text/header";
 export const metricsTable = "inet kubeadm-ha-metrics";
 export const metricsRulesFile = "/etc/kubeadm-ha-metrics.nft";
 
-/** The folder with the metrics that the host itself writes (components/scripts/steps/write-metrics.sh). In memory. */
+/** The folder with the metrics that the host itself writes (components/scripts/host/steps/write-metrics.sh). In memory. */
 export const ownMetricsFolder = "/run/kubeadm-ha-metrics";
 
 /**

@@ -5,7 +5,7 @@ import { endpointText, nodesOf } from "../../../config/facts/topology";
 /** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
 const dnsAddressIndex = 10;
 
-/** What the proof that a cluster works needs to know of it: `components/scripts/shared/cluster-proof.sh`. */
+/** What the proof that a cluster works needs to know of it: `components/scripts/kubernetes/cluster-proof.sh`. */
 export interface ClusterProofParameters {
   /** `host:port`. */
   readonly ENDPOINT: string;

@@ -8,7 +8,7 @@ export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
 /** The directory with one `hosts.toml` for each registry. */
 export const registryConfigPath = "/etc/containerd/certs.d";
 
-/** The host's own additions, which no run changes. `components/scripts/shared/containerd-drop-ins.sh` checks them. */
+/** The host's own additions, which no run changes. `components/scripts/host/containerd-drop-ins.sh` checks them. */
 const dropIns = "/etc/containerd/conf.d/*.toml";
 
 /**

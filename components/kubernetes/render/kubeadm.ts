@@ -78,7 +78,7 @@ function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
   return JSON.parse(JSON.stringify(settings)) as Tree;
 }
 
-/** Where the join credential is (components/scripts/shared/node.sh). */
+/** Where the join credential is (components/scripts/kubernetes/node.sh). */
 const joinKubeconfigPath = "/var/lib/kubeadm-ha/join.conf";
 
 /**

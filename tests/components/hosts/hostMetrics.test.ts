@@ -25,7 +25,7 @@ testGoldens("hostMetrics", {
 });
 
 it("the scripts on hosts use the same table, file and folder", () => {
-  const file = join(__dirname, "../../../components/scripts/shared/monitoring.sh");
+  const file = join(__dirname, "../../../components/scripts/host/monitoring.sh");
   const script = readFileSync(file, "utf8");
   expect(script).toContain(`METRICS_RULES_FILE=${metricsRulesFile}\n`);
   expect(script).toContain(`OWN_METRICS=${ownMetricsFolder}\n`);

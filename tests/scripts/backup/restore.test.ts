@@ -1,0 +1,387 @@
+import type { StepParameters } from "../../../components/steps/steps";
+import { addressOf, memberLines, memberParameters } from "../../support/etcdHost";
+import { FakeEtcdHost } from "../../support/fakeEtcdHost";
+import { controlPlane, JoiningNode } from "../../support/joiningNode";
+import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
+
+const names = ["etcd1", "etcd2", "etcd3"];
+const snapshots = "/var/lib/kubeadm-ha/snapshots";
+const aside = "/var/lib/kubeadm-ha/replaced-etcd-data";
+
+describe("an external etcd", () => {
+  let machine: Sandbox;
+  let etcd: FakeEtcdHost;
+  beforeEach(() => {
+    machine = new Sandbox();
+    etcd = new FakeEtcdHost(machine);
+    etcd.setRecord("cluster", "c1");
+    etcd.setRecord("members", "etcd1 192.168.1.31 old/1");
+    for (const name of names) etcd.add(name, addressOf(name));
+    etcd.holds("etcd1", "c1");
+  });
+  afterEach(() => machine.remove());
+
+  const fetch = (more: Partial<StepParameters["fetch-snapshot"]> = {}): Outcome =>
+    machine.step("fetch-snapshot", {
+      HOST_NAME: "etcd1",
+      MEMBERS: memberLines(names),
+      FROM: "latest",
+      RESTORE: "r1",
+      EVEN_IF_HEALTHY: "no",
+      ...more,
+    });
+  const restore = (more: Partial<StepParameters["restore-etcd"]> = {}): Outcome =>
+    machine.step("restore-etcd", {
+      ...memberParameters("etcd1", names),
+      MEMBERS: names.map((name) => `${name} ${addressOf(name)} new/1\n`).join(""),
+      FROM: "latest",
+      RESTORE: "r1",
+      ...more,
+    });
+  /** Creates a snapshot with this revision. */
+  const snapshot = (revision: number): void => {
+    machine.write("/etcd/revision", `${revision}\n`);
+    machine.write("/var/lib/kubeadm-ha/backup.env", "SNAPSHOTS_KEPT=9\nSNAPSHOTS_MIB=99\n");
+    const created = machine.step("backup", { HOST_NAME: "etcd1", ADDRESS: addressOf("etcd1") });
+    expect(created.code).toBe(0);
+  };
+  const stopParameters = { HOST_NAME: "etcd2", RESTORE: "r1", MEMBERS: memberLines(names) };
+  const loseMajority = (): void => ["etcd2", "etcd3"].forEach((name) => etcd.stop(addressOf(name)));
+
+  const revision = (): number => Number(machine.read("/var/lib/etcd/member/revision"));
+  /** Restores the newest snapshot while the host's clock shows this many microseconds. @returns etcd's new revision. */
+  const restoreAt = (clock: number, RESTORE: string): number => {
+    machine.stub("date", `[[ $1 != +%s%6N ]] || exec echo ${clock}\nexec /usr/bin/date "$@"`);
+    expect(fetch({ RESTORE, EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
+    expect(restore({ RESTORE })).toMatchObject({ code: 0, stderr: "" });
+    return revision();
+  };
+
+  it("continues at a revision that grows with the clock, and never gets ahead of it", () => {
+    snapshot(2_000_005_509);
+    expect(restoreAt(1.8e15, "r1")).toBe(1.8e15);
+    expect(restoreAt(1.8e15 + 6e7, "r2")).toBe(1.8e15 + 6e7);
+  });
+
+  it("continues above its members and its earlier restores if the clock is behind", () => {
+    snapshot(7);
+    machine.write("/etcd/revision", `${1.9e15 + 1}\n`);
+    expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1 + 1e9);
+    machine.write("/etcd/revision", "7\n");
+    expect(restoreAt(1.8e15, "r2")).toBe(1.9e15 + 1 + 2e9);
+  });
+
+  it("continues above the snapshots that it knows if the clock is behind", () => {
+    snapshot(7);
+    machine.write(`${snapshots}/20260101T000000Z-etcd1-r1900000000000000.db`, "");
+    expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1e9);
+  });
+
+  it("is not said to be restored from another snapshot for the same reason", () => {
+    snapshot(7);
+    restoreAt(1.8e15, "r1");
+    expect(fetch()).toEqual(succeeded);
+    const { code, stderr } = fetch({ FROM: "/root/older.db" });
+    expect(code).toBe(1);
+    expect(stderr).toContain("was already restored for this restore.reason, from latest");
+    expect(stderr).toContain("fix: to restore from /root/older.db, write another restore.reason");
+  });
+
+  it("is not stopped without an etcdutl, whose absence is no damage of the snapshot", () => {
+    snapshot(7);
+    machine.write("/etcd/old", "");
+    const { stderr } = fetch({ EVEN_IF_HEALTHY: "yes" });
+    expect(stderr).toContain("this host has no etcdutl that can restore Kubernetes");
+    const rehearsal = machine.step("rehearse-restore", { HOST_NAME: "etcd1", FROM: "latest" });
+    expect(rehearsal.stderr).toContain("fix: copy etcdutl from the release archive");
+  });
+
+  it("that works is not restored, unless the stack file insists", () => {
+    snapshot(7);
+    const { code, stderr } = fetch();
+    expect(code).toBe(1);
+    expect(stderr).toContain(
+      "etcd works: a majority of its members is healthy; nothing was changed",
+    );
+    expect(fetch({ EVEN_IF_HEALTHY: "yes" }).code).toBe(0);
+  });
+
+  it("is restored only from a snapshot that is there and undamaged", () => {
+    loseMajority();
+    expect(fetch().stderr).toContain(
+      "there is no snapshot of etcd on this host; nothing was changed",
+    );
+    machine.write(
+      `${snapshots}/20260101T000000Z-etcd1-r1.db`,
+      "no snapshot, but as long as its checksum",
+    );
+    expect(fetch().stderr).toContain("is damaged; nothing was changed");
+    expect(fetch({ FROM: "/root/no.db" }).stderr).toContain("there is no file /root/no.db");
+    expect(etcd.service()).toEqual([]);
+  });
+
+  it("is not stopped if the restored data would fill its disk, which may be another one than that of the snapshot", () => {
+    snapshot(7);
+    machine.stub(
+      "df",
+      "echo Avail; if [[ $* == */var/lib/etcd ]]; then echo 200; else echo 2000; fi",
+    );
+    const { code, stderr } = fetch({ EVEN_IF_HEALTHY: "yes" });
+    expect(code).toBe(1);
+    expect(stderr).toContain(
+      "the restore needs 256 MiB in /var/lib/etcd, and only 200 MiB are free there; nothing was changed",
+    );
+  });
+
+  it("is restored from a snapshot of this host on another disk", () => {
+    snapshot(7);
+    loseMajority();
+    machine.stub("ln", "exit 1");
+    expect(fetch()).toEqual(succeeded);
+    const [name = ""] = machine.list(snapshots);
+    expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe(
+      machine.read(`${snapshots}/${name}`),
+    );
+  });
+
+  it("is restored from the backup repository if the host does not have the snapshot", () => {
+    snapshot(7);
+    const [name = ""] = machine.list(snapshots);
+    machine.run(["mv", `${snapshots}/${name}`, "/root/copy.db"], "");
+    machine.write(
+      "/var/lib/kubeadm-ha/backup.env",
+      "RESTIC_REPOSITORY=s3:https://s3.example.com/b\n",
+    );
+    machine.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=etcd1\nrole=etcd\n");
+    machine.stub(
+      "restic",
+      `case $* in
+        *snapshots*) echo '[{"paths":["/${name}"],"id":"a1","tags":["etcd","bytes-9","cluster-c1"]}]' ;;
+        *dump*) cat /root/copy.db ;;
+      esac`,
+    );
+    loseMajority();
+    expect(fetch()).toEqual(succeeded);
+    expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe(machine.read("/root/copy.db"));
+    expect(fetch({ FROM: "no.db" }).stderr).toContain(
+      "there is no snapshot no.db on this host, and none of this cluster in the repository; nothing was changed",
+    );
+  });
+
+  it("can be restored from another snapshot after a failure, which leaves the first one as it is", () => {
+    snapshot(7);
+    snapshot(8);
+    const [first = "", second = ""] = machine.list(snapshots).map((name) => `${snapshots}/${name}`);
+    machine.run(["mv", second, "/root/other.db"], "");
+    loseMajority();
+    expect(fetch().code).toBe(0);
+    // The same one again.
+    expect(fetch()).toEqual(succeeded);
+    const before = machine.read(first);
+    // A damaged one does not replace the first one, which the stack file may name again.
+    machine.write("/root/damaged.db", "no snapshot, but as long as its checksum");
+    expect(fetch({ FROM: "/root/damaged.db" }).code).toBe(1);
+    expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe(before);
+    expect(fetch({ FROM: "/root/other.db" }).code).toBe(0);
+    expect(machine.read(first)).toBe(before);
+  });
+
+  it("is restored by the next run if the disk was full: nothing is lost, and nothing is left", () => {
+    snapshot(7);
+    loseMajority();
+    fetch();
+    machine.write("/etcd/full", "");
+    const { code, stderr } = restore();
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/the snapshot cannot be restored:\n.*no space left on device/);
+    expect(stderr).toContain("fix: make room there, then try again");
+    machine.delete("/etcd/full");
+    expect(restore().code).toBe(0);
+    expect(machine.read("/var/lib/etcd/member/snap/db")).toContain("revision 7");
+    expect(machine.list("/var/lib/etcd")).toEqual(["member"]);
+    const [kept = "", ...more] = machine.list(aside);
+    expect([machine.read(`${aside}/${kept}/id`), more]).toEqual(["id-etcd1\n", []]);
+  });
+
+  it("whose snapshot was full is restored once: the user makes room, and the next run continues", () => {
+    snapshot(7);
+    loseMajority();
+    fetch();
+    machine.write("/etcd/leaderless", "9\n");
+    expect(restore().code).toBe(1);
+    machine.write("/var/lib/etcd/member/smaller", "");
+    machine.delete("/etcd/leaderless");
+    expect(restore().code).toBe(0);
+    expect(machine.has("/var/lib/etcd/member/smaller")).toBe(true);
+  });
+
+  it("is not stopped on a machine that was replaced after the restore", () => {
+    machine.write("/etc/systemd/system/etcd.service", "");
+    etcd.setRecord("restored", "r1");
+    expect(machine.step("stop-etcd", stopParameters)).toEqual(succeeded);
+    expect(etcd.service()).toEqual([]);
+    expect(machine.has("/var/lib/etcd/member")).toBe(true);
+  });
+
+  it("is not stopped if its old data do not fit on another disk", () => {
+    machine.write("/etc/systemd/system/etcd.service", "");
+    machine.stub(
+      "stat",
+      '[[ $* != *"%d "* ]] || { echo "$RANDOM"; exit; }; exec /usr/bin/stat "$@"',
+    );
+    machine.stub("df", "printf 'Avail\\n200\\n'");
+    const { stderr } = machine.step("stop-etcd", stopParameters);
+    expect(stderr).toContain("in /var/lib/kubeadm-ha, and only 200 MiB are free there; ");
+    expect(etcd.service()).toEqual([]);
+  });
+
+  it("becomes a cluster of one with the snapshot's data; the old data are kept", () => {
+    snapshot(7);
+    loseMajority();
+    expect(fetch()).toEqual(succeeded);
+    expect(restore()).toMatchObject({ code: 0, stderr: "" });
+    expect(etcd.voters()).toEqual(["etcd1"]);
+    expect(machine.read("/var/lib/etcd/member/snap/db")).toContain("revision 7");
+    const [kept = ""] = machine.list(aside);
+    expect(machine.read(`${aside}/${kept}/id`)).toBe("id-etcd1\n");
+    expect(etcd.record("members")).toContain("etcd1 192.168.1.31 new/1");
+    // A second run, or another host's, restores nothing.
+    machine.forget();
+    expect(restore().code).toBe(0);
+    machine.delete("/var/lib/kubeadm-ha/restored");
+    expect(restore().code).toBe(0);
+    expect(etcd.service()).toEqual([]);
+  });
+
+  it("can be restored from the data of its last member", () => {
+    machine.write("/var/lib/etcd/member/snap/db", "revision 9\n");
+    loseMajority();
+    expect(fetch({ FROM: "member" }).code).toBe(0);
+    expect(restore({ FROM: "member" })).toMatchObject({ code: 0, stderr: "" });
+    expect(machine.read("/var/lib/etcd/member/snap/db")).toBe("revision 9\n");
+    expect(revision()).toBeGreaterThan(1.7e15);
+  });
+
+  it("is stopped on the other hosts, once for each restore", () => {
+    const stop = (): Outcome => machine.step("stop-etcd", stopParameters);
+    machine.write("/etc/systemd/system/etcd.service", "");
+    expect(stop().code).toBe(0);
+    expect(machine.has("/var/lib/etcd/member")).toBe(false);
+    expect(machine.has("/var/lib/kubeadm-ha/etcd-member")).toBe(false);
+    expect(machine.list(aside)).toHaveLength(1);
+    machine.forget();
+    expect(stop().code).toBe(0);
+    expect(etcd.service()).toEqual([]);
+  });
+
+  it("keeps its old data if it is interrupted while they are moved to another disk", () => {
+    const stop = (): Outcome => machine.step("stop-etcd", stopParameters);
+    machine.write(`${aside}/new/id`, "half\n");
+    // To another disk, `cp -l` fails and `mv` copies. The power fails while the old data are deleted.
+    machine.stub(
+      "rm",
+      `if [[ -e \${2:-}/id && $2 == /var/lib/etcd/* && ! -e /tmp/failed ]]; then
+        touch /tmp/failed
+        /usr/bin/rm "$2/id"
+        kill -9 $PPID
+        exit
+      fi
+      exec /usr/bin/rm "$@"`,
+    );
+    machine.stub("cp", '[[ $1 != -al ]] || exit 1\nexec /usr/bin/cp "$@"');
+    machine.stub(
+      "mv",
+      `[[ \${2%/*} != /var/lib/etcd || $3 == /var/lib/etcd/* ]] || { cp -a "$2" "$3" && exec rm -rf "$2"; }
+      exec /usr/bin/mv "$@"`,
+    );
+    expect(stop().code).not.toBe(0);
+    expect(stop().code).toBe(0);
+    expect(machine.list("/var/lib/etcd")).toEqual([]);
+    const kept = machine.list(aside).map((name) => machine.read(`${aside}/${name}/id`));
+    expect(kept).toEqual(["id-etcd1\n"]);
+  });
+});
+
+describe("a control plane that is no member of stacked etcd any more", () => {
+  let host: JoiningNode;
+  beforeEach(() => {
+    host = new JoiningNode();
+    host.join(controlPlane);
+    host.write(
+      "/etc/kubernetes/manifests/etcd.yaml",
+      "    - etcd\n    - --initial-cluster=cp2=https://192.168.1.22:2380\n    - --initial-cluster-state=existing\n    - --name=cp2\n",
+    );
+    // Started by the kubelet, if the manifest names all members.
+    host.stub(
+      "systemctl",
+      `manifest=/etc/kubernetes/manifests/etcd.yaml
+      if [[ $* == "start kubelet" ]] && grep -qs "initial-cluster=cp1=.*,cp2=" $manifest; then
+        sed -i 's/unstarted, , \\(.*192.168.1.22:2380\\), ,/started, cp2, \\1, https:\\/\\/192.168.1.22:2379,/' /etcd/members
+        mkdir -p /var/lib/etcd/member
+        touch /etcd/up/192.168.1.22
+      fi`,
+    );
+    host.stub("ctr");
+  });
+  afterEach(() => host.remove());
+
+  it("joins it again with new data, and keeps running", () => {
+    host.write("/etcd/members", (host.read("/etcd/members") ?? "").replace(/^.*cp2.*\n/m, ""));
+    host.forget();
+    expect(host.join(controlPlane)).toMatchObject({
+      code: 0,
+      stdout: "uid-1",
+    });
+    expect(host.kubeadmCalls()).toEqual([]);
+    expect(host.etcd.voters()).toEqual(["cp1", "cp2"]);
+    expect(host.read("/etc/kubernetes/manifests/etcd.yaml")).toBe(
+      "    - etcd\n" +
+        "    - --initial-cluster=cp1=https://192.168.1.21:2380,cp2=https://192.168.1.22:2380\n" +
+        "    - --initial-cluster-state=existing\n    - --name=cp2\n",
+    );
+    expect(host.list("/var/lib/kubeadm-ha/stopped-manifests")).toEqual([]);
+    expect(host.list(aside)).toHaveLength(1);
+  });
+
+  it("or whose disk was replaced by an empty one, replaces its member", () => {
+    host.delete("/var/lib/etcd/member", "/etcd/up/192.168.1.22");
+    host.etcd.add("cp3", "192.168.1.23");
+    host.forget();
+    expect(host.join(controlPlane)).toMatchObject({ code: 0, stderr: "" });
+    expect(host.kubeadmCalls()).toEqual([]);
+    expect(host.etcd.changes().map((one) => one.split(" ", 2).join(" "))).toEqual([
+      "member remove",
+      "member add",
+      "member promote",
+    ]);
+    expect([...host.etcd.voters()].sort()).toEqual(["cp1", "cp2", "cp3"]);
+  });
+
+  it("continues in the next run if it gets much data", () => {
+    host.write("/etcd/members", (host.read("/etcd/members") ?? "").replace(/^.*cp2.*\n/m, ""));
+    host.write("/etcd/behind", "40\n");
+    expect(host.join(controlPlane).stderr).toContain("the etcd member is not promoted");
+    host.forget();
+    expect(host.join(controlPlane).code).toBe(0);
+    expect(host.etcd.changes().filter((one) => !one.startsWith("member promote"))).toEqual([]);
+    expect(host.etcd.voters()).toEqual(["cp1", "cp2"]);
+    expect(host.list(aside)).toHaveLength(1);
+  });
+
+  it("starts its API server if only that was missing after an interruption", () => {
+    const stopped = "/var/lib/kubeadm-ha/stopped-manifests/kube-apiserver.yaml";
+    host.write(stopped, "");
+    expect(host.join(controlPlane).code).toBe(0);
+    expect(host.has(stopped)).toBe(false);
+    expect(host.has("/etc/kubernetes/manifests/kube-apiserver.yaml")).toBe(true);
+  });
+
+  it("is left alone while it is a member", () => {
+    // As after an interrupted join.
+    host.delete("/var/lib/etcd/member/complete");
+    host.forget();
+    expect(host.join(controlPlane).code).toBe(0);
+    expect(host.calls("ctr")).toEqual([]);
+    expect(host.etcd.changes()).toEqual([]);
+  });
+});

@@ -1,0 +1,141 @@
+import { certificate } from "../../support/certificate";
+import { factsIn, type HostFacts } from "../../../cli/status/facts";
+import type { StepParameters } from "../../../components/steps/steps";
+import type { Role } from "../../../config/facts/topology";
+import { Sandbox } from "../../support/sandbox";
+import { VerifiedCluster } from "../../support/verifiedCluster";
+
+type Parameters = StepParameters["observe"];
+
+/** What `observe` prints on a host, which must neither fail nor complain. */
+function observe(machine: Sandbox, role: Role, more: Partial<Parameters>): HostFacts {
+  const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21", BACKEND: "", VIRTUAL_IP: "" };
+  const outcome = machine.step(
+    "observe",
+    { ...parameters, PARTS: "", NODE_NAMES: "", NETWORK_PODS: "", ...more },
+    role,
+  );
+  expect([outcome.code, outcome.stderr]).toEqual([0, ""]);
+  return factsIn(outcome.stdout);
+}
+
+describe("on a control plane with stacked etcd", () => {
+  let machine: VerifiedCluster;
+  beforeEach(() => {
+    machine = new VerifiedCluster();
+    machine.stub("systemctl", "exit 3");
+    // The Nodes are read through the load balancer. readings.test.ts has the other lists of the API.
+    const kubeconfig = "/var/lib/kubeadm-ha/admin.conf";
+    machine.write(kubeconfig, "    server: https://balancer:6443\n");
+    machine.extendStub(
+      "curl",
+      `if [[ $* == *" https://balancer:6443/api/v1/nodes" ]]; then exec kubectl --kubeconfig ${kubeconfig} get --raw /api/v1/nodes 2>/dev/null; fi
+      [[ $* != *--cert* ]] || exit 7`,
+    );
+  });
+  afterEach(() => machine.remove());
+  const observed = (): HostFacts =>
+    observe(machine, "control-plane", { PARTS: "control-plane etcd" });
+
+  it("prints the API server's, the nodes' and the etcd member's state, the newest backup and the first certificate that expires", () => {
+    machine.cluster.addNode("w1", { ready: "Unknown" });
+    machine.etcd.setLeader("cp1");
+    machine.etcd.setRecord("backup/cp1", "1700000000 a.db");
+    machine.etcd.setRecord("backup/cp2", "1800000000 b.db");
+    const days = { "apiserver.crt": 20, "ca.crt": 3650, "etcd/server.crt": 10 };
+    for (const [name, valid] of Object.entries(days)) {
+      machine.write(`/etc/kubernetes/pki/${name}`, certificate(valid));
+    }
+    machine.write("/etc/kubernetes/pki/other.crt", "no certificate\n");
+    const { certificatesExpire = 0, ...facts } = observed();
+    expect(facts).toEqual({
+      apiServerReady: true,
+      nodes: [
+        { name: "cp1", version: "v1.37.2", ready: true },
+        { name: "cp2", version: "v1.37.2", ready: true },
+        { name: "cp3", version: "v1.37.2", ready: true },
+        { name: "w1", version: "v1.37.2", ready: false },
+      ],
+      etcd: {
+        version: "3.7.3",
+        role: "leader",
+        bytes: 1048576,
+        quotaBytes: 2147483648,
+        errors: [],
+      },
+      newestBackup: 1800000000,
+    });
+    expect(certificatesExpire / 86_400 - Date.now() / 86_400_000).toBeCloseTo(10, 1);
+  });
+
+  it("prints what the member knows without a majority", () => {
+    machine.stopControlPlane("cp2");
+    machine.stopControlPlane("cp3");
+    machine.cluster.answers("192.168.1.21:6443", 500);
+    machine.cluster.isDown("the API does not answer");
+    expect(observed()).toMatchObject({ apiServerReady: false, newestBackup: null });
+    expect(observed().etcd?.role).toBe("leaderless");
+    expect(observed().nodes).toBeUndefined();
+  });
+
+  it("leaves out a member that does not answer", () => {
+    machine.stopControlPlane("cp1");
+    expect(Object.keys(observed())).toEqual(["apiServerReady", "nodes"]);
+  });
+
+  it.each<[string, () => void]>([
+    ["another step runs", () => machine.stub("flock", "[[ $* != *kubeadm-ha/lock* ]]")],
+    ["a backup is created", () => machine.stub("flock", "[[ $* != *kubeadm-ha/backup-lock* ]]")],
+    ["it is in maintenance", () => machine.write("/var/lib/kubeadm-ha/maintenance", "")],
+    ["a drill is under way", () => machine.stub("systemctl", "[[ $* == *end-drill.timer ]]")],
+  ])("prints that the host is being changed when %s", (_, begin) => {
+    for (const lock of ["lock", "backup-lock"]) machine.write(`/run/kubeadm-ha/${lock}`, "");
+    expect(observed().changing).toBeUndefined();
+    begin();
+    expect(observed().changing).toBe(true);
+  });
+
+  it("changes nothing: no lock, no log", () => {
+    observed();
+    expect([machine.has("/run/kubeadm-ha/lock"), machine.has("/var/log/kubeadm-ha")]).toEqual([
+      false,
+      false,
+    ]);
+    expect(machine.etcd.changes()).toEqual([]);
+  });
+});
+
+describe("on a load balancer", () => {
+  let machine: Sandbox;
+  beforeEach(() => {
+    machine = new Sandbox();
+    machine.stub("systemctl", '[[ $* == "is-active -q keepalived" ]]');
+    const check = "/.usr-local/lib/kubeadm-ha/check-load-balancer";
+    machine.write(check, "#!/bin/bash\n[[ $1 == once ]]\n", 0o755);
+  });
+  afterEach(() => machine.remove());
+  const parameters = { PARTS: "load-balancer", VIRTUAL_IP: "192.168.1.9" };
+
+  it("prints whether HAProxy answers, which servers it sees down, and whether the host has the virtual IP", () => {
+    const servers =
+      "kubernetes-backend,cp1,UP\nkubernetes-backend,cp2,DOWN\nkubernetes-backend,cp3,DOWN 1/2\n";
+    machine.stub(
+      "socat",
+      `printf '# pxname,svname,status\n${servers}kubernetes-backend,BACKEND,UP\n'`,
+    );
+    machine.listen("192.168.1.9", 6443);
+    expect(
+      observe(machine, "load-balancer", { ...parameters, BACKEND: "kubernetes-backend" }),
+    ).toEqual({
+      loadBalancer: { answers: true, keepalived: true, virtualIp: true, down: ["cp2", "cp3"] },
+    });
+  });
+
+  it("prints the same for nginx, which has no statistics", () => {
+    machine.stub("systemctl", "exit 3");
+    machine.delete("/.usr-local/lib/kubeadm-ha/check-load-balancer");
+    expect(observe(machine, "load-balancer", parameters)).toEqual({
+      loadBalancer: { answers: false, keepalived: false, virtualIp: false, down: [] },
+    });
+  });
+});

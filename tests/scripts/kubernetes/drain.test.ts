@@ -1,0 +1,122 @@
+import { FakeCluster } from "../../support/fakeCluster";
+import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
+
+let machine: Sandbox;
+let cluster: FakeCluster;
+
+beforeEach(() => {
+  machine = new Sandbox();
+  cluster = new FakeCluster(machine);
+  cluster.setRecord("clusterId", "c1");
+  cluster.setRecord(
+    "members",
+    "cp1 192.168.1.21 k control-plane\nw1 192.168.1.101 k worker\nw2 192.168.1.102 k worker",
+  );
+  for (const name of ["cp1", "w1", "w2"]) {
+    cluster.addNode(name);
+    cluster.setAlive(name);
+  }
+});
+afterEach(() => machine.remove());
+
+/** Removes both workers. */
+const reconcile = (): Outcome =>
+  machine.step("reconcile-members", {
+    HOST_NAME: "cp1",
+    ETCD_TOPOLOGY: "stacked",
+    CONTROL_PLANES: "cp1 dedicated\n",
+    DRAIN_SECONDS: "600",
+    NODES: "cp1 uid - -\n",
+  });
+const drains = (): string[] =>
+  machine.calls("kubectl").filter((call) => call.startsWith("kubectl drain"));
+
+it("gives pods their own grace period, within the time of the stack file", () => {
+  expect(reconcile()).toEqual(succeeded);
+  expect(drains().sort()).toEqual(
+    ["w1", "w2"].map(
+      (name) =>
+        `kubectl drain ${name} --ignore-daemonsets --delete-emptydir-data --force --timeout=600s`,
+    ),
+  );
+  expect(cluster.nodes()).toEqual(["cp1"]);
+});
+
+it("drains a node whose kubelet renews its lease only every 30 s, as the lease's duration says", () => {
+  machine.write("/cluster/lease-seconds", "120");
+  cluster.setLease("w1", new Date());
+  cluster.setAlive("w1", 4);
+  expect(reconcile()).toEqual(succeeded);
+  expect(drains()).toHaveLength(2);
+});
+
+it("deletes a Node only when its volumes are detached; other nodes would get them minutes later", () => {
+  machine.write("/cluster/nodes/w1/volumes", "2");
+  machine.write("/cluster/nodes/w2/volumes", "1000");
+  expect(reconcile()).toEqual(succeeded);
+  const calls = machine.calls("kubectl");
+  const asked = (name: string): number =>
+    calls.filter((call) => call.startsWith(`kubectl get node ${name} `) && /volumes/.test(call))
+      .length;
+  expect(asked("w1")).toBe(3);
+  // After a minute it goes on.
+  expect(asked("w2")).toBe(7);
+  expect(cluster.nodes()).toEqual(["cp1"]);
+});
+
+describe("a node that cannot be drained in time", () => {
+  const pod = (name: string, more: object = {}, owner = "ReplicaSet"): object => ({
+    metadata: {
+      namespace: "shop",
+      name,
+      labels: { app: name },
+      ownerReferences: [{ kind: owner }],
+      ...more,
+    },
+    spec: { terminationGracePeriodSeconds: 900 },
+    status: { phase: "Running" },
+  });
+  const budget = (name: string, app: string, disruptionsAllowed: number): object => ({
+    metadata: { namespace: "shop", name },
+    spec: { selector: { matchLabels: { app } } },
+    status: { disruptionsAllowed },
+  });
+  beforeEach(() => {
+    machine.write("/cluster/nodes/w1/undrainable", "");
+    const pods = [
+      pod("db"),
+      pod("slow", { deletionTimestamp: "2026-12-17T00:00:00Z" }),
+      pod("kube-proxy", {}, "DaemonSet"),
+    ];
+    machine.write("/cluster/pods", JSON.stringify({ items: pods }));
+    const budgets = [budget("db-budget", "db", 0), budget("slow-budget", "slow", 1)];
+    machine.write("/cluster/budgets", JSON.stringify({ items: budgets }));
+  });
+
+  it("accepts pods again; its pods are reported, with the budget that prevents an eviction", () => {
+    const { code, stderr } = reconcile();
+    expect(code).toBe(1);
+    expect(stderr).toBe(
+      "cp1: reconcile-members: w1 could not be drained in 600 s:\n" +
+        "    shop/db: the PodDisruptionBudget db-budget allows no eviction now\n" +
+        "    shop/slow: has 900 s to end\n" +
+        "  fix: let these pods run elsewhere (more replicas, other nodes), give them more time " +
+        "(kubernetes.rollout.drainSeconds), or delete their PodDisruptionBudget for now; then run `pulumi up` again\n",
+    );
+    expect(machine.has("/cluster/nodes/w1/cordoned")).toBe(false);
+    // The other one was drained at the same time.
+    expect(cluster.nodes()).toEqual(["cp1", "w1"]);
+    expect(cluster.record("members")).not.toContain("w2");
+  });
+
+  it("stays cordoned if it was before", () => {
+    machine.write("/cluster/nodes/w1/cordoned", "");
+    expect(reconcile().code).toBe(1);
+    expect(machine.has("/cluster/nodes/w1/cordoned")).toBe(true);
+  });
+
+  it("is reported with kubectl's message if its pods cannot be listed", () => {
+    machine.write("/cluster/pods", "");
+    expect(reconcile().stderr).toContain("600 s:\n    error: Cannot evict pod");
+  });
+});

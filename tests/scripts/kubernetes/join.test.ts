@@ -1,0 +1,160 @@
+import { certificate } from "../../support/certificate";
+import { endpoint, JoiningNode, worker } from "../../support/joiningNode";
+
+let host: JoiningNode;
+beforeEach(() => (host = new JoiningNode()));
+afterEach(() => host.remove());
+
+describe("a worker", () => {
+  it("joins, and prints only its Node's UID", () => {
+    expect(host.join(worker)).toEqual({ code: 0, stdout: "uid-1", stderr: "" });
+    expect(host.calls("kubeadm")).toEqual([
+      "kubeadm join --config /var/lib/kubeadm-ha/kubeadm-join.yaml",
+    ]);
+    expect(host.read("/var/lib/kubeadm-ha/kubeadm-join.yaml")).toBe(worker.KUBEADM_CONFIG);
+    expect(host.cluster.nodes()).toEqual(["cp1", "w1"]);
+  });
+
+  it("keeps no join credential, and gets no CA's key", () => {
+    host.join(worker);
+    expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(false);
+    expect(host.has("/etc/kubernetes/pki/ca.key")).toBe(false);
+  });
+
+  it("that is a member already does not run kubeadm", () => {
+    const first = host.join(worker);
+    host.forget();
+    expect(host.join(worker)).toEqual(first);
+    expect(host.calls("kubeadm")).toEqual([]);
+    expect(host.cluster.node("w1").uid).toBe("uid-1");
+  });
+
+  it("whose disk with the kubelet's folder was replaced is reset and joins again", () => {
+    host.join(worker);
+    host.delete("/var/lib/kubelet/config.yaml");
+    host.write("/var/lib/kubeadm-ha/join.conf", "the join credential\n");
+    host.forget();
+    expect(host.join(worker).code).toBe(0);
+    expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
+  });
+
+  it("whose join was interrupted is reset and joins again", () => {
+    host.write("/cluster/kubeadm-fails", "error execution phase kubelet-start: timed out");
+    const { code, stderr } = host.join(worker);
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/^w1: join: `kubeadm join --config [^`]*` failed:\n/);
+    expect(stderr).toContain("    error execution phase kubelet-start: timed out\n");
+    // The next run needs the credential.
+    expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(true);
+    host.delete("/cluster/kubeadm-fails");
+    host.forget();
+    expect(host.join(worker)).toMatchObject({ code: 0, stdout: "uid-1" });
+    expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
+  });
+
+  it("is retried if an API server that is still starting refuses it", () => {
+    host.write(
+      "/cluster/kubeadm-fails-once",
+      'error: cannot get Node "w1": nodes "w1" is forbidden: RBAC: clusterrole "y" not found\n',
+    );
+    host.cluster.refuses(1);
+    expect(host.join(worker)).toEqual({ code: 0, stdout: "uid-1", stderr: "" });
+    expect(host.kubeadmCalls()).toEqual(["join", "reset", "join"]);
+  });
+
+  it("fails after about a minute of refusals", () => {
+    host.write("/cluster/kubeadm-fails", 'error: nodes "w1" is forbidden');
+    const { code, stderr } = host.join(worker);
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/^w1: join: `kubeadm join --config [^`]*` failed:\n/);
+    expect(stderr.match(/is forbidden/g)).toHaveLength(1);
+    // A pause counts as ten seconds here.
+    expect(host.kubeadmCalls().filter((call) => call === "join")).toHaveLength(7);
+  });
+
+  it("whose Node was deleted is not reset without a credential to join again", () => {
+    host.join(worker);
+    host.cluster.deleteNode("w1");
+    host.forget();
+    const { code, stderr } = host.join(worker);
+    expect(code).toBe(1);
+    expect(stderr).toContain("has no credential to join the cluster; nothing was changed");
+    expect(stderr).toContain("--replace '**Command::*-w1-*'");
+    expect(host.kubeadmCalls()).toEqual([]);
+  });
+
+  it("whose Node was deleted joins again, without the old interfaces of the pod network", () => {
+    host.join(worker);
+    host.stub("ip");
+    host.write("/var/lib/cni/networks/cbr0/10.244.1.7", "a container");
+    host.write("/var/lib/cni/networks/another/10.9.0.2", "a container");
+    host.write("/run/flannel/subnet.env", "FLANNEL_SUBNET=10.244.1.1/24");
+    host.cluster.deleteNode("w1");
+    host.write("/var/lib/kubeadm-ha/join.conf", "a new join credential\n");
+    host.forget();
+    expect(host.join(worker)).toMatchObject({ code: 0, stdout: "uid-2" });
+    expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
+    expect(host.calls("ip")).toEqual(
+      expect.arrayContaining(["ip link delete cni0", "ip link delete flannel.1"]),
+    );
+    expect(host.list("/var/lib/cni/networks")).toEqual(["another"]);
+    expect(host.has("/run/flannel")).toBe(false);
+  });
+
+  it("joins again if its kubelet's certificate has expired while it was down", () => {
+    const file = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+    host.join(worker);
+    host.write("/var/lib/kubeadm-ha/join.conf", "a new join credential\n");
+    const rejected = `echo "You must be logged in to the server (Unauthorized)" >&2; exit 1`;
+    host.extendStub("kubectl", `[[ ! -e ${file} ]] || { ${rejected}; }`);
+    host.extendStub("kubeadm", `[[ $1 != reset ]] || rm ${file}`);
+    host.forget();
+    host.write(file, certificate(1));
+    expect(host.join(worker).stderr).toContain("(Unauthorized)");
+    expect(host.kubeadmCalls()).toEqual([]);
+    host.write(file, certificate(-1));
+    expect(host.join(worker)).toMatchObject({ code: 0, stdout: "uid-2" });
+    expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
+  });
+
+  it("changes no other Node, and does not use etcd", () => {
+    host.join(worker);
+    expect(host.calls("kubectl").filter((call) => call.includes("delete"))).toEqual([]);
+    expect(host.calls("etcdctl")).toEqual([]);
+  });
+});
+
+describe("a member is not reset", () => {
+  beforeEach(() => {
+    host.join(worker);
+    host.forget();
+  });
+
+  it("if the API does not answer", () => {
+    host.cluster.stopsAnswering(endpoint);
+    const { code, stderr } = host.join(worker);
+    expect(code).toBe(1);
+    expect(stderr).toContain("w1: join: the Kubernetes API does not answer");
+    expect(host.calls("kubeadm")).toEqual([]);
+  });
+
+  it("if the API rejects the kubelet's credential", () => {
+    host.cluster.isDown("error: You must be logged in to the server (Unauthorized)");
+    const { code, stderr } = host.join(worker);
+    expect(code).toBe(1);
+    expect(stderr).toContain("(Unauthorized)");
+    expect(host.calls("kubeadm")).toEqual([]);
+    expect(host.has("/etc/kubernetes/kubelet.conf")).toBe(true);
+  });
+});
+
+it("checks the endpoint before kubeadm, which would wait without a message", () => {
+  host.cluster.stopsAnswering(endpoint);
+  const { code, stderr } = host.join(worker);
+  expect(code).toBe(1);
+  expect(stderr).toBe(
+    `w1: join: the Kubernetes API does not answer this host through the load balancer at ${endpoint}\n` +
+      "  fix: check the load balancer's journal, the route and firewalls\n",
+  );
+  expect(host.calls("kubeadm")).toEqual([]);
+});

@@ -1,0 +1,227 @@
+import { certificate } from "../../support/certificate";
+import { RunningControlPlane } from "../../support/runningControlPlane";
+import { succeeded, type Outcome } from "../../support/sandbox";
+
+let host: RunningControlPlane;
+beforeEach(() => (host = new RunningControlPlane()));
+afterEach(() => host.remove());
+
+const kubeconfig = "/home/admin/.kube/config";
+
+describe("a new name of the API", () => {
+  const withNames = (...certSANs: readonly string[]): Outcome =>
+    host.update({ cluster: { apiServer: { certSANs } } });
+  const certificate = "/etc/kubernetes/pki/apiserver.crt";
+  const names = (): string =>
+    host.run(["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", certificate], "")
+      .stdout;
+
+  it("is added to the API server's certificate, which it reads without a restart", () => {
+    expect(withNames("k8s.example.com")).toEqual(succeeded);
+    expect(names()).toContain("DNS:k8s.example.com");
+    expect(names()).toContain("DNS:api.example.com");
+    expect(host.started()).toEqual([]);
+  });
+
+  it.each(["k8s.example.com", "10.0.0.1", "2001:db8::1", "*.example.com"])(
+    "gives no other certificate if it is there already: %s",
+    (name) => {
+      expect(withNames(name)).toEqual(succeeded);
+      const before = host.read(certificate);
+      expect(withNames(name)).toEqual(succeeded);
+      expect(host.read(certificate)).toBe(before);
+    },
+  );
+
+  it("is added by the next run after an interruption; until then the API server keeps its certificate", () => {
+    const before = host.read(certificate);
+    host.killAfter("kubeadm", "certs apiserver");
+    expect(withNames("k8s.example.com").code).toBe(137);
+    expect(host.read(certificate)).toBe(before);
+    expect(withNames("k8s.example.com")).toEqual(succeeded);
+    expect(names()).toContain("DNS:k8s.example.com");
+  });
+
+  it("leaves the API server its certificate if kubeadm cannot issue the new one", () => {
+    const before = host.read(certificate);
+    host.extendStub("kubeadm", 'if [[ $* == *"certs apiserver"* ]]; then exit 1; fi');
+    expect(withNames("k8s.example.com").code).toBe(1);
+    expect(host.read(certificate)).toBe(before);
+  });
+
+  it("fails if the API server goes on with its old certificate", () => {
+    host.write("/old.crt", host.read(certificate) ?? "");
+    host.extendStub("openssl", "if [[ $1 == s_client ]]; then exec cat /old.crt; fi");
+    const { code, stderr } = withNames("k8s.example.com");
+    expect(code).toBe(1);
+    expect(stderr).toContain("the API server does not use its new certificate");
+  });
+});
+
+describe("certificates that kubeadm has issued", () => {
+  const renewed = (): string[] =>
+    host.calls("kubeadm").flatMap((call) => /^kubeadm certs renew (\S+)/.exec(call)?.[1] ?? []);
+  const until = { CERTIFICATES_UNTIL: "2027-04-17T08:00:00.000Z" };
+
+  it("are renewed if they expire before the stack's next renewal", () => {
+    host.setCertificates({ apiserver: "2027-04-17", "etcd-server": "2027-04-18" });
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(renewed()).toEqual(["apiserver"]);
+    // These read their certificates again while they run.
+    expect(host.started()).toEqual([]);
+    host.forget();
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(renewed()).toEqual([]);
+  });
+
+  it("restart only the components that read theirs when they start, once", () => {
+    host.setCertificates({
+      "scheduler.conf": "2027-01-01",
+      "controller-manager.conf": "2028-01-01",
+    });
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-scheduler"]);
+    expect(host.calls("ctr").filter((call) => call.includes("SIGKILL"))).toEqual([]);
+    expect(host.calls("systemctl")).not.toContain("systemctl stop kubelet");
+  });
+
+  it("restart them in the next run after an interruption", () => {
+    host.setCertificates({ "scheduler.conf": "2027-01-01" });
+    host.killAfter("kubeadm", "certs renew scheduler.conf");
+    expect(host.update({}, until).code).toBe(137);
+    expect(host.started()).toEqual([]);
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-scheduler"]);
+  });
+
+  it("have the validity of the stack file, which the cluster's record may not have yet", () => {
+    host.setCertificates({ apiserver: "2027-01-01" });
+    host.update({}, until);
+    expect(host.calls("kubeadm")).toContain(
+      "kubeadm certs renew apiserver --config /var/lib/kubeadm-ha/kubeadm-settings.yaml",
+    );
+  });
+
+  it("belong to Pulumi with an external etcd, or are missing on most control planes", () => {
+    host.write(
+      "/cluster/certificates",
+      "apiserver-etcd-client 2027-01-01T00:00:00Z external\nsuper-admin.conf 0001-01-01T00:00:00Z missing\n",
+    );
+    expect(host.update({}, until)).toEqual(succeeded);
+    expect(renewed()).toEqual([]);
+  });
+
+  it("reach the login user, too", () => {
+    host.setCertificates({ "admin.conf": "2027-01-01" });
+    expect(host.update({}, { ...until, KUBECONFIG_USER: "admin" })).toEqual(succeeded);
+    expect(host.read(kubeconfig)).toContain("renewed\n");
+  });
+});
+
+describe("an API server, whose certificate for itself ends some time after its start,", () => {
+  const timer = (): Outcome => host.step("renew-certificates", { HOST_NAME: "cp1" });
+  const running = (version: string): void => {
+    const manifests = "/etc/kubernetes/manifests/*.yaml /host/pods/* /cluster/nodes/cp1/version";
+    host.run(["bash", "-c", `sed -i s/1.37.2/${version}/ ${manifests} /host/packages/*`], "");
+  };
+
+  it("restarts with the renewal of its other certificate before 1.36, once", () => {
+    running("1.35.4");
+    host.setCertificates({ apiserver: "2027-01-01" });
+    expect(host.update({ kubernetesVersion: "1.35.4" })).toEqual(succeeded);
+    expect(host.update({ kubernetesVersion: "1.35.4" })).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver"]);
+  });
+
+  it.each([
+    ["1.30.3", "apiserver", ["kube-apiserver"]],
+    ["1.30.3", "apiserver-etcd-client", []],
+    ["1.36.0", "apiserver", []],
+  ])("of %s: when the timer renews %s, it restarts %j", (version, name, restarted) => {
+    running(version);
+    host.setCertificates({ [name]: "2020-01-01" });
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual(restarted);
+  });
+
+  it("restarts in that certificate's last 30 days, although kubeadm's are valid for longer", () => {
+    running("1.32.3");
+    const asked = "s_client -connect 192.168.1.21:6443 -servername apiserver-loopback-client";
+    host.extendStub("openssl", `[[ $* != "${asked}" ]] || exec cat /loopback.crt`);
+    // It does not answer.
+    expect(timer()).toEqual(succeeded);
+    host.write("/loopback.crt", certificate(32));
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual([]);
+    host.write("/loopback.crt", certificate(29));
+    expect(timer()).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver"]);
+  });
+});
+
+describe("the timer on a control plane", () => {
+  const run = (): Outcome => host.step("renew-certificates", { HOST_NAME: "cp1" });
+  const inDays = (days: number): string =>
+    new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+
+  it("renews what expires within 30 days, also in the login user's kubeconfig", () => {
+    host.update({}, { KUBECONFIG_USER: "admin" });
+    host.setCertificates({ "admin.conf": inDays(29), "scheduler.conf": inDays(32) });
+    expect(run()).toEqual(succeeded);
+    expect(host.read(kubeconfig)).toContain("renewed\n");
+    expect(host.started()).toEqual([]);
+  });
+
+  it("writes no kubeconfig for a user who shall have none any more", () => {
+    host.update({}, { KUBECONFIG_USER: "admin" });
+    expect(host.has(kubeconfig)).toBe(true);
+    host.update({}, { KUBECONFIG_USER: "" });
+    expect(host.has(kubeconfig)).toBe(false);
+    host.setCertificates({ "admin.conf": inDays(1) });
+    expect(run()).toEqual(succeeded);
+    expect(host.has(kubeconfig)).toBe(false);
+  });
+
+  it("issues a certificate for the kubelet if its own has expired while the host was down", () => {
+    const file = "/var/lib/kubelet/pki/kubelet-client-current.pem";
+    const base64 = (text: string): string => Buffer.from(text).toString("base64");
+    const user = {
+      "client-certificate-data": base64("certificate"),
+      "client-key-data": base64("key"),
+    };
+    const kubeconfig = JSON.stringify({ users: [{ user }] });
+    host.extendStub("kubeadm", `if [[ $1 == kubeconfig ]]; then echo '${kubeconfig}'; exit; fi`);
+    host.extendStub("kubectl", 'if [[ $3 == config ]]; then exec cat "$2"; fi');
+    host.write(file, certificate(1));
+    expect(run()).toEqual(succeeded);
+    expect(host.calls("systemctl")).toEqual([]);
+    host.write(file, certificate(-1));
+    expect(run()).toEqual(succeeded);
+    expect(host.read(file)).toBe("certificate\nkey\n");
+    expect(host.calls("kubeadm")).toContain(
+      "kubeadm kubeconfig user --client-name system:node:cp1 --org system:nodes",
+    );
+    expect(host.calls("systemctl")).toEqual(["systemctl restart kubelet"]);
+  });
+
+  it("renews all without a list, which kubeadm does not have for an external etcd when the API is down", () => {
+    const all = [
+      ...["apiserver", "apiserver-kubelet-client", "front-proxy-client"],
+      ...["admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf"],
+    ];
+    host.setCertificates(Object.fromEntries(all.map((name) => [name, inDays(-1)])));
+    host.extendStub("kubeadm", "[[ $* != *check-expiration* ]] || exit 1");
+    expect(run()).toEqual(succeeded);
+    expect(host.calls("kubeadm").filter((call) => /certs renew/.test(call))).toEqual(
+      all.map((name) => `kubeadm certs renew ${name}`),
+    );
+  });
+
+  it("does nothing before the host has joined", () => {
+    host.delete("/etc/kubernetes/admin.conf");
+    host.forget();
+    expect(run()).toEqual(succeeded);
+    expect(host.calls()).toEqual([]);
+  });
+});

@@ -1,0 +1,167 @@
+import { factsIn, type HostFacts } from "../../../cli/status/facts";
+import { succeeded } from "../../support/sandbox";
+import { VerifiedCluster } from "../../support/verifiedCluster";
+
+/** Prints the file in /lists whose name is in an address, and an empty list for others. Only with the administrator's key. */
+const lists = `
+if [[ $* == *--parallel* ]]; then cat /lists/kubelets >&2; exit; fi
+if [[ $* == *--key* ]]; then
+  while [[ $1 != --key ]]; do shift; done
+  [[ $(<"$2") == 'the key' ]] || exit 22
+  shift 2
+  for url; do
+    found=$(ls /lists | while read -r name; do [[ $url != *"$name"* ]] || cat "/lists/$name"; done)
+    [[ $found != fails ]] || exit 22
+    if [[ -n $found ]]; then echo "$found"; else echo '{"items":[]}'; fi
+  done
+  exit
+fi`;
+
+let machine: VerifiedCluster;
+beforeEach(() => {
+  machine = new VerifiedCluster();
+  machine.stub("systemctl", "exit 3");
+  machine.extendStub("curl", lists);
+  machine.write("/lists/kubelets", "");
+  const data = (text: string): string => Buffer.from(text).toString("base64");
+  machine.write(
+    "/var/lib/kubeadm-ha/admin.conf",
+    `      client-certificate-data: ${data("the certificate")}\n      client-key-data: ${data("the key")}\n`,
+  );
+});
+afterEach(() => machine.remove());
+
+const host = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21" };
+const list = (name: string, ...items: readonly object[]): void =>
+  machine.write(`/lists/${name}`, JSON.stringify({ items }));
+function observed(NETWORK_PODS = ""): HostFacts {
+  const parameters = {
+    PARTS: "control-plane",
+    BACKEND: "",
+    VIRTUAL_IP: "",
+    NODE_NAMES: "cp1\nw1",
+    NETWORK_PODS,
+  };
+  const { code, stdout, stderr } = machine.step(
+    "observe",
+    { ...host, ...parameters },
+    "control-plane",
+  );
+  expect([code, stderr]).toEqual([0, ""]);
+  return factsIn(stdout);
+}
+
+const ago = (hours: number): string => new Date(Date.now() - hours * 3_600_000).toISOString();
+/** So many hours in seconds, give or take a few minutes. */
+const hours = (count: number): unknown => expect.closeTo(count * 3600, -3);
+const ownedBy = (kind: string, name: string): object => ({ ownerReferences: [{ kind, name }] });
+const pod = (
+  name: string,
+  metadata: object,
+  status: object = {},
+  spec: object = { nodeName: "w1" },
+): object => ({
+  metadata: { name, namespace: "ns", creationTimestamp: ago(1), ...metadata },
+  spec,
+  status,
+});
+const running = {
+  conditions: [{ type: "Ready", status: "True" }],
+  initContainerStatuses: [{ restartCount: 7, state: { terminated: { exitCode: 0 } } }],
+  containerStatuses: [{ restartCount: 1, state: { running: { startedAt: ago(2) } } }],
+};
+const crashing = {
+  containerStatuses: [
+    {
+      restartCount: 4,
+      state: { waiting: { reason: "CrashLoopBackOff" } },
+      lastState: { terminated: { startedAt: ago(3), finishedAt: ago(2) } },
+    },
+  ],
+};
+
+it("the pods of the control plane, DNS and the network are read, without those that end", () => {
+  list(
+    "control-plane",
+    pod("a", { labels: { component: "kube-scheduler" }, ...ownedBy("Node", "w1") }, crashing),
+  );
+  const dns = { labels: { "k8s-app": "kube-dns" }, ...ownedBy("ReplicaSet", "coredns-1") };
+  list(
+    "kube-dns",
+    pod("b", dns, {}, {}),
+    pod("evicted", dns, { phase: "Failed" }),
+    pod("deleted", { ...dns, deletionTimestamp: ago(0) }, running),
+  );
+  list("calico", pod("c", ownedBy("DaemonSet", "calico-node"), running));
+  const stopped = { ready: false, waitsFor: null, runsFor: null, ranFor: null, node: "w1" };
+  expect(observed("ns/pods?labelSelector=app%3Dcalico").pods).toEqual([
+    {
+      ...stopped,
+      name: "ns/a",
+      app: "kube-scheduler",
+      waitsFor: "CrashLoopBackOff",
+      restarts: 4,
+      ranFor: hours(1),
+    },
+    { ...stopped, name: "ns/b", app: "kube-dns", node: null, restarts: 0 },
+    { ...stopped, name: "ns/c", app: "calico-node", ready: true, restarts: 1, runsFor: hours(2) },
+  ]);
+});
+
+it("no pods are reported if one of their lists is missing", () => {
+  list("control-plane", pod("a", {}, running));
+  machine.write("/lists/kube-dns", "fails");
+  expect(Object.keys(observed()).sort()).toEqual([
+    "apiServerReady",
+    "kubeletStarts",
+    "leases",
+    "nodes",
+    "waitingPods",
+  ]);
+});
+
+it("only pods that the scheduler should have looked at wait for it", () => {
+  const spec = { schedulerName: "default-scheduler" };
+  list(
+    "Pending",
+    pod("waits", {}, {}, spec),
+    pod("unschedulable", {}, { conditions: [{ type: "PodScheduled", status: "False" }] }, spec),
+    pod("gated", {}, {}, { ...spec, schedulingGates: [{ name: "quota" }] }),
+    pod("device", {}, {}, { ...spec, resourceClaims: [{ name: "gpu" }] }),
+    pod("another", {}, {}, { schedulerName: "volcano" }),
+  );
+  expect(observed().waitingPods).toEqual([{ name: "ns/waits", age: hours(1) }]);
+});
+
+it("leases, the last starts of kubelets and their answers are read; no key is an argument", () => {
+  list("leases", {
+    metadata: { name: "kube-scheduler" },
+    spec: { renewTime: ago(1), leaseDurationSeconds: 15 },
+  });
+  const start = (name: string, age: number): object => ({
+    metadata: { creationTimestamp: ago(age) },
+    involvedObject: { name },
+  });
+  list("events", ...[5, 1, 4, 2, 3].map((age) => start("w1", age)), start("cp1", 6));
+  const url = "https://192.168.1.21:6443/api/v1/nodes";
+  machine.write("/lists/kubelets", `${url}/cp1/proxy/healthz/200\n${url}/w1/proxy/healthz/000\n`);
+  expect(observed()).toMatchObject({
+    leases: [{ name: "kube-scheduler", age: hours(1), seconds: 15 }],
+    kubeletStarts: { w1: [1, 2, 3, 4].map(hours), cp1: [hours(6)] },
+    kubelets: { cp1: 200, w1: 0 },
+  });
+  const calls = machine.calls().join("\n");
+  expect(calls).toContain(`${url}/{cp1,w1}/proxy/healthz`);
+  expect(calls).not.toMatch(/the key|dGhlIGtleQ/);
+});
+
+it("a control plane writes metrics about these pods", () => {
+  list("kube-proxy", pod("a", ownedBy("DaemonSet", "kube-proxy"), crashing));
+  expect(machine.step("write-metrics", host, "control-plane")).toEqual(succeeded);
+  expect(
+    machine.read("/run/kubeadm-ha-metrics/kubeadm-ha.prom")?.match(/^kubeadm_ha_pod.*/gm),
+  ).toEqual([
+    'kubeadm_ha_pod_ready{pod="ns/a",app="kube-proxy",node="w1"} 0',
+    'kubeadm_ha_pod_restarts_total{pod="ns/a",app="kube-proxy",node="w1"} 4',
+  ]);
+});

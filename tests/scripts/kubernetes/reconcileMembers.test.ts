@@ -1,0 +1,293 @@
+import { FakeCluster } from "../../support/fakeCluster";
+import { FakeEtcd } from "../../support/fakeEtcd";
+import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
+
+let machine: Sandbox;
+let cluster: FakeCluster;
+let etcd: FakeEtcd;
+const members = [
+  "cp1 192.168.1.21 key/1 control-plane",
+  "cp2 192.168.1.22 key/1 control-plane",
+  "w1 192.168.1.101 key/1 worker",
+];
+
+beforeEach(() => {
+  machine = new Sandbox();
+  cluster = new FakeCluster(machine);
+  etcd = new FakeEtcd(machine);
+  cluster.setRecord("clusterId", "c1");
+  cluster.setRecord("members", members.join("\n"));
+  for (const name of ["cp1", "cp2", "w1"]) cluster.addNode(name);
+  etcd.add("cp1", "192.168.1.21");
+  etcd.add("cp2", "192.168.1.22");
+});
+afterEach(() => machine.remove());
+
+interface Wanted {
+  name: string;
+  uid?: string;
+  labels?: string;
+  taints?: string;
+}
+const all: Wanted[] = [{ name: "cp1" }, { name: "cp2" }, { name: "w1" }];
+const withWorker = (worker: Omit<Wanted, "name">): Wanted[] => [
+  ...all.slice(0, 2),
+  { name: "w1", ...worker },
+];
+
+/** @param schedulable the control planes that the stack file makes schedulable. */
+function reconcile(nodes: readonly Wanted[], schedulable: readonly string[] = []): Outcome {
+  const controlPlanes = nodes.map(({ name }) => name).filter((name) => name.startsWith("cp"));
+  return machine.step("reconcile-members", {
+    HOST_NAME: "cp1",
+    ETCD_TOPOLOGY: "stacked",
+    CONTROL_PLANES: controlPlanes
+      .map((name) => `${name} ${schedulable.includes(name) ? "schedulable" : "dedicated"}\n`)
+      .join(""),
+    DRAIN_SECONDS: "300",
+    NODES: nodes
+      .map(({ name, uid = "uid", labels = "-", taints = "-" }) => [name, uid, labels, taints])
+      .map((words) => `${words.join(" ")}\n`)
+      .join(""),
+  });
+}
+
+/** What changed the cluster and its etcd, in order. */
+const changes = (): string[] =>
+  machine
+    .calls()
+    .map((call) => call.replace(/^etcdctl (--\S+ )*/, ""))
+    .filter((call) =>
+      /^(member remove|move-leader|kubectl.* (label|taint|annotate|delete|drain|patch|restart) )/.test(
+        call,
+      ),
+    );
+
+it("changes nothing if everything is as in the stack file", () => {
+  expect(reconcile(all)).toEqual(succeeded);
+  expect(changes()).toEqual([]);
+});
+
+describe("labels", () => {
+  it("are added, changed and removed", () => {
+    expect(reconcile(withWorker({ labels: "disk=ssd,example.com/rack=7" }))).toEqual(succeeded);
+    expect(cluster.node("w1").labels).toEqual(["disk=ssd", "example.com/rack=7"]);
+    expect(reconcile(withWorker({ labels: "disk=nvme,zone=a" }))).toEqual(succeeded);
+    expect(cluster.node("w1").labels).toEqual(["disk=nvme", "zone=a"]);
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(cluster.node("w1").labels).toEqual([]);
+  });
+
+  it("that another user set stay", () => {
+    cluster.setEntries("w1", "label", ["theirs=1", "disk=hdd"]);
+    reconcile(withWorker({ labels: "disk=ssd" }));
+    reconcile(all);
+    expect(cluster.node("w1").labels).toEqual(["theirs=1"]);
+  });
+
+  it("are written once", () => {
+    reconcile(withWorker({ labels: "disk=ssd" }));
+    machine.forget();
+    reconcile(withWorker({ labels: "disk=ssd" }));
+    expect(changes()).toEqual([]);
+  });
+
+  it("may have no value, and are written again to a Node that joined again", () => {
+    reconcile(withWorker({ labels: "node.example.com/gpu=" }));
+    expect(cluster.node("w1").labels).toEqual(["node.example.com/gpu="]);
+    cluster.deleteNode("w1");
+    cluster.addNode("w1", { uid: "new" });
+    reconcile(withWorker({ labels: "node.example.com/gpu=" }));
+    expect(cluster.node("w1").labels).toEqual(["node.example.com/gpu="]);
+  });
+});
+
+describe("taints", () => {
+  it("are added, changed and removed", () => {
+    const two = "dedicated=db:NoSchedule,slow=:PreferNoSchedule";
+    expect(reconcile(withWorker({ taints: two }))).toEqual(succeeded);
+    expect(cluster.node("w1").taints).toEqual(two.split(","));
+    expect(reconcile(withWorker({ taints: "dedicated=web:NoSchedule" }))).toEqual(succeeded);
+    expect(cluster.node("w1").taints).toEqual(["dedicated=web:NoSchedule"]);
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(cluster.node("w1").taints).toEqual([]);
+  });
+
+  it("with the same key differ by their effect", () => {
+    reconcile(withWorker({ taints: "a=1:NoExecute,a=1:NoSchedule" }));
+    reconcile(withWorker({ taints: "a=1:NoExecute" }));
+    expect(cluster.node("w1").taints).toEqual(["a=1:NoExecute"]);
+  });
+
+  it("that another user set stay", () => {
+    cluster.setEntries("cp1", "taint", ["node-role.kubernetes.io/control-plane=:NoSchedule"]);
+    reconcile([{ name: "cp1", taints: "a=:NoSchedule" }, ...all.slice(1)]);
+    reconcile(all);
+    expect(cluster.node("cp1").taints).toEqual([
+      "node-role.kubernetes.io/control-plane=:NoSchedule",
+    ]);
+  });
+
+  it("that another user has removed are accepted as removed", () => {
+    reconcile(withWorker({ taints: "a=:NoSchedule,b=:NoSchedule" }));
+    cluster.setEntries("w1", "taint", ["b=:NoSchedule"]);
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(cluster.node("w1").taints).toEqual([]);
+    cluster.setEntries("w1", "taint", []);
+    expect(reconcile(all)).toEqual(succeeded);
+  });
+});
+
+it.each([
+  ["", "a=1,b=", "label", "a=1 b="],
+  ["a=1,b=2,c=3", "b=2,c=4", "label", "b=2 c=4 a-"],
+  ["a=1", "", "label", "a-"],
+  ["x/y=1", "x/z=1", "label", "x/z=1 x/y-"],
+  ["a=1:NoSchedule,a=1:NoExecute", "a=2:NoSchedule", "taint", "a=2:NoSchedule a:NoExecute-"],
+])("changes '%s' to '%s' by kubectl %s: %s", (old, wanted, kind, expected) => {
+  const parameters = `HOST_NAME=h NODES=n CONTROL_PLANES=c ETCD_TOPOLOGY=stacked DRAIN_SECONDS=1`;
+  const text = `${parameters}\nsource "$SCRIPTS/steps/reconcile-members.sh"\nchanges '${old}' '${wanted}' ${kind}`;
+  expect(machine.bash(text).stdout.trim().split("\n").join(" ")).toBe(expected);
+});
+
+it("a schedulable control plane accepts users' pods and the load balancers of Services, until it is dedicated again", () => {
+  const taint = "node-role.kubernetes.io/control-plane";
+  const label = "node.kubernetes.io/exclude-from-external-load-balancers";
+  cluster.setEntries("cp2", "taint", [`${taint}=:NoSchedule`]);
+  reconcile(all, ["cp2"]);
+  expect(changes()).toEqual([
+    `kubectl taint node cp2 --overwrite ${taint}:NoSchedule-`,
+    `kubectl label node cp2 --overwrite ${label}-`,
+    "kubectl annotate node cp2 --overwrite kubeadm-ha/control-plane=schedulable",
+  ]);
+  machine.forget();
+  reconcile(all, ["cp2"]);
+  expect(changes()).toEqual([]);
+  reconcile(all);
+  expect(cluster.node("cp2").taints).toEqual([`${taint}:NoSchedule`]);
+});
+
+it("does not change a Node that is not in the stack", () => {
+  cluster.addNode("guest");
+  expect(reconcile(all)).toEqual(succeeded);
+  expect(cluster.nodes()).toContain("guest");
+});
+
+it("ignores a host in maintenance that has never joined", () => {
+  expect(reconcile([...all, { name: "w9", uid: "-", labels: "disk=ssd" }])).toEqual(succeeded);
+  expect(changes()).toEqual([]);
+});
+
+describe("a removed node", () => {
+  const withoutWorker = all.slice(0, 2);
+  const withoutCp2 = [{ name: "cp1" }, { name: "w1" }];
+  beforeEach(() => ["cp2", "w1"].forEach((name) => cluster.setAlive(name)));
+
+  it("is drained and deleted; a worker does not concern etcd", () => {
+    expect(reconcile(withoutWorker)).toEqual(succeeded);
+    expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+    expect(machine.calls("etcdctl")).toEqual([]);
+    expect(cluster.record("members")).toBe(members.slice(0, 2).join("\n"));
+    expect(changes()[0]).toMatch(/^kubectl drain w1 /);
+  });
+
+  it("that is a control plane leaves etcd before its Node is deleted", () => {
+    expect(reconcile(withoutCp2)).toEqual(succeeded);
+    expect(etcd.voters()).toEqual(["cp1"]);
+    expect(cluster.nodes()).toEqual(["cp1", "w1"]);
+    const order = changes().map((call) => /drain|member remove|delete node|patch/.exec(call)?.[0]);
+    expect(order).toEqual(["drain", "member remove", "delete node", "patch"]);
+  });
+
+  it("that is etcd's leader hands over the leadership before it leaves etcd", () => {
+    etcd.setLeader("cp2");
+    expect(reconcile(withoutCp2)).toEqual(succeeded);
+    expect(etcd.changes()).toEqual(["move-leader id-cp1", "member remove id-cp2"]);
+  });
+
+  it("that is down is deleted without a drain, which would wait for its pods", () => {
+    cluster.addNode("w1", { ready: "Unknown" });
+    expect(reconcile(withoutWorker)).toEqual(succeeded);
+    expect(changes().some((call) => call.includes("drain"))).toBe(false);
+    expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+  });
+
+  it("that went down just now, and is still Ready, is deleted without a drain", () => {
+    machine.delete("/cluster/alive/w1");
+    cluster.setLease("w1", new Date());
+    expect(reconcile(withoutWorker)).toEqual(succeeded);
+    expect(changes().some((call) => call.includes("drain"))).toBe(false);
+    expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+  });
+
+  it("without a Node only leaves the record", () => {
+    cluster.deleteNode("w1");
+    expect(reconcile(withoutWorker)).toEqual(succeeded);
+    expect(cluster.record("members")).not.toContain("w1");
+  });
+});
+
+describe("CoreDNS", () => {
+  const restart = "kubectl -n kube-system rollout restart deployment/coredns";
+  const restarts = (): string[] => machine.calls("kubectl").filter((call) => call === restart);
+
+  it("is restarted if all its pods are on one node, when the other nodes are Ready", () => {
+    machine.write("/cluster/coredns", "cp1\ncp1\n");
+    reconcile(all);
+    const nodes = all.map(({ name }) => `node/${name}`).join(" ");
+    const calls = machine.calls("kubectl");
+    const wait = calls.findIndex((call) => call.includes(" wait ") && call.endsWith(nodes));
+    expect(wait).toBeGreaterThan(-1);
+    expect(wait).toBeLessThan(calls.indexOf(restart));
+    expect(restarts()).toHaveLength(1);
+  });
+
+  it("is restarted even if a node does not become Ready, which verify reports", () => {
+    machine.write("/cluster/coredns", "cp1\ncp1\n");
+    cluster.addNode("w1", { ready: "False" });
+    expect(reconcile(all)).toEqual(succeeded);
+    expect(restarts()).toHaveLength(1);
+  });
+
+  it.each([
+    ["its pods are on several nodes", "cp1\nw1\n"],
+    ["it has one pod", "cp1\n"],
+    ["it has none", ""],
+  ])("is not restarted if %s", (_, pods) => {
+    machine.write("/cluster/coredns", pods);
+    reconcile(all);
+    expect(restarts()).toEqual([]);
+  });
+
+  it("is not restarted if there is only one node", () => {
+    machine.write("/cluster/coredns", "cp1\ncp1\n");
+    cluster.setRecord("members", members[0] ?? "");
+    reconcile([{ name: "cp1" }]);
+    expect(restarts()).toEqual([]);
+  });
+});
+
+it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  "if request %i fails, the step fails, and the next run completes the change",
+  (nth) => {
+    cluster.failsAt(nth);
+    const [first, , worker] = all as [Wanted, Wanted, Wanted];
+    const wanted = [first, { ...worker, taints: "dedicated=db:NoSchedule" }];
+    expect(reconcile(wanted).code).toBe(1);
+    expect(reconcile(wanted).code).toBe(0);
+    expect(cluster.record("members")).toBe(`${members[0]}\n${members[2]}`);
+    expect(cluster.nodes()).toEqual(["cp1", "w1"]);
+    expect(etcd.voters()).toEqual(["cp1"]);
+    expect(cluster.node("w1").taints).toEqual(["dedicated=db:NoSchedule"]);
+  },
+);
+
+it("removes a member although the list of nodes is longer than an environment variable", () => {
+  // They have never joined, so nothing is done for each of them.
+  const many = Array.from({ length: 2500 }, (_, i) => ({
+    name: `${"w".repeat(50)}${i}`,
+    uid: "-",
+  }));
+  expect(reconcile([...all.slice(0, 2), ...many]).code).toBe(0);
+  expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
+});

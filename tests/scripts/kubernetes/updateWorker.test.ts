@@ -1,0 +1,311 @@
+import { RunningNode } from "../../support/runningNode";
+import { succeeded, type Outcome } from "../../support/sandbox";
+
+let host: RunningNode;
+beforeEach(() => (host = new RunningNode("w1", "192.168.1.101")));
+afterEach(() => host.remove());
+
+const update = (version = "1.37.2", kubeletArguments = ""): Outcome =>
+  host.step("update-worker", {
+    HOST_NAME: "w1",
+    KUBERNETES_VERSION: version,
+    KUBELET_ARGUMENTS: kubeletArguments,
+    DRAIN_SECONDS: "300",
+  });
+const config = "/var/lib/kubelet/config.yaml";
+const drains = (): string[] => host.calls("kubectl").filter((call) => / drain /.test(call));
+
+describe("the kubelet's settings", () => {
+  it("restart it only if they changed", () => {
+    expect(update()).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(0);
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(1);
+    expect(host.read(config)).toBe("maxPods: 200\n");
+    expect(drains()).toEqual([]);
+    expect(host.list("/etc/kubernetes/tmp")).toEqual([]);
+  });
+
+  it.each([
+    ["broken: invalid maxPods", "kubelet does not stay up: E1218 invalid maxPods"],
+    ["late: it has ended", "kubelet does not stay up: E1218 it has ended"],
+    [
+      "pressure: kubelet has disk pressure",
+      "takes no new pods: DiskPressure=True (kubelet has disk",
+    ],
+    ["unreachable: tls: internal error", "does not reach the kubelet: tls: internal error"],
+    ["maxPods: 1", "no room for another pod"],
+  ])("that the node does not work with are replaced by the former ones: %s", (setting, error) => {
+    host.write("/cluster/kubelet-config", `${setting}\n`);
+    const { code, stderr } = update();
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/^w1: update-worker: the node does not work with the new settings: /);
+    expect(stderr).toContain(error);
+    expect(stderr).toContain("this node has its former settings back");
+    expect(host.read(config)).toBe("cgroupDriver: systemd\n");
+    expect(host.kubeletRestarts()).toBe(2);
+    expect(host.has("/etc/kubernetes/manifests/kubeadm-ha-probe.yaml")).toBe(false);
+  });
+
+  it("are taken back if the kubelet ends pods that ran, and not for those that had failed before", () => {
+    host.write("/cluster/own-pods", "Failed shop/old OutOfcpu\n");
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    expect(update()).toEqual(succeeded);
+    host.write("/cluster/kubelet-config", "maxPods: 300\n");
+    host.extendStub(
+      "systemctl",
+      "[[ $1 != restart ]] || echo 'Failed shop/db OutOfcpu' >/cluster/own-pods",
+    );
+    expect(update().stderr).toContain("has ended a pod that ran before: shop/db OutOfcpu\n  fix");
+  });
+
+  it("reach a node that was full before, where a test pod would displace one of the user's", () => {
+    host.write("/host/kubelet", "maxPods: 1\n");
+    host.write("/cluster/kubelet-config", "maxPods: 1\nother: 1\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.has("/etc/kubernetes/manifests")).toBe(false);
+  });
+
+  it("say so if the node does not work with the former ones either", () => {
+    host.write(config, "broken: the disk has failed\n");
+    host.write("/cluster/kubelet-config", "broken: too\n");
+    expect(update().stderr).toMatch(/E1218 too\n.*nor with its former .*the disk has failed/);
+  });
+
+  it("reach it in the next run if this one was killed before the restart", () => {
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    host.killAfter("kubeadm", "phase kubelet-config");
+    expect(update().code).toBe(137);
+    expect(host.kubeletRestarts()).toBe(0);
+    expect(update()).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(1);
+    expect(update()).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(1);
+  });
+});
+
+describe("another policy of the CPU manager", () => {
+  const policy = "cpuManagerPolicy: static\n";
+  const checkpoint = (): string | undefined => host.read("/var/lib/kubelet/cpu_manager_state");
+
+  it("drains the node with a kubelet that runs, and starts without the checkpoint", () => {
+    host.extendStub("kubectl", '[[ $* != *" drain "* || ! -e /host/crashes ]] || exit 1');
+    host.write("/cluster/kubelet-config", policy);
+    expect(update()).toEqual(succeeded);
+    expect(drains()).toHaveLength(1);
+    expect([host.read(config), checkpoint(), host.isCordoned()]).toEqual([
+      policy,
+      "static\n",
+      false,
+    ]);
+  });
+
+  it("is taken back with its checkpoint if the node does not work then", () => {
+    host.write("/cluster/kubelet-config", `${policy}late: it has ended\n`);
+    expect(update().stderr).toMatch(/E1218 it has ended\n.*former settings back/);
+    expect([checkpoint(), host.isCordoned(), host.has("/host/crashes")]).toEqual([
+      "\n",
+      false,
+      false,
+    ]);
+  });
+
+  it("leaves the node working as it was if it cannot be drained", () => {
+    host.write("/cluster/nodes/w1/undrainable", "");
+    host.write("/cluster/kubelet-config", policy);
+    expect(update().stderr).toContain("w1 could not be drained");
+    expect([checkpoint(), host.isCordoned(), host.has("/host/crashes")]).toEqual([
+      "\n",
+      false,
+      false,
+    ]);
+  });
+});
+
+describe("containerd's settings", () => {
+  const wanted = "/var/lib/kubeadm-ha/containerd-wanted.toml";
+  const file = "/etc/containerd/config.toml";
+
+  it("restart it once, and it is not restarted for those of the kubelet", () => {
+    host.write(wanted, "other = 1\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.read("/host/containerd")).toBe("other = 1\n");
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.calls().filter((call) => call === "systemctl restart containerd")).toHaveLength(1);
+  });
+
+  it.each([
+    ["broken", "containerd does not serve the kubelet"],
+    ["no_network", "a new pod does not start"],
+  ])("that the node does not work with are replaced by the former ones: %s", (setting, error) => {
+    const before = host.read(file);
+    host.write(wanted, `${setting} = true\n`);
+    expect(update().stderr).toMatch(new RegExp(`${error}.*\n.*former settings back`));
+    expect([host.read(file), host.read("/host/containerd")]).toEqual([before, before]);
+  });
+});
+
+describe("the user's arguments of the kubelet", () => {
+  const file = "/etc/default/kubelet";
+
+  it("restart it only if they changed, and can be removed", () => {
+    host.write(file, "KUBELET_EXTRA_ARGS=--v=2\n");
+    expect(update()).toEqual(succeeded);
+    expect(host.read(file)).toBe("KUBELET_EXTRA_ARGS=--v=2\n");
+    expect(host.kubeletRestarts()).toBe(0);
+    for (const [args, restarts] of [
+      ["--cloud-provider=external", 1],
+      ["--cloud-provider=external", 1],
+      ["", 2],
+    ] as const) {
+      expect(update(undefined, args)).toEqual(succeeded);
+      expect(host.read(file)).toContain(`KUBELET_EXTRA_ARGS=${args}\n`);
+      expect(host.kubeletRestarts()).toBe(restarts);
+    }
+    expect(host.read(`${file}.before-kubeadm-ha`)).toBe("KUBELET_EXTRA_ARGS=--v=2\n");
+  });
+
+  it("that it does not work with are replaced by the former ones", () => {
+    expect(update(undefined, "--broken=red").stderr).toContain("this node has its former settings");
+    expect(host.read(file)).toBe("");
+  });
+
+  it("reach it in the next run if this one was killed before the restart", () => {
+    host.killAfter("kubeadm", "phase kubelet-config");
+    expect(update(undefined, "--v=4").code).toBe(137);
+    expect(update(undefined, "--v=4")).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(1);
+  });
+});
+
+describe("a new version of the kubelet", () => {
+  it("is installed from the downloaded packages, and needs no drain as a patch", () => {
+    host.download("1.37.3");
+    expect(update("1.37.3")).toEqual(succeeded);
+    expect(host.version()).toBe("v1.37.3");
+    expect(drains()).toEqual([]);
+    expect(host.calls("kubeadm")).toEqual([
+      "kubeadm upgrade node --help",
+      "kubeadm upgrade node --skip-phases=preflight,control-plane,addon",
+    ]);
+    expect(host.has("/var/lib/kubeadm-ha/kubelet-packages")).toBe(false);
+  });
+
+  it("fails before anything has changed if the packages are not there", () => {
+    const { code, stderr } = update("1.37.3");
+    expect(code).toBe(1);
+    expect(stderr).toContain("the packages of the kubelet 1.37.3 are missing");
+    expect(host.calls("kubeadm")).toEqual([]);
+  });
+
+  it("that does not start is reported with its own error", () => {
+    host.download("1.37.3");
+    host.write("/cluster/kubelet-config", "broken: unknown flag\n");
+    expect(update("1.37.3").stderr).toMatch(/with the kubelet 1.37.3: .* E1218 unknown flag\n/);
+  });
+
+  it.each(["1.37.2", "1.37.14"])(
+    "that does not work gives way to the former one, and that to %s",
+    (next) => {
+      host.download("1.37.13");
+      expect(update("1.37.13").stderr).toContain("this node has its former settings back");
+      expect([host.version(), host.has("/host/crashes")]).toEqual(["v1.37.2", false]);
+      host.delete("/var/lib/kubeadm-ha/kubelet-packages");
+      host.download(next);
+      expect(update(next)).toEqual(succeeded);
+      expect([host.version(), host.read("/host/packages/kubelet")]).toEqual([
+        `v${next}`,
+        `${next}\n`,
+      ]);
+      expect(host.list("/etc/systemd/system/kubelet.service.d")).toEqual([]);
+    },
+  );
+
+  it("loses the flag that only kubeadm 1.35 would remove", () => {
+    const flags = "/var/lib/kubelet/kubeadm-flags.env";
+    host.cluster.addNode("w1", { version: "1.34.3" });
+    host.write(
+      flags,
+      'KUBELET_KUBEADM_ARGS="--node-ip=192.168.1.101 --pod-infra-container-image=r/pause:3.10"\n',
+    );
+    host.download("1.37.3");
+    expect(update("1.37.3")).toEqual(succeeded);
+    expect(host.read(flags)).toBe('KUBELET_KUBEADM_ARGS="--node-ip=192.168.1.101"\n');
+  });
+});
+
+describe("a new minor version", () => {
+  beforeEach(() => host.download("1.38.0"));
+
+  it("drains the node first, which then takes pods again", () => {
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect(drains()).toHaveLength(1);
+    const calls = host.calls().filter((call) => / drain |^apt-get .* install /.test(call));
+    expect(calls[0]).toContain(" drain w1 ");
+    expect(host.version()).toBe("v1.38.0");
+    expect(host.isCordoned()).toBe(false);
+  });
+
+  it("leaves a node unschedulable that the user has made so", () => {
+    host.write("/cluster/nodes/w1/cordoned", "");
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect(host.version()).toBe("v1.38.0");
+    expect(host.isCordoned()).toBe(true);
+  });
+
+  it.each([
+    ["the drain", "kubectl", " drain w1"],
+    ["the installation", "apt-get", " install "],
+    ["the restart", "systemctl", "restart kubelet"],
+  ])("ends our own cordon also if the step was killed after %s", (_, program, call) => {
+    host.killAfter(program, call);
+    expect(update("1.38.0").code).toBe(137);
+    expect(host.isCordoned()).toBe(true);
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect(host.version()).toBe("v1.38.0");
+    expect(host.isCordoned()).toBe(false);
+  });
+});
+
+describe("a drain that fails", () => {
+  const pod = {
+    metadata: { namespace: "shop", name: "db", labels: { app: "db" } },
+    spec: { terminationGracePeriodSeconds: 30 },
+    status: { phase: "Running" },
+  };
+  const budget = {
+    metadata: { namespace: "shop", name: "db-budget" },
+    spec: { selector: { matchLabels: { app: "db" } } },
+    status: { disruptionsAllowed: 0 },
+  };
+  beforeEach(() => {
+    host.download("1.38.0");
+    host.write("/cluster/pods", JSON.stringify({ items: [pod] }));
+    host.write("/cluster/budgets", JSON.stringify({ items: [budget] }));
+    host.write("/cluster/nodes/w1/undrainable", "");
+  });
+
+  it("leaves the node as it was, and names the pod and its budget", () => {
+    const { code, stderr } = update("1.38.0");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(
+      /^w1: update-worker: w1 could not be drained in 300 s:\n {4}shop\/db: the PodDisruptionBudget db-budget allows no eviction now\n {2}fix: [^\n]*\n$/,
+    );
+    expect(host.isCordoned()).toBe(false);
+    expect(host.version()).toBe("v1.37.2");
+    expect(host.calls("apt-get")).toEqual([]);
+  });
+
+  it("ends our own cordon of an interrupted run, too, and no other", () => {
+    host.killAfter("kubectl", " drain w1");
+    update("1.38.0");
+    expect(host.isCordoned()).toBe(true);
+    expect(update("1.38.0").code).toBe(1);
+    expect(host.isCordoned()).toBe(false);
+    host.write("/cluster/nodes/w1/cordoned", "");
+    expect(update("1.38.0").code).toBe(1);
+    expect(host.isCordoned()).toBe(true);
+  });
+});

@@ -1,0 +1,165 @@
+import { loadBalancerCheck } from "../../../components/loadBalancer/render/loadBalancerCheck";
+import type { StepParameters } from "../../../components/steps/steps";
+import { warningsIn } from "../../../components/engine/warningHook";
+import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
+
+let machine: Sandbox;
+beforeEach(() => (machine = new Sandbox()));
+afterEach(() => machine.remove());
+
+describe("verify-load-balancer", () => {
+  const verify = (more: Partial<StepParameters["verify-load-balancer"]> = {}): Outcome =>
+    machine.step("verify-load-balancer", {
+      HOST_NAME: "lb1",
+      KIND: "haproxy",
+      PORT: "8443",
+      BACKEND: "kubernetes-backend",
+      SERVERS: "cp1 127.0.0.21\ncp10 127.0.0.22\n",
+      VIRTUAL_IP: "",
+      ...more,
+    });
+  /** Lets HAProxy report these states. Its first line has the order of the fields. */
+  const statistics = (states: Record<string, string>): void => {
+    const servers = Object.entries(states).map(
+      ([name, state]) => `kubernetes-backend,${name},0,${state},1\n`,
+    );
+    const text = `# pxname,svname,qcur,status,weight\nkubernetes-frontend,FRONTEND,0,OPEN,\n${servers.join("")}kubernetes-backend,BACKEND,0,UP,2\n`;
+    machine.stub("socat", `cat <<'EOF'\n${text}EOF`);
+  };
+  /** Lets API servers of this cluster be ready at these addresses only. */
+  const ready = (...places: string[]): void => {
+    const known = places.map(
+      (place) => `*"--cacert /var/lib/kubeadm-ha/pki/ca.crt --connect-to ::${place} "*`,
+    );
+    machine.stub(
+      "curl",
+      `case "$*" in ${known.join(" | ") || "''"}) ;; *) echo "curl: (7) refused" >&2; exit 7 ;; esac`,
+    );
+  };
+
+  it("succeeds if HAProxy sees every API server up and one answers through it", () => {
+    statistics({ cp1: "UP", cp10: "UP" });
+    ready("127.0.0.1:8443");
+    expect(verify()).toEqual(succeeded);
+  });
+
+  it.each([
+    ["is down", { cp1: "DOWN", cp10: "UP" }, "    cp1 DOWN\n    cp10 UP\n"],
+    ["is still starting", { cp1: "UP", cp10: "UP 1/2" }, "    cp10 UP 1/2\n"],
+    ["is missing", { cp10: "UP" }, "    cp10 UP\n"],
+    [
+      "is used without a check",
+      { cp1: "DOWN", cp1_unchecked: "no check" },
+      ":\n    cp1 DOWN\n  fix",
+    ],
+  ])("reports the states if one %s", (_, states, lines) => {
+    statistics(states);
+    const { code, stderr } = verify();
+    expect(code).toBe(1);
+    expect(stderr).toContain(
+      "lb1: verify-load-balancer: HAProxy does not see every API server up:\n",
+    );
+    expect(stderr).toContain(lines);
+  });
+
+  it("checks the API servers itself for nginx, which does not report their state", () => {
+    ready("127.0.0.21:6443", "127.0.0.22:6443", "127.0.0.1:8443");
+    expect(verify({ KIND: "nginx" })).toEqual(succeeded);
+    ready("127.0.0.22:6443", "127.0.0.1:8443");
+    const { code, stderr } = verify({ KIND: "nginx" });
+    expect(code).toBe(1);
+    expect(stderr).toContain("    cp1 curl: (7) refused\n    cp10 ready\n");
+  });
+
+  it.each(["haproxy", "nginx"] as const)(
+    "%s: warns of an API server that does not answer at all",
+    (KIND) => {
+      statistics({ cp1: "UP", cp10: "DOWN" });
+      ready("127.0.0.21:6443", "127.0.0.1:8443");
+      // There is no route to it.
+      const SERVERS = "cp1 127.0.0.21\ncp10 192.0.2.22\n";
+      const { code, stdout, stderr } = verify({ KIND, SERVERS });
+      expect([code, stderr]).toEqual([0, ""]);
+      expect(warningsIn(stdout)).toEqual([
+        expect.stringMatching(
+          /^lb1: verify-load-balancer: cp10 \(192\.0\.2\.22\) does not answer this load balancer at all\n {2}fix: /,
+        ),
+      ]);
+    },
+  );
+
+  it.each([
+    ["the load balancer's port", [], "through haproxy: curl: (7) refused"],
+    ["the virtual IP", ["127.0.0.1:8443"], "at the virtual IP 192.0.2.9: curl: (7) refused"],
+  ])("fails if no API server of this cluster answers at %s", (_, places, text) => {
+    statistics({ cp1: "UP", cp10: "UP" });
+    ready(...places);
+    machine.stub("systemctl");
+    const { code, stderr } = verify({ VIRTUAL_IP: "192.0.2.9" });
+    expect(code).toBe(1);
+    expect(stderr).toContain(`lb1: verify-load-balancer: no API server answers ${text}\n`);
+  });
+
+  it("fails if a peer has the virtual IP too, but not for a machine that has left the stack", () => {
+    statistics({ cp1: "UP", cp10: "UP" });
+    ready("127.0.0.1:8443", "192.0.2.9:8443");
+    machine.stub("systemctl");
+    machine.write("/etc/keepalived/keepalived.conf", "unicast_peer {\n # lb2\n 192.0.2.12\n}\n");
+    const withRival = (answer: string): Outcome => {
+      machine.stub(
+        "ip",
+        `case $* in
+          *"address show"*) echo "2: eth0    inet 192.0.2.9/32 scope global eth0" ;;
+          *"show to 192.0.2.9 "*) echo "192.0.2.9 ${answer}" ;;
+          *"show to 192.0.2.12 "*) echo "192.0.2.12 lladdr 02:00:00:00:00:02 REACHABLE" ;;
+        esac`,
+      );
+      return verify({ VIRTUAL_IP: "192.0.2.9" });
+    };
+    expect(withRival("INCOMPLETE")).toEqual(succeeded);
+    expect(withRival("lladdr 02:00:00:00:00:03 REACHABLE")).toEqual(succeeded);
+    const { code, stderr } = withRival("lladdr 02:00:00:00:00:02 REACHABLE");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/and 192\.0\.2\.12 have the virtual IP .*\n.*allow IP protocol 112/);
+  });
+
+  it("starts keepalived if it is stopped, and refuses to share the virtual IP", () => {
+    statistics({ cp1: "UP", cp10: "UP" });
+    ready("127.0.0.1:8443", "192.0.2.9:8443");
+    machine.listen("192.0.2.9", 8443);
+    machine.stub("systemctl", "[[ $1 != is-active ]]");
+    machine.stub("ip");
+    expect(verify({ VIRTUAL_IP: "192.0.2.9" })).toEqual(succeeded);
+    expect(machine.calls("systemctl").at(-1)).toBe("systemctl restart keepalived");
+    machine.stub("ip", "echo '2: eth0    inet 192.0.2.9/32 scope global eth0'");
+    const { code, stderr } = verify({ VIRTUAL_IP: "192.0.2.9" });
+    expect(code).toBe(1);
+    expect(stderr).toContain(
+      "lb1: verify-load-balancer: this load balancer also took the virtual IP 192.0.2.9: ",
+    );
+    expect(machine.calls("systemctl").at(-1)).toBe("systemctl stop keepalived");
+  });
+});
+
+describe.each([
+  ["haproxy", { kind: "haproxy", metrics: { port: 8405 } }, "HTTP/1.0 200 OK\\r\\n\\r\\nok\\n"],
+  ["nginx", { kind: "nginx" }, "ok\\n"],
+] as const)("the check of %s", (_, balancer, good) => {
+  /** Its exit status if the load balancer sends this answer. Default: nothing listens. */
+  const check = (answer?: string): number => {
+    machine.write("/check", loadBalancerCheck(balancer), 0o755);
+    const server = `use IO::Socket::INET; alarm 10;
+      my $s = IO::Socket::INET->new(Listen => 5, LocalAddr => "127.0.0.1:8405", ReuseAddr => 1) or die;
+      print "\\n"; close STDOUT;
+      while (my $c = $s->accept) { syswrite $c, "${answer ?? ""}"; push @open, $c if "${answer ?? ""}" eq "" }`;
+    const listen = `read -r < <(exec perl -e '${server}' </dev/null 2>/dev/null)`;
+    return machine.run(["bash", "-c", `${answer === undefined ? "" : listen}\n/check`], "").code;
+  };
+
+  it("succeeds with the right answer, and fails with another one, none, or no connection", () => {
+    expect(check(good)).toBe(0);
+    expect(check()).toBe(1);
+    expect(check("")).toBe(1);
+    expect(check("HTTP/1.0 503 Service Unavailable\\r\\n\\r\\n")).toBe(1);
+  });
+});
