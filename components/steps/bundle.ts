@@ -2,7 +2,8 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
-import type { PrepareStep, Step } from "./steps";
+import { scriptsOf } from "./roleScripts";
+import type { PrepareStep } from "./steps";
 
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
@@ -16,93 +17,6 @@ const files = new Map(
     .filter((path) => path.endsWith(".sh"))
     .map((path) => [basename(path, ".sh"), join(folder, path)]),
 );
-
-const ofEveryHost = ["lib", "changes", "packages", "prepare-base", "maintenance", "monitoring"];
-const ofEveryNode = [
-  "containerd",
-  "containerd-drop-ins",
-  "inotify",
-  "certificates",
-  "node",
-  "drain",
-  "kubelet",
-];
-const ofNodeUpdates = ["update-node", "former-node", "node-proof"];
-/** What hosts that may have an etcd member have, stacked or external. */
-const ofEtcdMembers = [
-  ...["ports", "members", "etcdctl", "versions"],
-  ...["schedule", "snapshots", "repository", "restore"],
-];
-
-/** What the steps of a host share, by role. */
-const sharedScripts: Readonly<Record<Role, readonly string[]>> = {
-  "load-balancer": [...ofEveryHost, "ports", "load-balancer", "teardown-load-balancer"],
-  etcd: [...ofEveryHost, ...ofEtcdMembers, "certificates", "etcd-member", "teardown-etcd"],
-  "control-plane": [
-    ...[...ofEveryHost, ...ofEtcdMembers, ...ofEveryNode, "cluster", "check-upgrade"],
-    ...["control-plane-files", "former-manifests", "readings", "etcd-programs"],
-    ...["join-control-plane", "static-pods", "kubeadm-certificates", "kubeadm-upgrade"],
-    ...[...ofNodeUpdates, "cluster-proof", "control-plane-proof", "first-node"],
-    // It may have been a load balancer in a first run that failed.
-    ...["teardown-load-balancer", "teardown-node", "teardown-control-plane"],
-  ],
-  worker: [...ofEveryHost, ...ofEveryNode, ...ofNodeUpdates, "ports", "worker", "teardown-node"],
-};
-
-/** Steps for backups of etcd, and those that restore one. The last four are run by `npm run backup`. */
-const backupSteps = [
-  ...(["schedule-backups", "check-backups", "fetch-snapshot", "stop-etcd"] as const),
-  ...(["backup", "list-backups", "rehearse-restore", "keep-stack"] as const),
-];
-
-/** Steps of every host for the setting `monitoring`. */
-const monitoringSteps: readonly Step[] = ["configure-monitoring", "remove-monitoring"];
-
-/** Steps that `npm run maintenance` runs on every host. */
-const maintenanceSteps = [
-  ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
-];
-
-/** Steps of `npm run status` and `npm run drill`. */
-const statusAndDrillSteps = ["observe", "begin-drill"] as const;
-
-/** The steps that a host may have to run, by role. */
-const installedSteps: Readonly<Record<Role, readonly Step[]>> = {
-  "load-balancer": [
-    "prepare-load-balancer",
-    "configure-load-balancer",
-    "verify-load-balancer",
-    "teardown",
-    ...statusAndDrillSteps,
-    ...maintenanceSteps,
-    ...monitoringSteps,
-  ],
-  etcd: [
-    ...(["prepare-etcd", "certificates-etcd", "join-etcd", "teardown"] as const),
-    ...statusAndDrillSteps,
-    ...(["init-etcd", "check-etcd-members", "reconcile-etcd-members", "restore-etcd"] as const),
-    ...backupSteps,
-    "write-metrics",
-    ...maintenanceSteps,
-    ...monitoringSteps,
-  ],
-  "control-plane": [
-    ...(["prepare-node", "certificates-control-plane", "join", "teardown"] as const),
-    ...statusAndDrillSteps,
-    ...(["update-control-plane", "renew-certificates"] as const),
-    ...(["init", "check-members", "addons", "reconcile-members", "verify", "probe"] as const),
-    "restore-control-plane",
-    ...backupSteps,
-    "write-metrics",
-    ...maintenanceSteps,
-    ...monitoringSteps,
-  ],
-  worker: [
-    ...(["prepare-node", "certificates-worker", "join", "update-worker", "teardown"] as const),
-    ...maintenanceSteps,
-    ...monitoringSteps,
-  ],
-};
 
 /**
  * A script of `components/scripts`, by its name without `.sh`. Comment lines are left empty, because the state has the text twice
@@ -121,14 +35,13 @@ function script(name: string): string {
  * @param roles a control plane may be a load balancer, too.
  */
 export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
-  const names = roles.flatMap((role) => [
-    ...sharedScripts[role].map((name) => `shared/${name}`),
-    ...installedSteps[role].map((name) => `steps/${name}`),
-  ]);
+  const { shared, steps } = scriptsOf(roles);
   return new Map([
-    ["run", script("launch/run")],
-    ["load.sh", script("launch/load")],
-    ...names.map((name) => [`${name}.sh`, script(name)] as const),
+    ["run", script("run")],
+    ["load.sh", script("load")],
+    ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
+    ...shared.map((name) => [`shared/${name}.sh`, script(name)] as const),
+    ...steps.map((name) => [`steps/${name}.sh`, script(name)] as const),
   ]);
 }
 

@@ -226,8 +226,7 @@ export class Sandbox {
   /** Runs bash text that can use what the steps of control planes share. */
   bash(text: string): Outcome {
     this.installScripts("control-plane");
-    const shared = `${scriptsPath}/shared`;
-    const load = `for file in ${shared}/lib.sh ${shared}/*.sh; do source "$file"; done\n`;
+    const load = `source ${scriptsPath}/load.sh ${scriptsPath}\n`;
     return this.run(["bash", "-c", load + text], "");
   }
 

@@ -1,5 +1,6 @@
-# usage: source load.sh FOLDER STEP. Loads what the steps of this host share, and a step.
-for file in "$1/shared/lib.sh" "$1"/shared/*.sh "$1/steps/$2.sh"; do
+# usage: source load.sh FOLDER [STEP]
+# Loads the files that the steps of this host share, in the order of components/steps/roleScripts.ts, and then the step.
+for file in $(<"$1/load-order") ${2:+"steps/$2.sh"}; do
   # shellcheck source=/dev/null
-  source "$file"
+  source "$1/$file"
 done

@@ -1,0 +1,152 @@
+import type { Role } from "../../config/facts/topology";
+import type { Step } from "./steps";
+
+const everyHost: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
+const allButWorkers: readonly Role[] = ["load-balancer", "etcd", "control-plane"];
+const nodes: readonly Role[] = ["control-plane", "worker"];
+const controlPlanes: readonly Role[] = ["control-plane"];
+const workers: readonly Role[] = ["worker"];
+const loadBalancers: readonly Role[] = ["load-balancer"];
+const etcdHosts: readonly Role[] = ["etcd"];
+/** Hosts that may have an etcd member, stacked or external. */
+const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
+
+/**
+ * The files that steps share, in the order in which a host loads them, with the roles that get each. A file comes after those whose
+ * variables it reads while it is loaded.
+ */
+const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
+  // lib/
+  lib: everyHost,
+  changes: everyHost,
+  ports: everyHost,
+  versions: etcdMembers,
+  members: etcdMembers,
+  schedule: etcdMembers,
+  certificates: [...nodes, "etcd"],
+
+  // os/
+  packages: everyHost,
+
+  // host/
+  "prepare-base": everyHost,
+  maintenance: everyHost,
+  monitoring: everyHost,
+  inotify: nodes,
+  "containerd-drop-ins": nodes,
+  containerd: nodes,
+
+  // load-balancer/
+  "load-balancer": loadBalancers,
+  // A control plane may have been a load balancer in a first run that failed.
+  "teardown-load-balancer": [...loadBalancers, ...controlPlanes],
+
+  // etcd/
+  etcdctl: etcdMembers,
+  "etcd-member": etcdHosts,
+  "etcd-programs": controlPlanes,
+  "teardown-etcd": etcdHosts,
+
+  // kubernetes/
+  node: nodes,
+  cluster: controlPlanes,
+  worker: workers,
+  kubelet: nodes,
+  drain: nodes,
+  "node-proof": nodes,
+  "former-node": nodes,
+  "update-node": nodes,
+  "static-pods": controlPlanes,
+  "control-plane-files": controlPlanes,
+  "former-manifests": controlPlanes,
+  "join-control-plane": controlPlanes,
+  "kubeadm-certificates": controlPlanes,
+  "kubeadm-upgrade": controlPlanes,
+  "check-upgrade": controlPlanes,
+  "cluster-proof": controlPlanes,
+  "control-plane-proof": controlPlanes,
+  "first-node": controlPlanes,
+  readings: controlPlanes,
+  "teardown-node": nodes,
+  "teardown-control-plane": controlPlanes,
+
+  // backup/
+  snapshots: etcdMembers,
+  repository: etcdMembers,
+  restore: etcdMembers,
+};
+
+/** The steps that are installed, with the roles that may have to run each. A preflight and a claim bring their own program. */
+const installedSteps: Readonly<Record<Exclude<Step, "preflight" | "claim">, readonly Role[]>> = {
+  // host/steps/
+  "prepare-node": nodes,
+  teardown: everyHost,
+  "configure-monitoring": everyHost,
+  "remove-monitoring": everyHost,
+  "write-metrics": etcdMembers,
+  observe: allButWorkers,
+  "begin-drill": allButWorkers,
+  "plan-maintenance": everyHost,
+  "begin-maintenance": everyHost,
+  "verify-host": everyHost,
+  "end-maintenance": everyHost,
+
+  // load-balancer/steps/
+  "prepare-load-balancer": loadBalancers,
+  "configure-load-balancer": loadBalancers,
+  "verify-load-balancer": loadBalancers,
+
+  // etcd/steps/
+  "prepare-etcd": etcdHosts,
+  "certificates-etcd": etcdHosts,
+  "init-etcd": etcdHosts,
+  "check-etcd-members": etcdHosts,
+  "join-etcd": etcdHosts,
+  "reconcile-etcd-members": etcdHosts,
+
+  // kubernetes/steps/
+  "certificates-control-plane": controlPlanes,
+  "certificates-worker": workers,
+  init: controlPlanes,
+  "check-members": controlPlanes,
+  join: nodes,
+  "update-control-plane": controlPlanes,
+  "update-worker": workers,
+  addons: controlPlanes,
+  "reconcile-members": controlPlanes,
+  verify: controlPlanes,
+  probe: controlPlanes,
+  "renew-certificates": controlPlanes,
+
+  // backup/steps/
+  "schedule-backups": etcdMembers,
+  backup: etcdMembers,
+  "check-backups": etcdMembers,
+  "list-backups": etcdMembers,
+  "keep-stack": etcdMembers,
+  "rehearse-restore": etcdMembers,
+  "fetch-snapshot": etcdMembers,
+  "stop-etcd": etcdMembers,
+  "restore-etcd": etcdHosts,
+  "restore-control-plane": controlPlanes,
+};
+
+/** Scripts of `components/scripts`, by their names without folder and `.sh`. */
+export interface RoleScripts {
+  /** In the order in which they are loaded. */
+  readonly shared: readonly string[];
+  readonly steps: readonly string[];
+}
+
+/**
+ * The scripts that a host gets.
+ *
+ * @param roles a control plane may be a load balancer, too.
+ */
+export function scriptsOf(roles: readonly Role[]): RoleScripts {
+  const namesIn = (table: Readonly<Record<string, readonly Role[]>>): string[] =>
+    Object.entries(table)
+      .filter(([, receivers]) => receivers.some((role) => roles.includes(role)))
+      .map(([name]) => name);
+  return { shared: namesIn(sharedScripts), steps: namesIn(installedSteps) };
+}
