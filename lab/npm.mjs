@@ -1,20 +1,32 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The checkout that contains this file. */
-export const root = path.join(path.dirname(fileURLToPath(import.meta.url)), "..");
+const root = path.join(path.dirname(fileURLToPath(import.meta.url)), "..");
 
-/** The oldest supported Node.js. */
-const oldest = [20, 19];
+/**
+ * Runs a TypeScript program of a checkout that may have no npm packages yet.
+ *
+ * @param file relative to the checkout.
+ */
+export async function startProgram(file) {
+  checkNode();
+  ensurePackages();
+  const { register } = await import("tsx/cjs/api");
+  register();
+  createRequire(import.meta.url)(path.join(root, file));
+}
 
-/** Ends the process with a message if this Node.js is too old. */
-export function checkNode() {
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > oldest[0] || (major === oldest[0] && minor >= oldest[1])) return;
+/** Ends the process with a message if this Node.js is too old, which it can only be if with-node.sh has not started it. */
+function checkNode() {
+  const { engines } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
+  const oldest = Number(/\d+/.exec(engines.node));
+  if (Number.parseInt(process.versions.node) >= oldest) return;
   fail(
-    `this needs Node.js ${oldest.join(".")} or later; ${process.execPath} is ${process.versions.node}`,
+    `this needs Node.js ${oldest} or later; ${process.execPath} is ${process.versions.node}. Start it with npm run, or with lab/with-node.sh, which download a newer one`,
   );
 }
 
@@ -22,9 +34,11 @@ export function checkNode() {
  * Installs the npm packages if node_modules is missing or has other versions than package-lock.json. The installed versions are read
  * from npm's hidden lock file.
  */
-export function ensurePackages() {
+function ensurePackages() {
   if (installed()) return;
   process.stderr.write("installing the npm packages …\n");
+  // An interrupted installation must not leave the list of what was installed before it.
+  rmSync(path.join(root, "node_modules", ".package-lock.json"), { force: true });
   const began = performance.now();
   // `npm ci` rejects a lock file without the packages of other platforms, which some registries do not have. This command also
   // installs the versions of the lock file, and does not change it.

@@ -1,11 +1,4 @@
-// `npm run lab`: checks Node.js and installs the npm packages, with nothing but Node.js, then starts main.ts.
-import { createRequire } from "node:module";
-import path from "node:path";
+// The start of `npm run lab`, which needs nothing but Node.js.
+import { startProgram } from "./npm.mjs";
 
-import { checkNode, ensurePackages, root } from "./npm.mjs";
-
-checkNode();
-ensurePackages();
-const { register } = await import("tsx/cjs/api");
-register();
-createRequire(import.meta.url)(path.join(root, "lab", "main.ts"));
+await startProgram("lab/main.ts");
