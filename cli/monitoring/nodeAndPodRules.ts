@@ -1,6 +1,7 @@
+import { podNetworkOf } from "../../components/network/podNetwork";
 import type { NamedSpec } from "../../config/schema/spec";
 import { nodesOf } from "../../config/facts/topology";
-import { flannelDaemon, isEnabled, usesLease, type Leader } from "../status/expected";
+import { isEnabled, usesLease, type Leader } from "../status/expected";
 import { jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
@@ -28,12 +29,15 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
   const ready = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
   const withoutPod = (app: string): string =>
     `${reachableNodes} unless on (host) label_replace(${ready(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
-  const isFlannel = spec.network.cni.plugin === "flannel";
+  const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   const withoutNetwork = [
-    ...(isFlannel ? [withoutPod(flannelDaemon)] : []),
+    ...daemonSets.map(withoutPod),
     // Another pod network may replace kube-proxy.
     ...(isEnabled(spec, "proxy")
-      ? [withoutPod("kube-proxy") + (isFlannel ? "" : ` and on () ${ready('app="kube-proxy"')}`)]
+      ? [
+          withoutPod("kube-proxy") +
+            (needsKubeProxy ? "" : ` and on () ${ready('app="kube-proxy"')}`),
+        ]
       : []),
   ];
   return {

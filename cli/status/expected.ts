@@ -3,9 +3,6 @@ import type { Spec } from "../../config/schema/spec";
 
 // What a cluster must have by its stack file: `npm run status` and the alerts expect the same.
 
-/** The name of flannel's DaemonSet. */
-export const flannelDaemon = "kube-flannel-ds";
-
 /** A component that elects a leader, and the name of its lease. */
 export type Leader = "kube-controller-manager" | "kube-scheduler";
 

@@ -1,8 +1,9 @@
+import { podNetworkOf } from "../../components/network/podNetwork";
 import type { ClusterProblem } from "../clusterProblems";
 import { duration } from "../duration";
 import { Failure } from "../failure";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
-import { flannelDaemon, isEnabled, type Leader } from "./expected";
+import { isEnabled, type Leader } from "./expected";
 import type { PodFacts } from "./facts";
 import { kubeletLoops, podLoops } from "./restarts";
 import type { Seen } from "./seen";
@@ -163,11 +164,11 @@ function missingDaemons(seen: Seen): readonly MissingDaemon[] {
     readings: { pods },
   } = seen;
   if (pods === undefined) return [];
-  const isFlannel = spec.network.cni.plugin === "flannel";
+  const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
   // Another pod network may replace kube-proxy.
   const hasProxy =
-    isEnabled(spec, "proxy") && (isFlannel || pods.some(({ app }) => app === "kube-proxy"));
-  const everywhere = [...(isFlannel ? [flannelDaemon] : []), ...(hasProxy ? ["kube-proxy"] : [])];
+    isEnabled(spec, "proxy") && (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
+  const everywhere = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
   const onNodes = groupsBy(pods, ({ node }) => node ?? undefined);
   const nodes = workingNodes(seen);
   return [...new Set([...everywhere, ...ownNetwork])].flatMap((app) =>

@@ -20,6 +20,7 @@ import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt"
 import { containerdConfig, registryMirror } from "../kubernetes/render/containerd";
 import { hostsEntries } from "./render/hostsEntries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
+import { podNetworkOf } from "../network/podNetwork";
 import { loadBalancerServices } from "./monitoring";
 
 /** The preparation a role needs, with its parameters. */
@@ -119,7 +120,6 @@ function etcdParameters({ spec, etcdChecksums }: ClusterConfig) {
 }
 
 function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
-  const { cni } = spec.network;
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
   return {
@@ -130,7 +130,7 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
     REGISTRY_MIRROR: spec.mirror.images === undefined ? "" : registryMirror(spec.mirror.images),
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
-    IMAGES: cni.plugin === "flannel" ? [cni.image, cni.cniPluginImage].join("\n") : "",
+    IMAGES: podNetworkOf(spec).images.join("\n"),
     CONTAINERD_CONFIG: containerdConfig(spec.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
   };

@@ -19,6 +19,7 @@ import {
 } from "../../config/facts/topology";
 import type { StepParameters } from "../steps/steps";
 import { kubeletConfiguration } from "../kubernetes/render/kubeadm";
+import { podNetworkOf } from "../network/podNetwork";
 import { plainMetricsPorts } from "./monitoring";
 
 /** What a host must have for a role. */
@@ -61,12 +62,11 @@ function monitoringPorts(role: Role, spec: Spec): Ports {
   return { ports: [host], openPorts: [...plainMetricsPorts(role, spec), ...secured].map(tcp) };
 }
 
-/** The kubelet's, for its health, which kubeadm waits for, and for the API server; kube-proxy's; and flannel's. */
-function nodePorts({ network: { cni } }: Spec): Ports {
-  const isVxlan = cni.plugin === "flannel" && cni.backend === "vxlan";
+/** The kubelet's, for its health, which kubeadm waits for, and for the API server; kube-proxy's; and the pod network's. */
+function nodePorts(spec: Spec): Ports {
   return {
     ports: [...nodeHealthPorts, metricsPorts.kubelet],
-    openPorts: [tcp(metricsPorts.kubelet), ...(isVxlan ? ["8472/udp"] : [])],
+    openPorts: [tcp(metricsPorts.kubelet), ...podNetworkOf(spec).openPorts],
   };
 }
 
@@ -132,7 +132,7 @@ export function preflightParameters(
     POD_RESOLV_CONF: isNode
       ? String(kubeletConfiguration(spec.kubernetes.kubelet)["resolvConf"])
       : "",
-    POD_NETWORK: isNode ? spec.network.cni.plugin : "",
+    NETWORK_CARD_FOR: isNode && podNetworkOf(spec).needsNetworkCard ? spec.network.cni.plugin : "",
     ...(isNode ? reachOf(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",

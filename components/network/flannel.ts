@@ -6,6 +6,9 @@ import { yamlDocuments } from "../text/yaml";
 const namespace = "kube-flannel";
 const labels = { app: "flannel", tier: "node" };
 
+/** flannel's DaemonSet. The upstream manifest has the same names. */
+export const flannelDaemonSet = { namespace, name: "kube-flannel-ds" } as const;
+
 /** The settings of the cluster that flannel needs. */
 export interface FlannelCluster {
   readonly podSubnet: string;
@@ -90,7 +93,7 @@ function daemonSet(
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
-    metadata: { name: "kube-flannel-ds", namespace, labels },
+    metadata: { name: flannelDaemonSet.name, namespace, labels },
     spec: {
       selector: { matchLabels: labels },
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 1 } },

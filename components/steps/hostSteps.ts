@@ -23,8 +23,8 @@ export interface HostSteps {
     SERVICE_SUBNET: string;
     /** Where the kubelet reads the name servers for pods. */
     POD_RESOLV_CONF: string;
-    /** The setting `network.cni.plugin`. */
-    POD_NETWORK: string;
+    /** The pod network's name, if it cannot send from the loopback interface. */
+    NETWORK_CARD_FOR: string;
     /** `address port` of the API's endpoint; empty where nobody would answer. */
     REACH: string;
     /**

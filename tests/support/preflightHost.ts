@@ -19,7 +19,7 @@ const parameters: Parameters = {
   POD_SUBNET: "10.244.0.0/16",
   SERVICE_SUBNET: "10.96.0.0/12",
   POD_RESOLV_CONF: "/run/systemd/resolve/resolv.conf",
-  POD_NETWORK: "none",
+  NETWORK_CARD_FOR: "",
   REACH: "",
   SUSPECTED: "",
   VIRTUAL_IP: "",

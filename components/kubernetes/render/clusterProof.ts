@@ -1,6 +1,7 @@
 import { addressIn } from "../../../config/schema/values";
 import type { Spec } from "../../../config/schema/spec";
 import { endpointText, nodesOf } from "../../../config/facts/topology";
+import { podNetworkOf } from "../../network/podNetwork";
 
 /** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
 const dnsAddressIndex = 10;
@@ -24,7 +25,7 @@ export function clusterProofParameters(spec: Spec): ClusterProofParameters {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
     DNS_DOMAIN: network.dnsDomain,
-    POD_NETWORK: network.cni.plugin === "none" ? "none" : "verify",
+    POD_NETWORK: podNetworkOf(spec).isVerified ? "verify" : "none",
     NODE_NAMES: nodesOf(spec)
       .filter((node) => !node.maintenance)
       .map(({ name }) => `${name}\n`)

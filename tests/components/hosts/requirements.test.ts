@@ -35,7 +35,7 @@ it("only the preflights of nodes have the settings for nodes, so that a change d
       POD_SUBNET: "",
       SERVICE_SUBNET: "",
       POD_RESOLV_CONF: "",
-      POD_NETWORK: "",
+      NETWORK_CARD_FOR: "",
       CGROUP_V1: "accepted",
     });
   }
@@ -46,7 +46,7 @@ it("only the preflights of nodes have the settings for nodes, so that a change d
       POD_SUBNET: "10.244.0.0/16",
       SERVICE_SUBNET: "10.96.0.0/12",
       POD_RESOLV_CONF: "/run/systemd/resolve/resolv.conf",
-      POD_NETWORK: "flannel",
+      NETWORK_CARD_FOR: "flannel",
       CGROUP_V1: "refused",
     });
   }

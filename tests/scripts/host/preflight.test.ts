@@ -63,12 +63,12 @@ it("reports all problems at once", () => {
 });
 
 it("refuses an address on the loopback interface for flannel only", () => {
-  expect(host.findings({ POD_NETWORK: "flannel" })).toEqual([
+  expect(host.findings({ NETWORK_CARD_FOR: "flannel" })).toEqual([
     expect.stringMatching(
       /^has the address 127\.0\.0\.1 on its loopback interface, from which flannel/,
     ),
   ]);
-  expect(host.preflight({ POD_NETWORK: "manifest" }).code).toBe(0);
+  expect(host.preflight({ NETWORK_CARD_FOR: "manifest" }).code).toBe(0);
 });
 
 it("refuses another endpoint for a member, whose API server has no certificate for it, and another address", () => {

@@ -4,7 +4,7 @@
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
 : "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
 # Empty where the host is no node:
-: "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${POD_NETWORK?}" "${POD_RESOLV_CONF?}"
+: "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 
 export WITHOUT_LOCK=yes # for run_step: no log, no lock
 FINDINGS=()
@@ -102,8 +102,8 @@ check_address() {
     finding "has no interface with the address $ADDRESS; it has $(hostname -I); set \`address\` to one of these, and ssh.host to the one for SSH"
     return
   fi
-  [[ $POD_NETWORK != flannel || $interface != lo ]] ||
-    finding "has the address $ADDRESS on its loopback interface, from which flannel cannot send; use the address of a network card, or another pod network: network.cni"
+  [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
+    finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
   [[ -z $VIRTUAL_IP || -n $(ip -4 route show match "$VIRTUAL_IP" dev "$interface" scope link) ]] ||
     finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: docs/topologies.md)"
 }
