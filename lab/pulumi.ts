@@ -141,7 +141,7 @@ export async function productCommand(
   await ensureStack(lab);
   const { env } = await environment(lab);
   const own = ["--stack", lab.stack, "--config-file", configFile(lab)];
-  const command = ["--require", "tsx/cjs", path.join("cli", name, "command.ts")];
+  const command = ["--require", "tsx/cjs", path.join("cli", "main.ts"), name];
   const options = { cwd: lab.root, env };
   return { program: process.execPath, args: [...command, ...args, ...own], options };
 }

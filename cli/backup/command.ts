@@ -5,7 +5,7 @@ import type { Step, StepParameters } from "../../components/steps/steps";
 import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { HostSpec } from "../../config/schema/spec";
 import { etcdMembersOf } from "../../config/facts/topology";
-import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { commonOptions, parseCommandLine } from "../commandLine";
 import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
 import { backupsIn, backupTable } from "./backupList";
@@ -36,9 +36,10 @@ async function runStep<S extends Step>(
   return withoutWarnings(printed);
 }
 
-async function main(): Promise<void> {
+/** Runs `npm run backup` with these arguments. */
+export async function main(args: string[]): Promise<void> {
   const { values, positionals } = parseCommandLine(
-    { allowPositionals: true, options: commonOptions },
+    { args, allowPositionals: true, options: commonOptions },
     usage,
   );
   const [command = "create", ...more] = positionals;
@@ -129,5 +130,3 @@ async function onFirst(
   }
   throw new Failure(failures.join("\n"));
 }
-
-runCommand(main);

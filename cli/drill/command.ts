@@ -1,4 +1,4 @@
-import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { commonOptions, parseCommandLine } from "../commandLine";
 import { accessOf, Client } from "./client";
 import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
@@ -19,9 +19,14 @@ The fault ends after ${limits.fault} s, also if this command is interrupted.
 exit status: 0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1
 `;
 
-async function main(): Promise<void> {
+/** Runs `npm run drill` with these arguments. */
+export async function main(args: string[]): Promise<void> {
   const { values, positionals } = parseCommandLine(
-    { allowPositionals: true, options: { ...commonOptions, yes: { type: "boolean", short: "y" } } },
+    {
+      args,
+      allowPositionals: true,
+      options: { ...commonOptions, yes: { type: "boolean", short: "y" } },
+    },
     usage,
   );
   if (values.help) return void process.stdout.write(usage);
@@ -59,5 +64,3 @@ async function main(): Promise<void> {
 function isFault(name: string): name is Fault {
   return Object.hasOwn(faults, name);
 }
-
-runCommand(main);

@@ -1,4 +1,4 @@
-import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { commonOptions, parseCommandLine } from "../commandLine";
 import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
 import { maintain } from "./maintain";
@@ -17,9 +17,11 @@ In the end, test pods prove that the cluster works.
 Hosts with \`maintenance: true\` in the stack file are left out.
 `;
 
-async function main(): Promise<void> {
+/** Runs `npm run maintenance` with these arguments. */
+export async function main(args: string[]): Promise<void> {
   const { values, positionals: names } = parseCommandLine(
     {
+      args,
       allowPositionals: true,
       options: { ...commonOptions, packages: { type: "boolean" }, reboot: { type: "string" } },
     },
@@ -38,5 +40,3 @@ async function main(): Promise<void> {
     process.stdout.write(`${line}\n`);
   });
 }
-
-runCommand(main);

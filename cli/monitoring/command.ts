@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { commonOptions, parseCommandLine } from "../commandLine";
 import { Failure } from "../failure";
 import { monitoringFiles } from "./files";
 import { readStack } from "../stack";
@@ -16,13 +16,14 @@ const usage = `usage: npm run monitoring -- [--stack NAME] [--config-file FILE] 
   --runbooks URL  address of your copy of docs/runbooks.md, for the links in the alerts
 `;
 
-async function main(): Promise<void> {
+/** Runs `npm run monitoring` with these arguments. */
+export async function main(args: string[]): Promise<void> {
   const options = {
     ...commonOptions,
     out: { type: "string" },
     runbooks: { type: "string", default: "docs/runbooks.md" },
   } as const;
-  const { values } = parseCommandLine({ options }, usage);
+  const { values } = parseCommandLine({ args, options }, usage);
   if (values.help) return void process.stdout.write(usage);
   const { out: folder } = values;
   if (folder === undefined) throw new Failure(`--out is missing\n${usage.trimEnd()}`);
@@ -46,5 +47,3 @@ async function main(): Promise<void> {
   }
   process.stdout.write(`wrote ${Object.keys(files).join(", ")} to ${folder}\n`);
 }
-
-runCommand(main);

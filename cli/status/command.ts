@@ -1,6 +1,6 @@
 import { styleText } from "node:util";
 
-import { commonOptions, parseCommandLine, runCommand } from "../commandLine";
+import { commonOptions, parseCommandLine } from "../commandLine";
 import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
 import { readStack } from "../stack";
@@ -21,9 +21,14 @@ exit status: 0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the c
 
 const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
-async function main(): Promise<void> {
+/** The exit status after an error. */
+export const failed: number = exitStatus.failed;
+
+/** Runs `npm run status` with these arguments. */
+export async function main(args: string[]): Promise<void> {
   const { values } = parseCommandLine(
     {
+      args,
       options: {
         ...commonOptions,
         json: { type: "boolean" },
@@ -60,5 +65,3 @@ function milliseconds(text: string): number {
   if (count === undefined) throw new Failure(`--wait ${text}: write 90s, 10m or 1h`);
   return Number(count) * { s: 1000, m: 60_000, h: 3_600_000 }[unit as "s" | "m" | "h"];
 }
-
-runCommand(main, exitStatus.failed);
