@@ -2,28 +2,26 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
 import type { HostAddress } from "../config/schema/spec";
-import {
-  endpointText,
-  etcdEndpointsOf,
-  loadBalancerOnControlPlanes,
-  nodesOf,
-} from "../config/facts/topology";
-import { installAddons } from "./kubernetes/addons";
-import { ClusterVerification } from "./kubernetes/clusterVerification";
-import { ControlPlaneNode } from "./kubernetes/controlPlaneNode";
+import { endpointText, etcdEndpointsOf, nodesOf } from "../config/facts/topology";
+import { readExistingResources } from "./engine/existingResources";
+import { outputOf } from "./engine/printed";
 import { EtcdBackups } from "./etcd/etcdBackups";
 import { EtcdCluster } from "./etcd/etcdCluster";
-import type { Health } from "./kubernetes/health";
+import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
 import { Hosts } from "./hosts/hosts";
 import { inventoryOf, type Inventory } from "./hosts/inventory";
-import { inBatches } from "./engine/batches";
-import { ClusterInitialization } from "./kubernetes/clusterInitialization";
+import { installAddons } from "./kubernetes/addons";
+import { clusterOn } from "./kubernetes/cluster";
+import { ControlPlanes } from "./kubernetes/controlPlanes";
+import { parseHealth, type Health } from "./kubernetes/health";
+import { initializeCluster } from "./kubernetes/initialize";
+import { checkMembers, reconcileMembers } from "./kubernetes/members";
+import type { ClientAccess } from "./kubernetes/render/kubeconfig";
+import { restoreCluster } from "./kubernetes/restore";
+import { protectCluster, verifyCluster } from "./kubernetes/verify";
+import { addWorkers } from "./kubernetes/workerNode";
 import { LoadBalancer } from "./loadBalancer/loadBalancer";
 import { ClusterPki } from "./pki/clusterPki";
-import { readExistingResources } from "./engine/existingResources";
-import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
-import type { ClientAccess } from "./kubernetes/render/kubeconfig";
-import { WorkerNode } from "./kubernetes/workerNode";
 
 /** What is known of a cluster when all its resources have been registered. */
 interface Created {
@@ -73,103 +71,67 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     this.registerOutputs({ endpoint: this.endpoint, health: this.health });
   }
 
+  /** The order of a run. Each part waits for the Commands that it is given, and for nothing else. */
   private async create(name: string, config: ClusterConfig): Promise<Created> {
-    const { spec, backupCredentials } = config;
-    const parent = { parent: this };
-    await readExistingResources();
-
-    const pki = new ClusterPki(
-      name,
-      {
-        clusterName: spec.name,
-        endpoint: endpointText(spec),
-      },
-      parent,
-    );
-    const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, ...parent });
-
-    const loadBalancer = new LoadBalancer(
-      `${name}-load-balancer`,
-      { spec, hosts, caCertificate: pki.caCertificate },
-      parent,
-    );
-
-    const backupSettings = backupCredentials.apply((credentials) =>
+    const { spec } = config;
+    const opts = { parent: this };
+    const backupSettings = config.backupCredentials.apply((credentials) =>
       renderBackupSettings(spec.backup, credentials),
     );
+    await readExistingResources();
+
+    // Kubernetes needs keys, prepared hosts, an endpoint and etcd.
+    const pki = new ClusterPki(
+      name,
+      { clusterName: spec.name, endpoint: endpointText(spec) },
+      opts,
+    );
+    const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, ...opts });
+    const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
     const etcd =
-      spec.etcd.topology === "stacked"
-        ? undefined
-        : new EtcdCluster(
+      spec.etcd.topology === "external"
+        ? new EtcdCluster(
             `${name}-etcd`,
             { spec, etcd: spec.etcd, pki, hosts, backupSettings },
-            parent,
-          );
+            opts,
+          )
+        : undefined;
+    const endpointReady = loadBalancer.configured;
+    const cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
 
-    const cluster = new ClusterInitialization(
-      name,
-      { config, pki, hosts, endpointReady: loadBalancer.configured, etcd, backupSettings },
-      parent,
-    );
+    // The cluster is created or restored, and its control planes get the version and the settings of the stack file.
+    const controlPlanes = new ControlPlanes(cluster, backupSettings, opts);
+    const initialized = initializeCluster(cluster, controlPlanes.first);
+    const restored = restoreCluster(cluster, controlPlanes.all, initialized);
+    const checked = checkMembers(cluster, controlPlanes.first, [initialized, restored]);
+    const updated = controlPlanes.update(checked);
 
-    const controlPlanes: ControlPlaneNode[] = [];
-    for (const node of spec.controlPlanes) {
-      const previous = controlPlanes.at(-1);
-      const args = { spec: node, host: hosts.get(node), cluster, previous };
-      controlPlanes.push(new ControlPlaneNode(args, parent));
-    }
-    const addons = installAddons(name, spec, cluster, controlPlanes);
-    const { kubernetes } = spec;
-    const workers = await inBatches(
-      spec.workers,
-      (node, earlier: readonly WorkerNode[]) => {
-        const updatesAfter = earlier.at(-kubernetes.rollout.workersAtOnce);
-        const args = {
-          spec: node,
-          host: hosts.get(node),
-          cluster,
-          kubernetes,
-          containerd: spec.containerd,
-          addons,
-          updatesAfter,
-        };
-        return new WorkerNode(args, parent);
-      },
-      (worker) => worker.updated,
+    // New nodes join, and the workers are updated.
+    const joined = controlPlanes.join(updated);
+    const addons = installAddons(cluster, joined);
+    const workers = await addWorkers(
+      cluster,
+      { joinsAfter: updated, updatesAfter: [addons] },
+      opts,
     );
 
-    const verification = new ClusterVerification(
-      name,
-      {
-        spec,
-        cluster,
-        nodes: [...controlPlanes, ...workers],
-        addons,
-        workersUpdated: workers.map(({ updated }) => updated),
-        // Members are removed when no API server uses them any more.
-        etcd: etcd?.reconcileMembers([cluster.controlPlanesUpdated]),
-      },
-      parent,
-    );
-    loadBalancer.verify(
-      controlPlanes,
-      loadBalancerOnControlPlanes(spec) ? [verification.verified] : [],
-    );
-    new EtcdBackups(
-      `${name}-backups`,
-      {
-        backup: spec.backup,
-        members: etcd?.members ?? controlPlanes,
-        verified: verification.verified,
-        restoreId: cluster.restoreId,
-      },
-      parent,
-    );
+    // Members that have left the stack file are removed. Those of etcd go when no API server uses them any more.
+    const members = { first: controlPlanes.first.host, nodes: [...joined, ...workers], checked };
+    const reconciled = {
+      nodes: reconcileMembers(cluster, members, [...workers.map((one) => one.updated), addons]),
+      etcd: etcd?.reconcileMembers([updated]),
+    };
+
+    // The run proves that the cluster works, and that it has backups.
+    const verified = verifyCluster(cluster, members, reconciled);
+    loadBalancer.verify(joined, verified);
+    new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
+    protectCluster(cluster, verified);
 
     return {
-      // Whatever uses it needs a cluster that works.
-      kubeconfig: pulumi.all([pki.kubeconfig, verification.verified.id]).apply(([text]) => text),
-      health: verification.health,
+      // Whatever uses the kubeconfig needs a cluster that works.
+      kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
+      health: outputOf(verified).apply(parseHealth),
       monitoring: spec.monitoring && pki.monitoringAccess(),
     };
   }

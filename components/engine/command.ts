@@ -3,16 +3,10 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { Role } from "../../config/facts/topology";
 import { refuseReplacementHook } from "./existingResources";
-import { assignments, shellQuote } from "../steps/assignments";
-import { asRoot, installedStep } from "../steps/stepCommand";
+import { assignments } from "../steps/assignments";
+import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
 import { connectionHooks, rememberForMessages } from "./connectionHook";
-import {
-  claimProgram,
-  preflightProgram,
-  preparationProgram,
-  teardownProgram,
-} from "../steps/bundle";
 import type { PrepareStep, Step, StepParameters } from "../steps/steps";
 import { warningHook } from "./warningHook";
 
@@ -59,53 +53,6 @@ export interface InstalledStepOptions extends StepOptions {
   readonly runsAgainFor?: Readonly<Record<string, pulumi.Input<string>>>;
 }
 
-/** Runs the preflight. It is the first to use sudo on a host, so it also explains what sudo refuses. */
-export function runPreflight(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"preflight">,
-  options: StepOptions,
-): remote.Command {
-  return command(name, "preflight", target, options, {
-    create: "bash -s",
-    stdin: standardInput(target, parameters, {
-      before: withSudo(target),
-      after: preflightProgram(),
-    }),
-  });
-}
-
-/**
- * A line in front of the program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
- * shows the command's text.
- */
-function withSudo(target: StepTarget): string {
-  const { name: host, login } = target.host;
-  const { user } = login;
-  const hint = [
-    `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
-    `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
-    "  (SECURITY.md has a narrower rule)",
-  ].join("\n");
-  // 127: there is no sudo.
-  const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
-  return `{ ${asRoot("preflight", target.host.login.user)} bash -s; code=$?; ${explain}; exit $code; }\n`;
-}
-
-/** Prepares a host whenever a parameter, one of its scripts or the connection changes. It also installs the scripts. */
-export function runPreparation<S extends PrepareStep>(
-  name: string,
-  step: S,
-  target: StepTarget,
-  parameters: StepInputs<S>,
-  options: StepOptions,
-): remote.Command {
-  return command(name, step, target, options, {
-    create: `${asRoot(step, target.host.login.user)} bash -s`,
-    stdin: standardInput(target, parameters, { after: preparationProgram(step, ...target.roles) }),
-  });
-}
-
 /** Runs an installed step whenever one of its parameters or the connection changes. The host's name is always one of them. */
 export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "teardown" | "claim">>(
   name: string,
@@ -124,73 +71,8 @@ export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "tea
   });
 }
 
-/**
- * Registers what cleans a host when its entry leaves the stack file. Before that nothing runs, and the host is not contacted. Pulumi
- * also runs it after it has replaced the resource: {@link registerClaim} keeps the host from being cleaned then.
- */
-export function registerTeardown(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"teardown">,
-  options: StepOptions,
-): remote.Command {
-  return command(name, "teardown", target, options, {
-    delete: `${asRoot("teardown", target.host.login.user)} bash -s`,
-    stdin: standardInput(target, parameters, { after: teardownProgram() }),
-  });
-}
-
-/**
- * Registers the stack's claim on a host, without which a teardown would clean it. It depends on the teardown, and so is
- * released before that runs. When it is replaced, it is released and made again at once, because nothing may be deleted
- * after its replacement is there (docs/adr/0025).
- */
-export function registerClaim(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"claim">,
-  options: StepOptions,
-): remote.Command {
-  const claim = { ...options, options: pulumi.mergeOptions(options.options, replacedInPlace) };
-  return command(name, "claim", target, claim, {
-    create: `${asRoot("claim", target.host.login.user)} bash -s claim`,
-    delete: `${asRoot("claim", target.host.login.user)} bash -s release`,
-    stdin: standardInput(target, parameters, { after: claimProgram() }),
-  });
-}
-
-/**
- * Makes a host readable for Prometheus, until the stack file no longer has `monitoring`. Pulumi then deletes the resource when everything else
- * has ended, so the rules that protect the metrics go last. When the host itself is removed, its teardown does it.
- *
- * @param teardown the host's.
- */
-export function registerMonitoring(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"configure-monitoring">,
-  teardown: remote.Command,
-  options: StepOptions,
-): remote.Command {
-  const { user } = target.host.login;
-  const own = { ...replacedInPlace, deletedWith: teardown };
-  return command(
-    name,
-    "configure-monitoring",
-    target,
-    { ...options, options: pulumi.mergeOptions(options.options, own) },
-    {
-      create: installedStep("configure-monitoring", user),
-      delete: installedStep("remove-monitoring", user),
-      stdin: standardInput(target, parameters),
-    },
-  );
-}
-
-const replacedInPlace: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };
-
-/** The only place that makes a remote Command: what holds for all of them stands here (docs/adr/0002). */
-function command(
+/** The only place that makes a remote Command: what holds for all of them stands here (docs/design.md). */
+export function command(
   name: string,
   step: Step,
   target: StepTarget,
@@ -240,7 +122,7 @@ function command(
 }
 
 /** The parameters as shell assignments, with the text before and after them. No step uses the generation. */
-function standardInput(
+export function standardInput(
   { generation }: StepTarget,
   parameters: object,
   { before = "", after = "" } = {},

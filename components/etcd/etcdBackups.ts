@@ -5,24 +5,30 @@ import type { Spec } from "../../config/schema/spec";
 import type { Host } from "../hosts/host";
 import { runStep } from "../engine/command";
 import { backupCalendar } from "./render/backup";
+import { restoreId } from "./restore";
 import { hostLines } from "../steps/hostLines";
+
+/** A host with an etcd member, stacked or external. */
+export interface EtcdMember {
+  readonly host: Host;
+  /** The Command after which it is a healthy member. */
+  readonly joined: remote.Command;
+}
 
 /** What {@link EtcdBackups} need. */
 export interface EtcdBackupsArgs {
-  readonly backup: Spec["backup"];
-  /** The hosts with an etcd member, each with the Command after which it is one. */
-  readonly members: readonly { readonly host: Host; readonly joined: remote.Command }[];
+  readonly spec: Spec;
+  readonly members: readonly EtcdMember[];
   /** The verification of the cluster. */
   readonly verified: remote.Command;
-  /** The id of the last restore of etcd; empty for none. */
-  readonly restoreId: string;
 }
 
 /** Snapshots that the hosts with etcd create by themselves, and a warning when the newest is old. */
 export class EtcdBackups extends pulumi.ComponentResource {
   constructor(name: string, args: EtcdBackupsArgs, opts: pulumi.ComponentResourceOptions) {
     super("kubeadm-ha:index:EtcdBackups", name, {}, opts);
-    const { backup, members, verified, restoreId } = args;
+    const { spec, members, verified } = args;
+    const { backup } = spec;
     const scheduled: remote.Command[] = [];
     members.forEach(({ host, joined }, position) => {
       const previous = scheduled.at(-1);
@@ -38,8 +44,11 @@ export class EtcdBackups extends pulumi.ComponentResource {
           {
             parent: this,
             // The repository's address and password came with the certificates. After a restore the newest backup is as old as its snapshot.
-            runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId },
-            // One after the other: the first one creates the repository.
+            runsAgainFor: {
+              REPOSITORY: backup.repository ?? "",
+              RESTORED: restoreId(spec.restore),
+            },
+            // They run one after the other, because the first one creates the repository.
             dependsOn: [joined, previous],
             publicOutput: true,
           },

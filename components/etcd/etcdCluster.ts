@@ -5,15 +5,16 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ExternalEtcdSpec, Spec } from "../../config/schema/spec";
 import { etcdVersionOf } from "../../config/facts/topology";
-import type { Host } from "../hosts/host";
+import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
 import type { Leaf } from "../pki/certificates";
 import type { ClusterPki } from "../pki/clusterPki";
 import { EtcdPki } from "./etcdPki";
-import { joinedAs, outputOf } from "../steps/ownOutput";
+import { joinedAs, outputOf } from "../engine/printed";
 import { runStep, type StepInputs } from "../engine/command";
 import { etcdEnvironment, etcdUnit } from "./render/member";
 import { hostLines } from "../steps/hostLines";
+import type { EtcdMember } from "./etcdBackups";
 import { prepareRestore, restoreId } from "./restore";
 
 /** What an {@link EtcdCluster} needs. */
@@ -35,7 +36,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
   /** The wanted members are recorded; what would cost etcd its majority has been refused. */
   readonly membersChecked: remote.Command;
   /** The hosts, each with its join, after which it is a healthy member. */
-  readonly members: readonly { readonly host: Host; readonly joined: remote.Command }[];
+  readonly members: readonly EtcdMember[];
   /** How API servers log in. */
   readonly apiServerClient: Leaf;
   /** The id of the last restore; empty for none. */
@@ -53,66 +54,21 @@ export class EtcdCluster extends pulumi.ComponentResource {
     super("kubeadm-ha:index:EtcdCluster", name, {}, opts);
     this.name = name;
     this.args = args;
-    const { spec, etcd, pki, hosts, backupSettings } = args;
+    const { spec, etcd, pki, hosts } = args;
     this.version = etcdVersionOf(spec, etcd);
     this.hosts = hosts.of(etcd.hosts);
     const pkiArgs = { etcd, authority: pki.etcdAuthority, hostsReady: hosts.ready };
     this.pki = new EtcdPki(name, pkiArgs, { parent: this });
     this.apiServerClient = this.pki.apiServerClient;
-    for (const host of this.hosts) {
-      host.installCertificates("certificates-etcd", {
-        ...this.pki.hostCertificates(host.name),
-        BACKUP_SETTINGS: backupSettings,
-      });
-    }
-    const first = this.firstHost();
-    const initialized = runStep(`${name}-init`, "init-etcd", first.target, this.member(first), {
-      parent: this,
-      dependsOn: [first.certificatesInstalled],
-      // Whatever changes later: a cluster is initialized once.
-      options: { ignoreChanges: ["*"] },
-    });
-    const members = hosts.results.apply((results) =>
-      this.hosts.map((host) => `${host.name} ${host.address} ${host.identity(results)}\n`).join(""),
-    );
-    const restore = prepareRestore(name, spec.restore, this.hosts, { parent: this, initialized });
     this.restoreId = restoreId(spec.restore);
-    const restored =
-      restore &&
-      runStep(
-        `${name}-restore`,
-        "restore-etcd",
-        restore.host.target,
-        {
-          ...this.member(restore.host),
-          MEMBERS: members,
-          FROM: restore.from,
-          RESTORE: this.restoreId,
-        },
-        { parent: this, dependsOn: restore.prepared },
-      );
-    this.membersChecked = runStep(
-      `${name}-check-members`,
-      "check-etcd-members",
-      first.target,
-      {
-        CLUSTER_ID: pki.clusterId,
-        ETCD_VERSION: this.version,
-        // Before it changes, a snapshot is created.
-        KUBERNETES_VERSION: spec.kubernetes.version,
-        MEMBERS: members,
-      },
-      {
-        parent: this,
-        runsAgainFor: { RESTORED: this.restoreId },
-        dependsOn: [initialized, first.certificatesInstalled, restored],
-        publicOutput: true,
-      },
-    );
-    const joins: { readonly host: Host; readonly joined: remote.Command }[] = [];
-    for (const host of this.hosts) {
-      joins.push({ host, joined: this.join(host, joins.at(-1)?.joined) });
-    }
+
+    const members = this.hosts.map((host) => this.installSecrets(host));
+    const first = firstAvailable(members);
+    const initialized = this.initializeOn(first);
+    const restored = this.restore(members, initialized);
+    this.membersChecked = this.checkMembers(first, [initialized, restored]);
+    const joins: EtcdMember[] = [];
+    for (const member of members) joins.push(this.join(member, joins.at(-1)));
     this.members = joins;
     this.registerOutputs();
   }
@@ -134,7 +90,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
    * @returns a Command that prints the members' ids, one a line, and behind it the name of one that does not serve.
    */
   reconcileMembers(after: readonly remote.Command[]): remote.Command {
-    const first = this.firstHost();
+    const first = firstAvailable(this.members).host;
     return runStep(
       `${this.name}-reconcile-members`,
       "reconcile-etcd-members",
@@ -161,19 +117,94 @@ export class EtcdCluster extends pulumi.ComponentResource {
     );
   }
 
-  private join(host: Host, previous: remote.Command | undefined): remote.Command {
-    return runStep(`${host.resourceName}-join`, "join-etcd", host.target, this.member(host), {
-      parent: this,
-      runsAgainFor: {
-        // Members get renewed certificates one after the other.
-        CERTIFICATES: this.pki
-          .memberCertificates(host.name)
-          .apply((certificates) => certificates.map(sha256).join(" ")),
-        RESTORED: this.restoreId,
-      },
-      dependsOn: [host.certificatesInstalled, previous ?? this.membersChecked],
-      publicOutput: true,
+  private installSecrets(host: Host): HostWithSecrets {
+    const secretsInstalled = host.installSecrets("certificates-etcd", {
+      ...this.pki.hostCertificates(host.name),
+      BACKUP_SETTINGS: this.args.backupSettings,
     });
+    return { host, secretsInstalled };
+  }
+
+  private initializeOn({ host, secretsInstalled }: HostWithSecrets): remote.Command {
+    return runStep(`${this.name}-init`, "init-etcd", host.target, this.member(host), {
+      parent: this,
+      dependsOn: [secretsInstalled],
+      // A cluster is initialized once, whatever changes later.
+      options: { ignoreChanges: ["*"] },
+    });
+  }
+
+  private restore(
+    members: readonly HostWithSecrets[],
+    initialized: remote.Command,
+  ): remote.Command | undefined {
+    const { name, args } = this;
+    const restore = prepareRestore(name, args.spec.restore, members, { parent: this, initialized });
+    if (restore === undefined) return undefined;
+    const { host } = restore.member;
+    return runStep(
+      `${name}-restore`,
+      "restore-etcd",
+      host.target,
+      { ...this.member(host), MEMBERS: this.wanted(), FROM: restore.from, RESTORE: this.restoreId },
+      { parent: this, dependsOn: restore.prepared },
+    );
+  }
+
+  private checkMembers(
+    { host, secretsInstalled }: HostWithSecrets,
+    after: readonly (remote.Command | undefined)[],
+  ): remote.Command {
+    return runStep(
+      `${this.name}-check-members`,
+      "check-etcd-members",
+      host.target,
+      {
+        CLUSTER_ID: this.args.pki.clusterId,
+        ETCD_VERSION: this.version,
+        // The step creates a snapshot before this version changes.
+        KUBERNETES_VERSION: this.args.spec.kubernetes.version,
+        MEMBERS: this.wanted(),
+      },
+      {
+        parent: this,
+        runsAgainFor: { RESTORED: this.restoreId },
+        dependsOn: [secretsInstalled, ...after],
+        publicOutput: true,
+      },
+    );
+  }
+
+  private join(
+    { host, secretsInstalled }: HostWithSecrets,
+    previous: EtcdMember | undefined,
+  ): EtcdMember {
+    const joined = runStep(
+      `${host.resourceName}-join`,
+      "join-etcd",
+      host.target,
+      this.member(host),
+      {
+        parent: this,
+        runsAgainFor: {
+          // Members get renewed certificates one after the other.
+          CERTIFICATES: this.pki
+            .memberCertificates(host.name)
+            .apply((certificates) => certificates.map(sha256).join(" ")),
+          RESTORED: this.restoreId,
+        },
+        dependsOn: [secretsInstalled, previous?.joined ?? this.membersChecked],
+        publicOutput: true,
+      },
+    );
+    return { host, joined };
+  }
+
+  /** The members of the stack file, each with the identity of its machine. */
+  private wanted(): pulumi.Output<string> {
+    return this.args.hosts.results.apply((results) =>
+      this.hosts.map((host) => `${host.name} ${host.address} ${host.identity(results)}\n`).join(""),
+    );
   }
 
   private member(host: Host): Omit<StepInputs<"init-etcd">, "HOST_NAME"> {
@@ -189,13 +220,6 @@ export class EtcdCluster extends pulumi.ComponentResource {
       ETCD_UNIT: etcdUnit({ version, service: etcd.service }),
       MEMBERS: hostLines(this.hosts),
     };
-  }
-
-  /** Runs the steps for the whole etcd cluster. */
-  private firstHost(): Host {
-    const first = this.hosts.find(({ mode }) => mode === "normal");
-    if (first === undefined) throw new Error("validation accepts no etcd without a host");
-    return first;
   }
 }
 

@@ -4,7 +4,7 @@ import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { Spec } from "../../config/schema/spec";
-import type { Host } from "../hosts/host";
+import { firstAvailable, type HostWithSecrets } from "../hosts/host";
 import { runStep } from "../engine/command";
 import { hostLines } from "../steps/hostLines";
 
@@ -13,7 +13,7 @@ export interface Restore {
   /** What to restore. */
   readonly from: string;
   /** The host whose etcd member is restored. The others join it. */
-  readonly host: Host;
+  readonly member: HostWithSecrets;
   /** The snapshot is there, and etcd is stopped on all other hosts. */
   readonly prepared: readonly remote.Command[];
 }
@@ -29,19 +29,19 @@ export interface Restore {
 export function prepareRestore(
   name: string,
   restore: Spec["restore"],
-  members: readonly Host[],
+  members: readonly HostWithSecrets[],
   { parent, initialized }: { parent: pulumi.Resource; initialized: remote.Command },
 ): Restore | undefined {
   if (restore === undefined) return undefined;
-  const available = members.filter(({ mode }) => mode === "normal");
-  const host = available.find((one) => one.name === restore.host) ?? available[0];
-  if (host === undefined) throw new Error("validation accepts no stack file without an etcd host");
+  const available = members.filter(({ host }) => host.mode === "normal");
+  const member =
+    available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
   const id = restoreId(restore);
-  const lines = hostLines(members);
+  const lines = hostLines(members.map(({ host }) => host));
   const fetched = runStep(
     `${name}-fetch-snapshot`,
     "fetch-snapshot",
-    host.target,
+    member.host.target,
     {
       MEMBERS: lines,
       FROM: restore.from,
@@ -50,21 +50,21 @@ export function prepareRestore(
     },
     {
       parent,
-      dependsOn: [initialized, ...members.map((one) => one.certificatesInstalled)],
+      dependsOn: [initialized, ...members.map((one) => one.secretsInstalled)],
     },
   );
   const stopped = available
-    .filter((one) => one !== host)
-    .map((one) =>
+    .filter((one) => one !== member)
+    .map(({ host }) =>
       runStep(
-        `${one.resourceName}-stop-etcd`,
+        `${host.resourceName}-stop-etcd`,
         "stop-etcd",
-        one.target,
+        host.target,
         { RESTORE: id, MEMBERS: lines },
         { parent, dependsOn: [fetched] },
       ),
     );
-  return { from: restore.from, host, prepared: [fetched, ...stopped] };
+  return { from: restore.from, member, prepared: [fetched, ...stopped] };
 }
 
 /** Identifies a restore, so that each host takes part in it once. Empty for none. */

@@ -11,8 +11,9 @@ import {
 } from "../../config/facts/topology";
 import { inBatches } from "../engine/batches";
 import { suspectedConflicts } from "./conflicts";
-import { Host, LostHost } from "./host";
-import type { HostArgs } from "./preparation";
+import { Host } from "./host";
+import { LostHost } from "./lostHost";
+import { Machine, type HostArgs } from "./machine";
 
 /** What {@link Hosts} need. */
 export interface HostsArgs {
@@ -49,36 +50,37 @@ export class Hosts {
   static async create(name: string, { config, clusterId, parent }: HostsArgs): Promise<Hosts> {
     const { spec, lostHosts } = config;
     const argsOf = (entry: HostEntry): HostArgs => ({ ...entry, config, clusterId });
-    const hosts = await inBatches(
+    const machines = await inBatches(
       hostEntriesOf(spec).map(argsOf),
-      (args) => new Host(`${name}-${args.host.name}`, args, { parent }),
-      (host) => host.preflight,
+      (args) => new Machine(`${name}-${args.host.name}`, args, { parent }),
+      (machine) => machine.preflight,
     );
 
-    const results = checkTogether(hosts);
-    const preflights = hosts.map(({ preflight }) => preflight);
-    // One resource in the middle: an edge from every host to every other would be a million for a thousand hosts.
+    const results = checkTogether(machines);
+    const preflights = machines.map(({ preflight }) => preflight);
+    // All hosts wait for this one resource, because an edge from every host to every other would be a million for a thousand hosts.
     const ready = new random.RandomId(
       `${name}-hosts-ready`,
       { byteLength: 4 },
-      // Known when the last check has passed, too.
+      // The results are known when the checks that were repeated have passed, too.
       { parent, dependsOn: results.apply(() => preflights), ignoreChanges: ["*"] },
     );
 
     // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
-    const first = hosts.filter((host) => host.name === firstName && host.wasPrepared);
-    const tried = first.map((host) => host.prepare(ready));
-    await inBatches(
-      hosts.filter((host) => !first.includes(host)),
-      (host) => host.prepare(ready, isKubernetesNode(host.role) ? tried : []),
-      (prepared) => prepared,
+    const first = machines.filter((one) => one.name === firstName && one.wasPrepared);
+    const tried = first.map((machine) => new Host(machine, ready));
+    const prepared = tried.map((host) => host.prepared);
+    const others = await inBatches(
+      machines.filter((machine) => !first.includes(machine)),
+      (machine) => new Host(machine, ready, isKubernetesNode(machine.role) ? prepared : []),
+      (host) => host.prepared,
     );
     for (const args of lostHosts.map(argsOf)) {
       new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
     }
-    warnOfMaintenance(hosts);
-    return new Hosts(hosts, results, ready);
+    warnOfMaintenance(machines);
+    return new Hosts([...tried, ...others], results, ready);
   }
 
   /** The host of an entry of the stack file. */
@@ -99,15 +101,15 @@ export class Hosts {
  *
  * @returns what the last check of each host has printed, by name; known when all have passed.
  */
-function checkTogether(all: readonly Host[]): pulumi.Output<Readonly<Record<string, string>>> {
+function checkTogether(all: readonly Machine[]): pulumi.Output<Readonly<Record<string, string>>> {
   // Of two clones the later one is checked again. One in maintenance cannot be, and one that was a clone before may be none any more.
-  const rank = ({ mode, wasRechecked }: Host): number =>
-    mode === "maintenance" ? 0 : wasRechecked ? 2 : 1;
+  const rank = ({ target, wasRechecked }: Machine): number =>
+    target.isOutOfReach ? 0 : wasRechecked ? 2 : 1;
   const hosts = [...all].sort((one, other) => rank(one) - rank(other));
   return pulumi.all(hosts.map(({ preflight }) => preflight.stdout)).apply((printed) => {
-    const checked = hosts.map(({ name, role, address, mode, wasRechecked }, i) => {
-      // Out of date, and nothing may ask the host again.
-      const isUnknown = mode === "maintenance" && wasRechecked;
+    const checked = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
+      // What it has printed is out of date, and nothing may ask the host again.
+      const isUnknown = target.isOutOfReach && wasRechecked;
       return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
     });
     const conflicts = suspectedConflicts(checked);
@@ -122,9 +124,9 @@ function checkTogether(all: readonly Host[]): pulumi.Output<Readonly<Record<stri
   });
 }
 
-/** Shown at the end of previews, too. */
-function warnOfMaintenance(hosts: readonly Host[]): void {
-  const names = hosts.filter(({ mode }) => mode === "maintenance").map(({ name }) => name);
+/** Pulumi shows the warning at the end of previews, too. */
+function warnOfMaintenance(machines: readonly Machine[]): void {
+  const names = machines.filter(({ target }) => target.isOutOfReach).map(({ name }) => name);
   if (names.length === 0) return;
   void pulumi.log.warn(
     `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.\n` +

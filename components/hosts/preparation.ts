@@ -1,7 +1,5 @@
 import { isIPv4 } from "node:net";
 
-import type * as pulumi from "@pulumi/pulumi";
-
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { Spec } from "../../config/schema/spec";
 import {
@@ -11,7 +9,6 @@ import {
   managedLoadBalancerOf,
   loadBalancerHostsOf,
   nodesOf,
-  type HostEntry,
   type Role,
   loadBalancerOfRole,
 } from "../../config/facts/topology";
@@ -21,6 +18,7 @@ import { containerdConfig, registryMirror } from "../kubernetes/render/container
 import { hostsEntries } from "./render/hostsEntries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
+import type { HostArgs } from "./machine";
 import { loadBalancerServices } from "./monitoring";
 
 /** The preparation a role needs, with its parameters. */
@@ -28,13 +26,6 @@ export type PrepareParameters =
   | { readonly step: "prepare-load-balancer"; readonly inputs: StepInputs<"prepare-load-balancer"> }
   | { readonly step: "prepare-etcd"; readonly inputs: StepInputs<"prepare-etcd"> }
   | { readonly step: "prepare-node"; readonly inputs: StepInputs<"prepare-node"> };
-
-/** A host, and the stack that it belongs to. */
-export interface HostArgs extends HostEntry {
-  readonly config: ClusterConfig;
-  /** The cluster's id; the host's marker carries it. */
-  readonly clusterId: pulumi.Input<string>;
-}
 
 /** Packages that the product's own steps, the kubelet and kube-proxy use on a node, beside Kubernetes' own. */
 const nodePackages = [

@@ -1,9 +1,10 @@
 import type { remote } from "@pulumi/command";
 
-import type { Spec } from "../../config/schema/spec";
-import type { ClusterInitialization } from "./clusterInitialization";
-import type { ControlPlaneNode } from "./controlPlaneNode";
 import { runStep } from "../engine/command";
+import { firstAvailable } from "../hosts/host";
+import { podNetworkManifest } from "../network/podNetwork";
+import type { Cluster } from "./cluster";
+import type { JoinedNode } from "./join";
 import { clusterProofParameters } from "./render/clusterProof";
 import { drainRbac } from "./render/drainRbac";
 import { initConfiguration } from "./render/kubeadm";
@@ -11,32 +12,29 @@ import { initConfiguration } from "./render/kubeadm";
 /**
  * Registers what runs in the cluster itself: kube-proxy, CoreDNS and the pod network. They follow the members' check, which refuses
  * settings that would break the network of a running cluster.
- *
- * @param controlPlanes those of the stack file.
  */
 export function installAddons(
-  name: string,
-  spec: Spec,
-  cluster: ClusterInitialization,
-  controlPlanes: readonly ControlPlaneNode[],
+  cluster: Cluster,
+  controlPlanes: readonly JoinedNode[],
 ): remote.Command {
-  const { firstControlPlane: first } = cluster;
+  const { name, spec, config } = cluster;
+  const { host, joined } = firstAvailable(controlPlanes);
   const { DNS_ADDRESS, DNS_DOMAIN } = clusterProofParameters(spec);
   return runStep(
     `${name}-addons`,
     "addons",
-    first.target,
+    host.target,
     {
-      CNI_MANIFEST: cluster.podNetwork,
-      KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, first),
+      CNI_MANIFEST: podNetworkManifest(spec, config.cniManifest) ?? "",
+      KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, host),
       DRAIN_RBAC: drainRbac(),
       DNS_ADDRESS,
       DNS_DOMAIN,
     },
     {
-      parent: cluster,
-      // A host runs one step at a time, and the next control plane's join waits for that of this one.
-      dependsOn: controlPlanes.filter(({ host }) => host === first).map(({ joined }) => joined),
+      parent: cluster.beforeJoins,
+      // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
+      dependsOn: [joined],
       runsAgainFor: { RESTORED: cluster.restoreId },
     },
   );

@@ -1,41 +1,62 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import type { Spec } from "../../config/schema/spec";
-import { ClusterNode, type ClusterNodeArgs } from "./clusterNode";
+import type { NodeSpec } from "../../config/schema/spec";
+import { inBatches } from "../engine/batches";
 import { runStep } from "../engine/command";
+import type { Host } from "../hosts/host";
+import { yamlDocument } from "../text/yaml";
+import type { Cluster } from "./cluster";
+import { joinCluster, type JoinedNode } from "./join";
 import { containerdConfig } from "./render/containerd";
 import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
-import { yamlDocument } from "../text/yaml";
 
-/** What a {@link WorkerNode} needs. */
-export interface WorkerArgs extends ClusterNodeArgs {
-  readonly kubernetes: Spec["kubernetes"];
-  readonly containerd: Spec["containerd"];
-  /** See `installAddons`. */
-  readonly addons: remote.Command;
-  /** The worker whose update must have ended before that of this one begins. */
-  readonly updatesAfter: WorkerNode | undefined;
+/** What the steps of a {@link WorkerNode} wait for. */
+export interface WorkerOrder {
+  readonly joinsAfter: remote.Command;
+  readonly updatesAfter: readonly remote.Command[];
 }
 
-/** A worker: it joins as soon as the control planes are up to date, at the same time as all others. */
-export class WorkerNode extends ClusterNode {
+/** A worker: it gets its secrets, joins, and is updated. */
+export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
+  readonly host: Host;
+  readonly joined: remote.Command;
+  readonly uid: pulumi.Output<string>;
   /** Its kubelet and containerd have the version and the settings of the stack file. */
   readonly updated: remote.Command;
 
-  constructor(args: WorkerArgs, opts: pulumi.ComponentResourceOptions) {
-    const { host, cluster, kubernetes, containerd, addons, updatesAfter } = args;
-    host.installCertificates("certificates-worker", cluster.workerCertificates, {
-      // The host may have to join again.
+  constructor(
+    cluster: Cluster,
+    readonly spec: NodeSpec,
+    { joinsAfter, updatesAfter }: WorkerOrder,
+    opts: pulumi.ComponentResourceOptions,
+  ) {
+    const host = cluster.hosts.get(spec);
+    super("kubeadm-ha:index:WorkerNode", host.resourceName, {}, opts);
+    this.host = host;
+    const { workerCertificates } = cluster.pki;
+    const secretsInstalled = host.installSecrets("certificates-worker", workerCertificates, {
+      // After a restore the host may have to join again.
       runsAgainFor: { RESTORED: cluster.restoreId },
       publicOutput: true,
     });
-    const credential = pulumi.unsecret(host.certificatesInstalled.stdout);
-    super("WorkerNode", args, { credential }, opts);
-    this.updated = runStep(
-      `${host.resourceName}-update`,
+    const { joined, uid } = joinCluster(
+      cluster,
+      { spec, host, secretsInstalled },
+      { parent: this, after: [joinsAfter], credential: pulumi.unsecret(secretsInstalled.stdout) },
+    );
+    this.joined = joined;
+    this.uid = uid;
+    this.updated = this.update(cluster, [joined, ...updatesAfter]);
+    this.registerOutputs();
+  }
+
+  private update({ spec }: Cluster, after: readonly remote.Command[]): remote.Command {
+    const { kubernetes, containerd } = spec;
+    return runStep(
+      `${this.host.resourceName}-update`,
       "update-worker",
-      host.target,
+      this.host.target,
       {
         KUBERNETES_VERSION: kubernetes.version,
         KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
@@ -49,8 +70,26 @@ export class WorkerNode extends ClusterNode {
           CONTAINERD_CONFIG: containerdConfig(containerd.settings),
           IMAGES: imagesConfiguration(kubernetes.version, kubernetes.cluster),
         },
-        dependsOn: [this.joined, addons, updatesAfter?.updated],
+        dependsOn: after,
       },
     );
   }
+}
+
+/** Registers the workers of the stack file. All join at the same time; `rollout.workersAtOnce` of them are updated at a time. */
+export function addWorkers(
+  cluster: Cluster,
+  { joinsAfter, updatesAfter }: WorkerOrder,
+  opts: pulumi.ComponentResourceOptions,
+): Promise<WorkerNode[]> {
+  const { workers, kubernetes } = cluster.spec;
+  return inBatches(
+    workers,
+    (node, earlier: readonly WorkerNode[]) => {
+      const previous = earlier.at(-kubernetes.rollout.workersAtOnce);
+      const after = previous === undefined ? updatesAfter : [...updatesAfter, previous.updated];
+      return new WorkerNode(cluster, node, { joinsAfter, updatesAfter: after }, opts);
+    },
+    (worker) => worker.updated,
+  );
 }

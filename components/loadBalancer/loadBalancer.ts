@@ -2,10 +2,15 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ManagedLoadBalancerSpec, Spec } from "../../config/schema/spec";
-import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/facts/topology";
+import {
+  loadBalancerHostsOf,
+  loadBalancerOnControlPlanes,
+  managedLoadBalancerOf,
+} from "../../config/facts/topology";
 import type { Host } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
-import type { ClusterNode } from "../kubernetes/clusterNode";
+import type { JoinedNode } from "../kubernetes/join";
+import type { ClusterPki } from "../pki/clusterPki";
 import { isInState } from "../engine/existingResources";
 import { runStep } from "../engine/command";
 import { loadBalancerVerification } from "../steps/loadBalancerSteps";
@@ -18,8 +23,8 @@ import { nginxConfig } from "./render/nginx";
 export interface LoadBalancerArgs {
   readonly spec: Spec;
   readonly hosts: Hosts;
-  /** The cluster's CA: only API servers whose certificate it issued are healthy. */
-  readonly caCertificate: pulumi.Input<string>;
+  /** Only API servers whose certificate the cluster's CA has issued are healthy. */
+  readonly pki: Pick<ClusterPki, "caCertificate">;
 }
 
 /**
@@ -42,7 +47,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
     this.hosts = args.hosts.of(loadBalancerHostsOf(args.spec));
     const configured: remote.Command[] = [];
     if (this.balancer !== undefined) {
-      // New ones last: one that has the virtual IP must know them before they start.
+      // New hosts come last, because the one that has the virtual IP must know them before they start.
       const isNew = (host: Host): boolean => !isInState(`${host.resourceName}-configure`);
       for (const host of [
         ...this.hosts.filter((one) => !isNew(one)),
@@ -59,10 +64,11 @@ export class LoadBalancer extends pulumi.ComponentResource {
    * Verifies, after the joins, that every load balancer reaches every API server, and that the virtual IP leads to them. When a control
    * plane has joined again, it runs again.
    *
-   * @param after steps that may run for long on the same hosts.
+   * @param verified the verification of the cluster. It may run for long, and a host runs one step at a time.
    */
-  verify(controlPlanes: readonly ClusterNode[], after: readonly remote.Command[]): void {
+  verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): void {
     if (this.balancer === undefined) return;
+    const after = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
     for (const host of this.hosts) {
       runStep(
         `${host.resourceName}-verify`,
@@ -86,7 +92,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
     host: Host,
     previous: remote.Command | undefined,
   ): remote.Command {
-    const { spec, caCertificate } = this.args;
+    const { spec, pki } = this.args;
     const { controlPlanes, etcd, monitoring } = spec;
     const metricsAddress = monitoring === undefined ? undefined : host.address;
     return runStep(
@@ -97,7 +103,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
         ADDRESS: host.address,
         KIND: balancer.kind,
         PORT: String(balancer.port),
-        CA_CERTIFICATE: caCertificate,
+        CA_CERTIFICATE: pki.caCertificate,
         BALANCER_CONFIG:
           balancer.kind === "haproxy"
             ? haproxyConfig(balancer, controlPlanes, {

@@ -1,0 +1,132 @@
+// The Commands that bring their own program, or run something when they are deleted.
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { shellQuote } from "../steps/assignments";
+import {
+  claimProgram,
+  preflightProgram,
+  preparationProgram,
+  teardownProgram,
+} from "../steps/bundle";
+import { asRoot, installedStep } from "../steps/stepCommand";
+import type { PrepareStep } from "../steps/steps";
+import {
+  command,
+  standardInput,
+  type StepInputs,
+  type StepOptions,
+  type StepTarget,
+} from "./command";
+
+/** Runs the preflight. It is the first to use sudo on a host, so it also explains what sudo refuses. */
+export function runPreflight(
+  name: string,
+  target: StepTarget,
+  parameters: StepInputs<"preflight">,
+  options: StepOptions,
+): remote.Command {
+  return command(name, "preflight", target, options, {
+    create: "bash -s",
+    stdin: standardInput(target, parameters, {
+      before: withSudo(target),
+      after: preflightProgram(),
+    }),
+  });
+}
+
+/**
+ * A line in front of the program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
+ * shows the command's text.
+ */
+function withSudo(target: StepTarget): string {
+  const { name: host, login } = target.host;
+  const { user } = login;
+  const hint = [
+    `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
+    `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
+    "  (SECURITY.md has a narrower rule)",
+  ].join("\n");
+  // 127: there is no sudo.
+  const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
+  return `{ ${asRoot("preflight", target.host.login.user)} bash -s; code=$?; ${explain}; exit $code; }\n`;
+}
+
+/** Prepares a host whenever a parameter, one of its scripts or the connection changes. It also installs the scripts. */
+export function runPreparation<S extends PrepareStep>(
+  name: string,
+  step: S,
+  target: StepTarget,
+  parameters: StepInputs<S>,
+  options: StepOptions,
+): remote.Command {
+  return command(name, step, target, options, {
+    create: `${asRoot(step, target.host.login.user)} bash -s`,
+    stdin: standardInput(target, parameters, { after: preparationProgram(step, ...target.roles) }),
+  });
+}
+
+/**
+ * Registers what cleans a host when its entry leaves the stack file. Before that nothing runs, and the host is not contacted. Pulumi
+ * also runs it after it has replaced the resource: {@link registerClaim} keeps the host from being cleaned then.
+ */
+export function registerTeardown(
+  name: string,
+  target: StepTarget,
+  parameters: StepInputs<"teardown">,
+  options: StepOptions,
+): remote.Command {
+  return command(name, "teardown", target, options, {
+    delete: `${asRoot("teardown", target.host.login.user)} bash -s`,
+    stdin: standardInput(target, parameters, { after: teardownProgram() }),
+  });
+}
+
+/**
+ * Registers the stack's claim on a host, without which a teardown would clean it. It depends on the teardown, and so is
+ * released before that runs. When it is replaced, it is released and made again at once, because nothing may be deleted
+ * after its replacement is there (docs/design.md).
+ */
+export function registerClaim(
+  name: string,
+  target: StepTarget,
+  parameters: StepInputs<"claim">,
+  options: StepOptions,
+): remote.Command {
+  const claim = { ...options, options: pulumi.mergeOptions(options.options, replacedInPlace) };
+  return command(name, "claim", target, claim, {
+    create: `${asRoot("claim", target.host.login.user)} bash -s claim`,
+    delete: `${asRoot("claim", target.host.login.user)} bash -s release`,
+    stdin: standardInput(target, parameters, { after: claimProgram() }),
+  });
+}
+
+/**
+ * Makes a host readable for Prometheus, until the stack file no longer has `monitoring`. Pulumi then deletes the resource when everything else
+ * has ended, so the rules that protect the metrics go last. When the host itself is removed, its teardown does it.
+ *
+ * @param teardown the host's.
+ */
+export function registerMonitoring(
+  name: string,
+  target: StepTarget,
+  parameters: StepInputs<"configure-monitoring">,
+  teardown: remote.Command,
+  options: StepOptions,
+): remote.Command {
+  const { user } = target.host.login;
+  const own = { ...replacedInPlace, deletedWith: teardown };
+  return command(
+    name,
+    "configure-monitoring",
+    target,
+    { ...options, options: pulumi.mergeOptions(options.options, own) },
+    {
+      create: installedStep("configure-monitoring", user),
+      delete: installedStep("remove-monitoring", user),
+      stdin: standardInput(target, parameters),
+    },
+  );
+}
+
+const replacedInPlace: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };

@@ -1,0 +1,107 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../config/clusterConfig";
+import { loadBalancerOfRole, type HostEntry, type Role } from "../../config/facts/topology";
+import type { StepTarget } from "../engine/command";
+import { connectionOf, loginOf } from "../engine/connection";
+import { isInState } from "../engine/existingResources";
+import { runPreflight } from "../engine/hostCommands";
+import { preflightParameters } from "./requirements";
+
+/** A host's entry in the stack file, and the stack that it belongs to. */
+export interface HostArgs extends HostEntry {
+  readonly config: ClusterConfig;
+  /** The cluster's id; the host's marker carries it. */
+  readonly clusterId: pulumi.Input<string>;
+}
+
+/**
+ * The type of the component that is the parent of a host's own resources. It is not a child of its role's component, so its teardown
+ * keeps its identity whatever the host is used for.
+ */
+export const hostType = "kubeadm-ha:index:Host";
+
+/** A machine before anything is changed on it: it is checked against the requirements of its role. */
+export class Machine extends pulumi.ComponentResource {
+  /** The host's name, which is also its Node's. */
+  readonly name: string;
+  /** The cluster address. */
+  readonly address: string;
+  readonly role: Role;
+  /** Where steps for this machine run. */
+  readonly target: StepTarget;
+  /** The check that changes nothing. Every machine's must pass before any is changed. */
+  readonly preflight: remote.Command;
+
+  /** @param resourceName what the logical names of its resources begin with: the cluster's name and the host's. */
+  constructor(
+    readonly resourceName: string,
+    readonly args: HostArgs,
+    opts: pulumi.ComponentResourceOptions,
+  ) {
+    super(hostType, resourceName, {}, opts);
+    this.name = args.host.name;
+    this.address = args.host.address;
+    this.role = args.role;
+    this.target = targetOf(args);
+    this.preflight = this.check("preflight", "");
+    this.registerOutputs();
+  }
+
+  /**
+   * Checks the machine again when the comparison of all preflights suspects a conflict with another one. The preflight has passed and
+   * does not run again; this check fails, and so it runs again until the conflict is fixed.
+   *
+   * @param suspected lines of the preflight's parameter `SUSPECTED`.
+   */
+  recheck(suspected: string): remote.Command {
+    return this.check("recheck", suspected);
+  }
+
+  /** An earlier run has checked the machine again, so what its preflight has printed may be out of date. */
+  get wasRechecked(): boolean {
+    return isInState(`${this.resourceName}-recheck`);
+  }
+
+  /** An earlier run has prepared the machine. */
+  get wasPrepared(): boolean {
+    return isInState(`${this.resourceName}-prepare`);
+  }
+
+  private check(suffix: string, suspected: string): remote.Command {
+    const { host, role, config, clusterId } = this.args;
+    const parameters = preflightParameters(role, config.spec);
+    return runPreflight(
+      `${this.resourceName}-${suffix}`,
+      this.target,
+      {
+        HOST_NAME: host.name,
+        ADDRESS: host.address,
+        ROLE: role,
+        CLUSTER_ID: clusterId,
+        ...parameters,
+        SUSPECTED: parameters.SUSPECTED + suspected,
+      },
+      { parent: this, dependsOn: [], publicOutput: true },
+    );
+  }
+}
+
+/**
+ * Where the steps of a host run.
+ *
+ * @param dialErrorLimit see `connectionOf`.
+ */
+export function targetOf({ host, role, config }: HostArgs, dialErrorLimit?: number): StepTarget {
+  return {
+    isOutOfReach: host.gone || host.maintenance,
+    connection: connectionOf(config, host.name, dialErrorLimit),
+    host: { name: host.name, login: loginOf(config, host.name), bastion: config.bastion },
+    roles:
+      role === "control-plane" && loadBalancerOfRole(role, config.spec)
+        ? [role, "load-balancer"]
+        : [role],
+    generation: host.generation,
+  };
+}

@@ -1,0 +1,61 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../config/clusterConfig";
+import type { Spec } from "../../config/schema/spec";
+import type { EtcdCluster } from "../etcd/etcdCluster";
+import { restoreId } from "../etcd/restore";
+import type { Hosts } from "../hosts/hosts";
+import type { ClusterPki } from "../pki/clusterPki";
+import { kubeadmCluster, type KubeadmCluster } from "./render/kubeadmCluster";
+
+/** What Kubernetes is built on. */
+export interface Foundation {
+  readonly config: ClusterConfig;
+  readonly pki: ClusterPki;
+  readonly hosts: Hosts;
+  /** The endpoint answers once these are there. */
+  readonly endpointReady: readonly pulumi.Resource[];
+  /** An external etcd; with stacked etcd each control plane brings its member. */
+  readonly etcd: EtcdCluster | undefined;
+}
+
+/** What all steps of one Kubernetes cluster share. */
+export interface Cluster extends Foundation {
+  /** What the logical names of its resources begin with. */
+  readonly name: string;
+  readonly spec: Spec;
+  /** What all kubeadm configurations of this cluster share. */
+  readonly kubeadm: KubeadmCluster;
+  /** The id of the last restore of etcd; empty for none. */
+  readonly restoreId: string;
+  /** The parent of the add-ons, and of the steps that come before the joins. */
+  readonly beforeJoins: pulumi.Resource;
+  /** The parent of the steps that come after the joins. */
+  readonly afterJoins: pulumi.Resource;
+}
+
+/** Groups steps in Pulumi's display. Its type is a part of their URNs, and must not change. */
+class Stage extends pulumi.ComponentResource {
+  constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
+    super(`kubeadm-ha:index:${type}`, name, {}, opts);
+    this.registerOutputs();
+  }
+}
+
+/** Begins a Kubernetes cluster. Nothing runs on a host yet. */
+export function clusterOn(
+  name: string,
+  foundation: Foundation,
+  opts: pulumi.ComponentResourceOptions,
+): Cluster {
+  const { spec } = foundation.config;
+  return {
+    ...foundation,
+    name,
+    spec,
+    kubeadm: kubeadmCluster(spec),
+    restoreId: restoreId(spec.restore),
+    beforeJoins: new Stage("ClusterInitialization", name, opts),
+    afterJoins: new Stage("ClusterVerification", name, opts),
+  };
+}

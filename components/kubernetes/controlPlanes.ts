@@ -1,0 +1,78 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { firstAvailable } from "../hosts/host";
+import { kubeadmRenewal } from "../pki/renewal";
+import type { Cluster } from "./cluster";
+import { ControlPlaneNode, type ControlPlaneSettings } from "./controlPlaneNode";
+import type { JoinedNode } from "./join";
+import { shownFiles } from "./render/controlPlaneFiles";
+
+/** The control planes of a cluster, and the order in which they change. */
+export class ControlPlanes {
+  /** In the order of the stack file. */
+  readonly all: readonly ControlPlaneNode[];
+  /** Runs the steps for the whole cluster. */
+  readonly first: ControlPlaneNode;
+
+  /** @param backupSettings what the hosts with etcd know about backups (secret). */
+  constructor(
+    private readonly cluster: Cluster,
+    backupSettings: pulumi.Input<string>,
+    opts: pulumi.ComponentResourceOptions,
+  ) {
+    const settings = sharedSettings(cluster, backupSettings);
+    this.all = cluster.spec.controlPlanes.map(
+      (node) => new ControlPlaneNode(cluster, node, settings, opts),
+    );
+    this.first = firstAvailable(this.all);
+  }
+
+  /**
+   * Updates one after the other, so that each serves again before the next one is changed.
+   *
+   * @returns the last update. Joins wait for it, because a new node must not be newer than an API server.
+   */
+  update(membersChecked: remote.Command): remote.Command {
+    // What is missing on one of them is known before the first is changed.
+    const prepared = this.all.map(({ secretsInstalled }) => secretsInstalled);
+    return this.all.reduce(
+      (previous, node) => node.update([previous, ...prepared]),
+      membersChecked,
+    );
+  }
+
+  /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/design.md). */
+  join(updated: remote.Command): readonly JoinedNode[] {
+    const inTurn = this.cluster.etcd === undefined;
+    const nodes: JoinedNode[] = [];
+    for (const node of this.all) {
+      nodes.push(node.join([updated, inTurn ? nodes.at(-1)?.joined : undefined]));
+    }
+    return nodes;
+  }
+}
+
+function sharedSettings(
+  { name, spec, config, pki, hosts, etcd, beforeJoins }: Cluster,
+  backupSettings: pulumi.Input<string>,
+): ControlPlaneSettings {
+  const { files, certificates } = spec.kubernetes;
+  const secrets = {
+    ...pki.controlPlaneCertificates(etcd?.apiServerClient),
+    BACKUP_SETTINGS: etcd === undefined ? backupSettings : "",
+    FILES: config.secretFiles.apply((secret) => JSON.stringify({ ...files, ...secret })),
+  };
+  return {
+    secrets,
+    certificatesUntil: kubeadmRenewal(name, certificates, {
+      parent: beforeJoins,
+      after: hosts.ready,
+    }),
+    shownFiles: pulumi.unsecret(
+      pulumi
+        .all([config.secretFiles, secrets.SERVICE_ACCOUNT_KEY])
+        .apply(([secretFiles, key]) => shownFiles(files, secretFiles, key)),
+    ),
+  };
+}

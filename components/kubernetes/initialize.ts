@@ -1,0 +1,38 @@
+import type { remote } from "@pulumi/command";
+
+import { runStep } from "../engine/command";
+import { isInState } from "../engine/existingResources";
+import type { HostWithSecrets } from "../hosts/host";
+import type { Cluster } from "./cluster";
+import { fixedSettings } from "./render/fixedSettings";
+import { joinRbac } from "./render/joinRbac";
+import { initConfiguration } from "./render/kubeadm";
+
+/** Runs `kubeadm init` on the first control plane, by a resource that never changes again. */
+export function initializeCluster(
+  { name, spec, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
+  { host, secretsInstalled }: HostWithSecrets,
+): remote.Command {
+  return runStep(
+    `${name}-init`,
+    "init",
+    host.target,
+    {
+      ADDRESS: host.address,
+      CLUSTER_ID: pki.clusterId,
+      ENDPOINT: kubeadm.endpoint,
+      SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
+      KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+      JOIN_RBAC: joinRbac(),
+      BALANCER: spec.loadBalancer.kind === "existing" ? "existing" : "built",
+      EXISTS: isInState(`${name}-init`) ? "yes" : "",
+      ETCD_TOPOLOGY: spec.etcd.topology,
+    },
+    {
+      parent: beforeJoins,
+      dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
+      // A cluster is initialized once, whatever changes later.
+      options: { ignoreChanges: ["*"] },
+    },
+  );
+}

@@ -1,0 +1,118 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { nodesOf } from "../../config/facts/topology";
+import { runStep } from "../engine/command";
+import type { Host, HostWithSecrets } from "../hosts/host";
+import type { Cluster } from "./cluster";
+import type { JoinedNode } from "./join";
+import { fixedSettings } from "./render/fixedSettings";
+import { imagesConfiguration } from "./render/kubeadm";
+import { labelsOf, taintsOf } from "./render/nodeMetadata";
+
+/** The nodes of the stack file, each with the identity of its machine. */
+export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
+  return hosts.results.apply((results) =>
+    hosts
+      .of(nodesOf(spec))
+      .map((host) => `${host.name} ${host.address} ${host.identity(results)} ${host.role}\n`)
+      .join(""),
+  );
+}
+
+/**
+ * Compares the stack file with the running cluster before any node changes. It refuses what would break the cluster, records the wanted
+ * members, and removes the entries of machines that were replaced.
+ *
+ * @param after the initialization, and a restore.
+ */
+export function checkMembers(
+  cluster: Cluster,
+  { host, secretsInstalled }: HostWithSecrets,
+  after: readonly (remote.Command | undefined)[],
+): remote.Command {
+  const { kubernetes, etcd } = cluster.spec;
+  return runStep(
+    `${cluster.name}-check-members`,
+    "check-members",
+    host.target,
+    {
+      CLUSTER_ID: cluster.pki.clusterId,
+      SETTINGS: fixedSettings(cluster.kubeadm, etcd.topology),
+      MEMBERS: wantedMembers(cluster),
+      KUBERNETES_VERSION: kubernetes.version,
+      KUBEADM_CONFIG: imagesConfiguration(kubernetes.version, kubernetes.cluster),
+      IGNORED_CHECKS: kubernetes.ignorePreflightErrors.join(" "),
+      ETCD_TOPOLOGY: etcd.topology,
+    },
+    {
+      parent: cluster.beforeJoins,
+      runsAgainFor: { RESTORED: cluster.restoreId },
+      dependsOn: [
+        ...after,
+        secretsInstalled,
+        ...cluster.endpointReady,
+        cluster.etcd?.membersChecked,
+      ],
+      publicOutput: true,
+    },
+  );
+}
+
+/** The nodes of a cluster when all have joined. */
+export interface Members {
+  /** The control plane that runs the steps for the whole cluster. */
+  readonly first: Host;
+  readonly nodes: readonly JoinedNode[];
+  /** See {@link checkMembers}. */
+  readonly checked: remote.Command;
+}
+
+/**
+ * What makes the steps after the joins run again. Hosts that joined or were removed in a failed run change nothing else in these steps
+ * if the stack file is as it was before.
+ */
+export function membershipOf(
+  { restoreId }: Cluster,
+  { checked }: Members,
+): Readonly<Record<string, pulumi.Input<string>>> {
+  return { CHECKED: checked.stdout, RESTORED: restoreId };
+}
+
+/**
+ * Makes the Nodes and a stacked etcd's members equal to the stack file: it drains and deletes those that have left it, and sets
+ * labels and taints.
+ *
+ * @param after what must have ended besides the joins.
+ */
+export function reconcileMembers(
+  cluster: Cluster,
+  members: Members,
+  after: readonly remote.Command[],
+): remote.Command {
+  const { name, spec } = cluster;
+  const { first, nodes } = members;
+  return runStep(
+    `${name}-reconcile-members`,
+    "reconcile-members",
+    first.target,
+    {
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+      NODES: pulumi.concat(
+        ...nodes.map(
+          ({ spec: node, uid }) =>
+            pulumi.interpolate`${node.name} ${uid} ${labelsOf(node)} ${taintsOf(node)}\n`,
+        ),
+      ),
+      CONTROL_PLANES: spec.controlPlanes
+        .map((node) => `${node.name} ${node.schedulable ? "schedulable" : "dedicated"}\n`)
+        .join(""),
+    },
+    {
+      parent: cluster.afterJoins,
+      dependsOn: [...nodes.map(({ joined }) => joined), ...after],
+      runsAgainFor: membershipOf(cluster, members),
+    },
+  );
+}

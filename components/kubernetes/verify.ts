@@ -1,0 +1,87 @@
+import { createHash } from "node:crypto";
+
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import * as random from "@pulumi/random";
+
+import { runStep } from "../engine/command";
+import { outputOf } from "../engine/printed";
+import type { Host } from "../hosts/host";
+import { podNetworkManifest } from "../network/podNetwork";
+import type { Cluster } from "./cluster";
+import { membershipOf, type Members } from "./members";
+import { clusterProofParameters } from "./render/clusterProof";
+import { containerdConfig } from "./render/containerd";
+import { initConfiguration, kubeletArguments } from "./render/kubeadm";
+
+/** What the verification waits for. */
+export interface Reconciled {
+  /** See `reconcileMembers`. */
+  readonly nodes: remote.Command;
+  /** The same for an external etcd; it prints its members' ids. */
+  readonly etcd: remote.Command | undefined;
+}
+
+/** Proves that the cluster works. The run fails if it does not. The Command prints what `parseHealth` reads. */
+export function verifyCluster(
+  cluster: Cluster,
+  members: Members,
+  reconciled: Reconciled,
+): remote.Command {
+  const { name, spec } = cluster;
+  const { first, nodes } = members;
+  const { ENDPOINT, DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK } = clusterProofParameters(spec);
+  return runStep(
+    `${name}-verify`,
+    "verify",
+    first.target,
+    {
+      KUBERNETES_VERSION: spec.kubernetes.version,
+      ENDPOINT,
+      DNS_ADDRESS,
+      DNS_DOMAIN,
+      POD_NETWORK,
+      NODES: pulumi.concat(
+        ...nodes.map(
+          ({ host: { name: node, address, role, mode }, uid }) =>
+            pulumi.interpolate`${node} ${address} ${role} ${uid} ${mode}\n`,
+        ),
+      ),
+      ETCD_MEMBERS: reconciled.etcd ? outputOf(reconciled.etcd) : "",
+    },
+    {
+      parent: cluster.afterJoins,
+      runsAgainFor: {
+        ...membershipOf(cluster, members),
+        CONFIGURATION: configurationDigest(cluster, first),
+      },
+      dependsOn: [reconciled.nodes, reconciled.etcd],
+      publicOutput: true,
+    },
+  );
+}
+
+/**
+ * Registers the resource that carries the setting `protect`. Pulumi deletes it first, because it depends on all hosts. So where it
+ * is protected, no host is cleaned, not even by a run without a preview.
+ */
+export function protectCluster(
+  { name, spec, afterJoins }: Cluster,
+  verified: remote.Command,
+): void {
+  new random.RandomId(
+    `${name}-protection`,
+    { byteLength: 4 },
+    { parent: afterJoins, protect: spec.protect, dependsOn: [verified], ignoreChanges: ["*"] },
+  );
+}
+
+/** Changes with every setting that could keep the cluster from working. */
+function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): string {
+  return createHash("sha256")
+    .update(containerdConfig(spec.containerd.settings))
+    .update(podNetworkManifest(spec, config.cniManifest) ?? "")
+    .update(initConfiguration(kubeadm, first))
+    .update(kubeletArguments(spec.kubernetes.kubeletArguments))
+    .digest("hex");
+}
