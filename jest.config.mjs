@@ -24,7 +24,7 @@ export default {
       ...common,
       displayName: "unit",
       testMatch: [
-        "<rootDir>/tests/{cli,components,config,harness}/**/*.test.ts",
+        "<rootDir>/tests/{cli,components,config,docs,harness}/**/*.test.ts",
         "<rootDir>/lab/tests/**/*.test.ts",
       ],
     },

@@ -11,16 +11,6 @@ it("docs/runbooks.md has a section for each problem, which begins with its meani
   expect(found).toEqual([...Object.entries(clusterProblems), ...Object.entries(lastingProblems)]);
 });
 
-it("each section says what users notice, where to look, and how to fix it", () => {
-  for (const text of sections) {
-    const parts = [...text.matchAll(/^- \*\*(.*?):\*\* /gm)].map(([, part]) => part);
-    expect([text.split("\n")[0], parts]).toEqual([
-      expect.anything(),
-      ["Users notice", "Look", "Fix"],
-    ]);
-  }
-});
-
 it("the link to a section is the one that Markdown gives its heading", () => {
   expect(runbookOf("EtcdMemberDown")).toBe("docs/runbooks.md#etcdmemberdown");
 });

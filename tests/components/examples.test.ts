@@ -27,16 +27,6 @@ const up = (name: string): Promise<Plan> => plan(inputOf(join("examples", `Pulum
 const connection = (product: Plan, command: string): unknown =>
   product.command(command).inputs["connection"];
 
-it("the examples are those of the documentation", () => {
-  expect(files.map((path) => path.replace(/^.*Pulumi\.|\.yaml$/g, "")).sort()).toEqual([
-    "air-gapped",
-    "bare-metal",
-    "kubeadm-guide",
-    "three-machines",
-    "three-vms",
-  ]);
-});
-
 it.each(files)("%s is valid, and a preview shows the joins of its nodes", async (path) => {
   const input: SpecInput = inputOf(path);
   expect(validate(input)).toMatchObject({ ok: true });

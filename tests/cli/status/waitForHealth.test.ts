@@ -1,0 +1,158 @@
+import { Failure, Unreachable } from "../../../cli/failure";
+import type { StackHosts } from "../../../cli/stackHosts";
+import { metricsOf } from "../../../cli/status/metrics";
+import { picture } from "../../../cli/status/picture";
+import { requireProof } from "../../../cli/status/probe";
+import type { Status } from "../../../cli/status/status";
+import { waitForHealth, type Demands } from "../../../cli/status/waitForHealth";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { ObservedCluster } from "../../support/observedCluster";
+import { specOf } from "../../support/spec";
+import { stackFile } from "../../support/stackFile";
+
+const file = stackFile({}, { backup: { enabled: false } });
+const spec = { ...specOf(file), name: "prod" };
+const run = (kind: string, result: string): object => ({
+  kind,
+  result,
+  endTime: new Date().toISOString(),
+});
+const noStep = (host: string): Failure =>
+  new Failure(
+    `${host}: /usr/local/lib/kubeadm-ha/scripts/load.sh: line 4: /usr/local/lib/kubeadm-ha/scripts/steps/probe.sh: No such file or directory`,
+  );
+
+let cluster: ObservedCluster;
+let history: readonly object[] | Failure;
+/** What the step `probe` does on a host. */
+let onProbe: (host: string) => string | Failure;
+let probed: string[];
+beforeEach(() => {
+  cluster = new ObservedCluster(file);
+  [history, onProbe, probed] = [[], () => "", []];
+  jest.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("fetch failed"));
+});
+afterEach(() => jest.restoreAllMocks());
+
+const settle = (answer: string | Failure): Promise<string> =>
+  answer instanceof Failure ? Promise.reject(answer) : Promise.resolve(answer);
+const hosts: Pick<StackHosts, "run"> = {
+  run(host, step) {
+    if (step === "observe")
+      return settle(JSON.stringify({ ...cluster.factsOf(host), certificatesExpire: undefined }));
+    probed.push(host);
+    return settle(onProbe(host));
+  },
+};
+const look = (demands?: Demands): Promise<Status> =>
+  waitForHealth(
+    {
+      settings: { spec } as StackSettings,
+      history: () => settle(history instanceof Failure ? history : JSON.stringify(history)),
+    },
+    hosts,
+    0,
+    demands,
+  );
+const problems = ({ problems }: Status): string[] =>
+  problems.map(({ name, text }) => `${name}: ${text}`);
+
+describe("the last run", () => {
+  it.each<[string, object[], string[]]>([
+    ["none", [], []],
+    [
+      "one that has failed",
+      [run("update", "failed")],
+      ["LastRunFailed: `pulumi up` failed 0 min ago"],
+    ],
+    ["a green one after it", [run("update", "succeeded"), run("update", "failed")], []],
+    [
+      "only a refresh after it, and a run that is under way",
+      [
+        { kind: "update", result: "in-progress" },
+        run("refresh", "succeeded"),
+        run("destroy", "failed"),
+      ],
+      ["LastRunFailed: `pulumi destroy` failed 0 min ago"],
+    ],
+  ])("%s", async (_, runs, expected) => {
+    history = runs;
+    expect(problems(await look({ lastRun: true }))).toEqual(expected);
+  });
+
+  it("does not keep a drill from beginning", async () => {
+    history = [run("update", "failed")];
+    expect((await look()).state).toBe("healthy");
+  });
+
+  it("is named as not checked if Pulumi cannot read its history", async () => {
+    history = new Failure("getting history: access denied");
+    expect(await look({ lastRun: true })).toMatchObject({
+      state: "healthy",
+      unchecked: ["the last run"],
+    });
+  });
+
+  it("is a metric", async () => {
+    history = [run("update", "failed")];
+    const metrics = metricsOf(await look({ lastRun: true }));
+    expect(metrics.match(/.* 1$/gm)).toEqual([
+      'kubeadm_ha_status_problem{cluster="prod",problem="LastRunFailed"} 1',
+    ]);
+    expect(metrics).not.toContain("ProbeFailed");
+  });
+});
+
+describe("the probe", () => {
+  it("is only made if it is asked for, and if the API answers", async () => {
+    expect((await look()).probe).toBeNull();
+    cluster.withoutApi();
+    expect([(await look({ probe: true })).state, probed]).toEqual(["unavailable", []]);
+  });
+
+  it("runs on a control plane that is not being changed, and has its warnings", async () => {
+    cluster.change("cp1", { changing: true });
+    onProbe = (host) => `warning ${host}: probe: no room on w1\tadd a worker\n`;
+    const status = await look({ probe: true });
+    const warnings = ["cp2: probe: no room on w1\n  fix: add a worker"];
+    expect([status.state, status.probe]).toEqual([
+      "healthy",
+      { host: "cp2", failure: null, warnings },
+    ]);
+    expect(picture(status, new Date(), (_, text) => text)).toMatch(
+      /probe +passed on cp2\n +warning: cp2: probe: no room on w1\n/,
+    );
+  });
+
+  it("makes a cluster degraded if it fails", async () => {
+    onProbe = (host) => new Failure(`${host}: probe: DNS does not answer\n  fix: look at CoreDNS`);
+    const status = await look({ probe: true });
+    expect([status.state, problems(status), probed]).toEqual([
+      "degraded",
+      ["ProbeFailed: cp1: probe: DNS does not answer\n  fix: look at CoreDNS"],
+      ["cp1"],
+    ]);
+  });
+
+  it("moves on from control planes that cannot make it", async () => {
+    onProbe = (host) =>
+      ({ cp1: new Unreachable("cp1: cannot connect by SSH"), cp2: noStep(host) })[host] ?? "";
+    expect((await look({ probe: true })).probe).toMatchObject({ host: "cp3", failure: null });
+  });
+
+  it("on hosts with older scripts is an error of the status, and a warning after a drill or a maintenance", async () => {
+    onProbe = noStep;
+    const message = "no test pods were run: the step `probe` is not installed on cp1, cp2, cp3";
+    await expect(look({ probe: true })).rejects.toThrow(message);
+    const printed: string[] = [];
+    await requireProof(spec, hosts, (line) => void printed.push(line));
+    expect(printed).toEqual([expect.stringContaining(`warning: ${message}`)]);
+  });
+
+  it("does not pass if no control plane can be reached", async () => {
+    onProbe = (host) => new Unreachable(`${host}: cannot connect by SSH`);
+    await expect(requireProof(spec, hosts, () => undefined)).rejects.toThrow(
+      "no control plane can run the test pods\n  cp1: cannot connect",
+    );
+  });
+});

@@ -1,0 +1,83 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+const root = join(__dirname, "..", "..");
+const read = (file: string) => readFileSync(join(root, file), "utf8");
+
+function filesOf(...patterns: string[]): string[] {
+  const args = ["ls-files", "--cached", "--others", "--exclude-standard", "--", ...patterns];
+  return execFileSync("git", args, { cwd: root, encoding: "utf8" })
+    .split("\n")
+    .filter((file) => statSync(join(root, file), { throwIfNoEntry: false })?.isFile());
+}
+
+/** A page without its blocks of code, in which `#` begins no heading and brackets are no links. */
+const prose = (page: string) => read(page).replace(/^ *```[^]*?^ *```/gm, "");
+
+const headings = (page: string) => [...prose(page).matchAll(/^#+ (.*)$/gm)].map(([, text]) => text);
+
+/** The anchors that GitHub gives a page's headings. A repeated one gets a number. */
+function anchors(page: string): string[] {
+  const plain = headings(page).map((heading) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\d _-]/gu, "")
+      .replaceAll(" ", "-"),
+  );
+  return plain.map((anchor, i) => {
+    const earlier = plain.slice(0, i).filter((other) => other === anchor).length;
+    return earlier === 0 ? anchor : `${anchor}-${earlier}`;
+  });
+}
+
+const leadsSomewhere = (file: string, anchor?: string) =>
+  existsSync(join(root, file)) && (anchor === undefined || anchors(file).includes(anchor));
+
+function matchesIn(files: string[], textOf: (file: string) => string, pattern: RegExp) {
+  const found = files.flatMap((file) =>
+    [...textOf(file).matchAll(pattern)].map(([text, ...parts]) => ({ file, text, parts })),
+  );
+  // A pattern that matches nothing would check nothing.
+  expect(found).not.toEqual([]);
+  return found;
+}
+
+const named = ({ file, text }: { file: string; text: string }) => `${file}: ${text}`;
+
+// Tests are left out, because they also name pages that they make up.
+const sources = filesOf(":!*.md", ":!tests", ":!lab/tests", ":!*go.sum", ":!package-lock.json");
+
+it("the links in all pages lead to files and headings", () => {
+  const links = matchesIn(filesOf("*.md"), prose, /\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g);
+  const broken = links.filter(
+    ({ file, parts: [path, anchor] }) =>
+      !leadsSomewhere(path === "" ? file : join(dirname(file), path), anchor),
+  );
+  expect(broken.map(named)).toEqual([]);
+});
+
+it("the pages and anchors that source files and messages mention exist", () => {
+  const mentions = matchesIn(sources, read, /(?<![\w/])(docs\/[\w/.-]+\.md)(?:#([\w-]+))?/g);
+  const broken = mentions.filter(({ parts: [page, anchor] }) => !leadsSomewhere(page, anchor));
+  expect(broken.map(named)).toEqual([]);
+});
+
+it("the headings that source files and messages quote exist", () => {
+  const pageFirst = /(?<![\w/])(docs\/[\w/.-]+\.md), \\?"([^"\\\n]+)\\?"/g;
+  const headingFirst = /"([^"\\\n]+)\\?" in (docs\/[\w/.-]+\.md)/g;
+  const quotes = sources.flatMap((file) => {
+    const text = read(file);
+    return [
+      ...[...text.matchAll(pageFirst)].map(([, page, heading]) => ({ file, page, heading })),
+      ...[...text.matchAll(headingFirst)].map(([, heading, page]) => ({ file, page, heading })),
+    ];
+  });
+  expect(quotes).not.toEqual([]);
+  // A message may quote only the beginning of a long heading.
+  const broken = quotes.filter(
+    ({ page, heading }) =>
+      !leadsSomewhere(page) || !headings(page).some((one) => one.startsWith(heading)),
+  );
+  expect(broken).toEqual([]);
+});
