@@ -1,5 +1,5 @@
 // Command pulumi-resource-command is the lab's own plugin behind the npm package @pulumi/command:
-// resources that run a command on a remote host over SSH, or on this machine.
+// resources that run a command on a remote host over SSH, or copy a file to it.
 //
 // The official plugin is not published as a Go module, so the lab cannot build it. This one does
 // the same things in the same order with the same texts, as far as a Pulumi program can tell;

@@ -1,4 +1,5 @@
-// Package remote has the resource command:remote:Command, which runs commands on a host over SSH.
+// Package remote has the resources command:remote:Command, which runs commands on a host over SSH, and
+// command:remote:CopyToRemote, which copies a file to it.
 package remote
 
 import (

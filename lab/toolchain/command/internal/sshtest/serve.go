@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 
+	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 )
 
@@ -35,7 +36,7 @@ func (s *Server) serve(connection net.Conn, config *ssh.ServerConfig) {
 	}
 }
 
-// session takes variables and then runs one command.
+// session takes variables and then runs one command, or serves SFTP.
 func (s *Server) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 	run := Run{Env: map[string]string{}}
 	for request := range requests {
@@ -53,6 +54,14 @@ func (s *Server) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 			run.Command = text.Command
 			_ = request.Reply(true, nil)
 			go s.exec(channel, run)
+		case "subsystem":
+			var subsystem struct{ Name string }
+			_ = ssh.Unmarshal(request.Payload, &subsystem)
+			offered := subsystem.Name == "sftp" && s.Home != ""
+			_ = request.Reply(offered, nil)
+			if offered {
+				go s.files(channel)
+			}
 		default:
 			_ = request.Reply(false, nil)
 		}
@@ -70,6 +79,18 @@ func (s *Server) exec(channel ssh.Channel, run Run) {
 	status := s.Handle(run, channel, channel.Stderr())
 	_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{status}))
 	_ = channel.Close()
+}
+
+// files serves SFTP on this machine's own files.
+func (s *Server) files(channel ssh.Channel) {
+	defer channel.Close()
+	options := []sftp.ServerOption{sftp.WithServerWorkingDirectory(s.Home)}
+	if s.ReadOnly {
+		options = append(options, sftp.ReadOnly())
+	}
+	if server, err := sftp.NewServer(channel, options...); err == nil {
+		_ = server.Serve()
+	}
 }
 
 // forward joins a channel with a TCP connection, as `ssh -J` asks of a bastion host.

@@ -47,6 +47,10 @@ type Server struct {
 	Mute bool
 	// LeaveStdin makes the server run commands without reading their standard input.
 	LeaveStdin bool
+	// Home is the folder against which SFTP resolves relative paths. Without it SFTP is refused.
+	Home string
+	// ReadOnly makes SFTP deny every change, also to a test that runs as root.
+	ReadOnly bool
 	// Handle answers commands. Default: no output, status 0.
 	Handle Handler
 
