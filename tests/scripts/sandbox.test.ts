@@ -34,10 +34,20 @@ describe("the sandbox", () => {
     expect(machine.calls()).toEqual(["kubeadm init --config a b c"]);
   });
 
-  it("advances a script's clock when the script sleeps", () => {
-    const begin = performance.now();
-    const { stdout } = machine.bash("sleep 0.3; sleep 0.3; echo $SECONDS");
-    expect(Number(stdout)).toBeGreaterThanOrEqual(20);
-    expect(performance.now() - begin).toBeLessThan(5000);
+  it("advances a script's clock when the script sleeps, and not with real time", () => {
+    const { stdout } = machine.bash("sleep 30; /usr/bin/sleep 1; sleep 0.3; echo $SECONDS");
+    expect(stdout).toBe("20\n");
+  });
+
+  it("answers as the real jq does, also when it has been asked before", () => {
+    const questions = `jq .a <<<'{"a":1}'; jq .a <<<'{"a":2}'; jq .b <<<'{"a":2}'
+      jq -Rs . <<<a; printf a | jq -Rs .; jq -j . <<<'"a\\n\\n"'
+      { jq -n 1; cat; } <<<unread; jq -nc '[inputs]' <<<3; jq -nc '[inputs]' <<<4
+      for n in 5 6; do echo $n >/tmp/file; jq . /tmp/file; N=$n jq -n env.N; done
+      jq -e . <<<false; echo $?; jq .a <<<'{"a":7} ['; echo $?`;
+    const real = machine.run(["bash", "-c", `PATH=/usr/bin; ${questions}`], "");
+    expect(real.stdout).toContain("unread");
+    expect(machine.run(["bash", "-c", questions], "")).toEqual(real);
+    expect(machine.run(["bash", "-c", questions], "")).toEqual(real);
   });
 });

@@ -19,9 +19,9 @@ export interface FakeNode {
  */
 export class FakeCluster {
   constructor(private readonly machine: Sandbox) {
-    machine.stub("kubectl", stubBody("kubectlProofs") + stubBody("kubectl"));
+    machine.stub("kubectl", stubBody("kubectlProofs", "kubectl"));
     machine.stub("curl", stubBody("curl"));
-    machine.stub("kubeadm", stubBody("kubeadmPhases") + stubBody("kubeadm"));
+    machine.stub("kubeadm", stubBody("kubeadmPhases", "kubeadm"));
     machine.write("/cluster/applied", "");
     machine.write("/cluster/kubeadm-config", "kubernetesVersion: v1.37.2\n");
     machine.write("/var/lib/kubeadm-ha/admin.conf", "the administrator's kubeconfig\n");

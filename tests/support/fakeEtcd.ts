@@ -19,7 +19,7 @@ export class FakeEtcd {
     // Where the preparation installs it.
     machine.write(
       "/.usr-local/lib/kubeadm-ha/etcdctl",
-      '#!/usr/bin/bash\nexec /stubs/etcdctl "$@"\n',
+      "#!/usr/bin/bash\nsource /stubs/etcdctl\n",
       0o755,
     );
     machine.write("/.usr-local/lib/kubeadm-ha/etcdutl", stubBody("etcdutl"), 0o755);

@@ -44,18 +44,63 @@ const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worke
 const recordCall = 'call="${0##*/} $*"\nprintf "%s\\n" "${call//$\'\\n\'/ }" >>/stubs/calls';
 
 /**
+ * What every bash reads first. Once SECONDS has been unset, it is an ordinary variable: real time no longer counts, so a slow
+ * machine waits exactly as often as a fast one.
+ */
+const clock = "unset SECONDS; SECONDS=0; sleep() { SECONDS=$((SECONDS + 10)); }\n";
+
+/** A limit of a few real seconds could end a program that only waits for a busy machine. */
+const patientTimeout = `#!/usr/bin/bash
+if [[ $1 == ?([12])[0-9] ]]; then set -- 30 "\${@:2}"; fi
+exec /usr/bin/timeout "$@"\n`;
+
+/** Memory if programs may run from there: the scripts write many small files, and wait until they are on the disk. */
+const temporary = /^\S+ \/dev\/shm tmpfs rw(?!.*noexec)/m.test(readFileSync("/proc/mounts", "utf8"))
+  ? "/dev/shm"
+  : tmpdir();
+
+/** What jq has answered in the sandboxes of this test file: see stubs/jq.sh. */
+let answersOfJq: string | undefined;
+afterAll(() => {
+  if (answersOfJq !== undefined) rmSync(answersOfJq, { recursive: true });
+  answersOfJq = undefined;
+});
+
+const devices = ["null", "zero", "random", "urandom"];
+
+/**
  * A disposable machine for the product's scripts. They run unchanged, as root and with their absolute paths, but in Linux
  * namespaces: with a temporary folder as `/`, without a network, and unable to change the real machine. The programs are the
  * real machine's, except for stubs, which come first in PATH and record their calls.
  *
- * `sleep` returns at once, and bash's SECONDS advance by ten.
+ * `sleep` returns at once, and bash's SECONDS advance by ten. Nothing else advances them.
  */
 export class Sandbox {
   /** The folder that is `/` inside. */
-  readonly root = mkdtempSync(join(tmpdir(), "kubeadm-ha-sandbox-"));
+  readonly root = mkdtempSync(join(temporary, "kubeadm-ha-sandbox-"));
+  /** What is mounted, in this order: by its path inside, the source and the options. */
+  private readonly mounts = new Map<string, readonly [string, string]>([
+    // The real machine's programs, read-only. The sandbox has its own /usr/local.
+    ["/usr", ["/usr", "bind,ro"]],
+    ["/usr/local", [join(this.root, ".usr-local"), "bind"]],
+    ["/etc/alternatives", ["/etc/alternatives", "rbind"]],
+    // Kernel settings outside the network namespace are the real machine's.
+    ["/proc", ["/proc", "rbind,ro,nosuid,nodev,noexec"]],
+    ["/.jq", [(answersOfJq ??= mkdtempSync(join(temporary, "kubeadm-ha-jq-"))), "bind"]],
+    ...devices.map((name) => [`/dev/${name}`, [`/dev/${name}`, "bind"]] as const),
+  ]);
 
   constructor() {
-    const system = ["usr", ".usr-local/bin", "proc", "dev", "sys", "etc/alternatives", "stubs"];
+    const system = [
+      "usr",
+      ".usr-local/bin",
+      "proc",
+      "dev",
+      "sys",
+      "etc/alternatives",
+      "stubs",
+      ".jq",
+    ];
     const others = ["root", "run/systemd/system", "tmp", "var/lib", "var/log", "home/admin"];
     for (const folder of [...system, ...others]) {
       mkdirSync(join(this.root, folder), { recursive: true });
@@ -63,7 +108,7 @@ export class Sandbox {
     for (const link of ["bin", "sbin", "lib", "lib64"]) {
       symlinkSync(`usr/${link}`, join(this.root, link));
     }
-    for (const device of ["null", "zero", "random", "urandom"]) this.write(`/dev/${device}`, "");
+    for (const device of devices) this.write(`/dev/${device}`, "");
     symlinkSync("/proc/self/fd", join(this.root, "dev/fd"));
     symlinkSync("/proc/self/fd/0", join(this.root, "dev/stdin"));
     symlinkSync("/proc/self/fd/2", join(this.root, "dev/stderr"));
@@ -74,6 +119,10 @@ export class Sandbox {
     this.write("/etc/group", "root:x:0:\n");
     this.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n");
     this.write("/stubs/calls", "");
+    this.write("/.clock", clock);
+    this.write("/.fstab", "");
+    this.write("/stubs/timeout", patientTimeout, 0o755);
+    this.write("/stubs/jq", stubFile("jq"), 0o755);
     this.stub("logger");
     // It would find the real machine's processes.
     this.stub("pkill");
@@ -125,12 +174,13 @@ export class Sandbox {
   /** Sets the text of a file of /proc. */
   proc(name: string, text: string): void {
     this.write(`/.proc/${name}`, text);
+    this.mounts.set(`/proc/${name}`, [join(this.root, ".proc", name), "bind"]);
   }
 
   /** Mounts a folder of the real machine, read-only. */
   mount(source: string, target: string): void {
     mkdirSync(join(this.root, target), { recursive: true });
-    this.write("/.mounts", `${this.read("/.mounts") ?? ""}${source}\t${target}\n`);
+    this.mounts.set(target, [source, "bind,ro"]);
   }
 
   /** Accepts TCP connections at an address while a program runs. */
@@ -241,19 +291,29 @@ export class Sandbox {
   /** Runs any program inside. */
   run(command: readonly string[], input: string): Outcome {
     const enter = ["bash", join(__dirname, "enterSandbox.sh"), this.root];
-    const clock = "BASH_FUNC_sleep%%=() { SECONDS=$((SECONDS + 10)); }";
+    const table = [...this.mounts].map(([target, [source, options]]) => {
+      const paths = [source, this.root + target].map((path) => path.replaceAll(" ", "\\040"));
+      return `${paths.join(" ")} none ${options}\n`;
+    });
+    this.write("/.fstab", table.join(""));
     const child = spawnSync(
       "unshare",
-      ["--map-root-user", "--mount", "--net", "--ipc", "--", ...enter, clock, ...command],
+      ["--map-root-user", "--mount", "--net", "--ipc", "--", ...enter, ...command],
       { input, encoding: "utf8", timeout: 60_000, killSignal: "SIGKILL" },
     );
     if (child.error !== undefined) throw child.error;
+    // Otherwise a test that expects a failure would pass.
+    if (child.status === 213) throw new Error(`cannot enter the sandbox: ${child.stderr}`);
     return { code: child.status ?? 128, stdout: ownOutput(child.stdout), stderr: child.stderr };
   }
 }
 
-/** A program of tests/support/stubs, as the body of a stub. */
-export function stubBody(name: string): string {
+/** Files of tests/support/stubs, one after the other, as the body of a stub. */
+export function stubBody(...names: readonly string[]): string {
+  return ["builtins", ...names].map(stubFile).join("");
+}
+
+function stubFile(name: string): string {
   return readFileSync(join(__dirname, "stubs", `${name}.sh`), "utf8");
 }
 

@@ -8,9 +8,8 @@ set -euo pipefail
 setting() {
   { cat /etc/etcd/etcd.env /run/kubeadm-ha/etcd-start.env 2>/dev/null || true; } | sed -n "s/^ETCD_$1=//p" | tail -n 1
 }
-address=$(setting LISTEN_PEER_URLS)
-address=${address#https://}
-address=${address%:2380}
+load address /etc/etcd/etcd.env
+if [[ $address =~ ETCD_LISTEN_PEER_URLS=https://([^:]*):2380 ]]; then address=${BASH_REMATCH[1]}; else address=''; fi
 data=/var/lib/etcd/member
 
 # write_data ID: of a member, on this host.
@@ -25,7 +24,7 @@ broken() {
 }
 
 start() {
-  date +%s >/etcd/started
+  echo "$EPOCHSECONDS" >/etcd/started
   ! broken || {
     rm -f "/etcd/up/$address"
     return 0
@@ -58,17 +57,14 @@ case "$*" in
   'restart --no-block etcd') start ;;
   'stop etcd') [[ -z $address ]] || rm -f "/etcd/up/$address" ;;
   'is-active -q etcd')
-    left=$(cat /etcd/loading 2>/dev/null || echo 0)
-    if ((left > 0)); then
-      echo $((left - 1)) >/etcd/loading
-      exit 3
-    fi
+    ! countdown /etcd/loading || exit 3
     runs
     ;;
   'show -p NRestarts --value etcd')
-    restarts=$(cat /etcd/restarts 2>/dev/null || echo 7)
+    load restarts /etcd/restarts 7
     ! broken || restarts=$((restarts + 1))
-    echo "$restarts" | tee /etcd/restarts
+    echo "$restarts" >/etcd/restarts
+    echo "$restarts"
     ;;
   'enable etcd') touch /etcd/enabled ;;
   'reset-failed etcd' | daemon-reload) ;;

@@ -29,14 +29,17 @@ while [[ ${1:-} == --* ]]; do
 done
 [[ -e /etcd/up/$address ]] || fail "context deadline exceeded"
 
-own=$(grep -F "https://$address:2380" /etcd/members) || fail "context deadline exceeded"
-voters=0 running=0
-while IFS=', ' read -r _ _ _ peer _ learner; do
-  [[ $learner == false ]] || continue
+own='' voters=0 running=0 leader='' revision='' size='' version='' alarms=''
+while read -r line; do
+  [[ $line != *"https://$address:2380"* ]] || own=$line
+  [[ $line == *', false' ]] || continue
   voters=$((voters + 1))
-  host=${peer#https://}
-  [[ ! -e /etcd/up/${host%:2380} ]] || running=$((running + 1))
-done < <(sed 's/, , /, -, /g; s/, , /, -, /g' /etcd/members)
+  host=${line#*, https://}
+  [[ ! -e /etcd/up/${host%%:2380*} ]] || running=$((running + 1))
+done </etcd/members
+[[ -n $own ]] || fail "context deadline exceeded"
+load revision /etcd/revision 7
+load size /etcd/size 1048576
 
 # require_majority: for requests that only a voter answers, and only with a majority.
 require_majority() {
@@ -44,28 +47,22 @@ require_majority() {
   ((running >= voters / 2 + 1)) || fail "context deadline exceeded"
 }
 
-# countdown FILE: succeeds as many times as the file says.
-countdown() {
-  local left
-  left=$(cat "$1" 2>/dev/null || echo 0)
-  ((left > 0)) || return 1
-  echo $((left - 1)) >"$1"
-}
-
 case "$*" in
   'endpoint status -w fields')
-    printf '"MemberID" : %s\n"Leader" : %s\n' "${own%%, *}" "$(cat /etcd/leader 2>/dev/null || echo 0)"
-    printf '"Revision" : %s\n' "$(cat /etcd/revision 2>/dev/null || echo 7)"
-    printf '"DBSize" : %s\n' "$(cat /etcd/size 2>/dev/null || echo 1048576)"
-    printf '"Version" : "%s"\n' "$(cat "/etcd/version/$address" 2>/dev/null || echo 3.7.3)"
+    load leader /etcd/leader 0
+    load version "/etcd/version/$address" 3.7.3
+    printf '"MemberID" : %s\n"Leader" : %s\n' "${own%%, *}" "$leader"
+    printf '"Revision" : %s\n' "$revision"
+    printf '"DBSize" : %s\n' "$size"
+    printf '"Version" : "%s"\n' "$version"
     exit
     ;;
   # Fields without a value are left out.
   'endpoint status -w json')
-    leader=''
-    if ((running >= voters / 2 + 1)); then leader=$(cat /etcd/leader 2>/dev/null || echo another); fi
-    jq -n --arg id "${own%%, *}" --arg leader "$leader" --arg learner "${own##*, }" --rawfile alarms <(cat /etcd/alarms 2>/dev/null) \
-      --argjson size "$(cat /etcd/size 2>/dev/null || echo 1048576)" '[{Endpoint: "x", Status: ({header: {member_id: $id}, version: "3.7.3", dbSize: $size,
+    read -rN 1000000 alarms < <(show /etcd/alarms) || true
+    if ((running >= voters / 2 + 1)); then load leader /etcd/leader another; fi
+    jq -n --arg id "${own%%, *}" --arg leader "$leader" --arg learner "${own##*, }" --arg alarms "$alarms" \
+      --argjson size "$size" '[{Endpoint: "x", Status: ({header: {member_id: $id}, version: "3.7.3", dbSize: $size,
         dbSizeQuota: 2147483648} + if $leader == "" then {} else {leader: $leader} end + if $learner == "true" then {isLearner: true} else {} end
         + if $alarms == "" then {} else {errors: [$alarms]} end)}]'
     exit
@@ -81,9 +78,9 @@ case "$*" in
   'member list')
     ! countdown /etcd/unlisted || fail "context deadline exceeded"
     if [[ -e /etcd/learning ]] && ! countdown /etcd/learning; then sed -i 's/true$/false/' /etcd/members; fi
-    cat /etcd/members
+    show /etcd/members
     ;;
-  'alarm list') cat /etcd/alarms 2>/dev/null || true ;;
+  'alarm list') show /etcd/alarms ;;
   'member remove '*)
     line=$(grep "^$3, " /etcd/members) || fail "etcdserver: member not found"
     host=${line#*, https://}
@@ -111,22 +108,22 @@ case "$*" in
     sed -i "/^$3, /s/true\$/false/" /etcd/members
     ;;
   'move-leader '*)
-    [[ $(cat /etcd/leader) == "${own%%, *}" ]] || fail "no leader endpoint found"
+    [[ $(</etcd/leader) == "${own%%, *}" ]] || fail "no leader endpoint found"
     echo "$2" >/etcd/leader
     ;;
   'get '*' --keys-only') [[ ! -e /etcd/keys/$2 ]] || echo "$2" ;;
-  'get '*' --print-value-only') cat "/etcd/keys/$2" 2>/dev/null || true ;;
+  'get '*' --print-value-only') show "/etcd/keys/$2" ;;
   'snapshot save '*)
     ! countdown /etcd/interrupted || fail "could not open connection"
     umask 077
-    printf 'revision %s\ndata\n' "$(cat /etcd/revision 2>/dev/null || echo 7)" >"$3"
+    printf 'revision %s\ndata\n' "$revision" >"$3"
     if [[ -e /etcd/damaged ]]; then head -c 32 /dev/zero; else sha256sum "$3" | cut -c 1-64 | sed 's/../\\x&/g' | xargs -0 printf '%b' | head -c 32; fi >"$3.sum"
     cat "$3.sum" >>"$3"
     rm "$3.sum"
     ;;
   'put '*)
     ! countdown /etcd/leaderless || fail "etcdserver: request timed out"
-    mkdir -p "/etcd/keys/${2%/*}"
+    folder "/etcd/keys/${2%/*}"
     printf '%s\n' "$3" >"/etcd/keys/$2"
     ;;
   *) fail "unexpected call: etcdctl $*" ;;

@@ -50,7 +50,8 @@ register() {
   printf v1.37.2 >"/cluster/nodes/$1/version"
 }
 
-mkdir -p /cluster/nodes /cluster/api
+folder /cluster/nodes
+folder /cluster/api
 case "$*" in
   'init --config '*)
     check_etcd_folder "$3"

@@ -15,29 +15,42 @@ all=$*
 config=${all#* --config }
 config=${config%% *}
 case "$*" in
-  *' --config /dev/stdin'*) config=- ;;
   *' --config '*) ;;
   *) config=/dev/null ;;
 esac
 
-# document KIND: of kubeadm's configuration.
+# document KIND: sets `document` to this part of kubeadm's configuration.
 document() {
-  awk -v RS='---\n' -v kind="kind: $1\n" 'index($0, kind) { printf "%s", $0 }' "$config"
+  local rest
+  [[ -v configuration ]] || read -rN 1000000 configuration <"$config" || true
+  rest=$configuration$'---\n'
+  while [[ -n $rest ]]; do
+    document=${rest%%$'---\n'*}
+    [[ $document != *"kind: $1"$'\n'* ]] || return 0
+    rest=${rest:${#document}+4}
+  done
+  document=''
 }
 
 # arguments PART: the user's, for a component.
 arguments() {
-  document ClusterConfiguration | awk -v part="$1:" '
-    /^[a-zA-Z]/ { inside = ($1 == part) }
-    inside && /^ *- name: / { name = $3 }
-    inside && /^ *value: / { sub(/^ *value: */, ""); gsub(/\047|"/, ""); print "    - --" name "=" $0 }'
+  local line inside=no name value
+  document ClusterConfiguration
+  while IFS= read -r line; do
+    case $inside:$line in
+      yes:"$1:" | no:"$1:") inside=yes ;;
+      yes:[a-zA-Z]*) inside=no ;;
+      yes:*' - name: '*) name=${line#*: } ;;
+      yes:*' value: '*) value=${line#*: } && echo "    - --$name=${value//[\'\"]/}" ;;
+    esac
+  done <<<"$document"
 }
 
 # render PART NAME IMAGE ARGUMENT...: the manifest of a static pod.
 render() {
   local folder=$KUBEADM_INIT_DRYRUN_DIR
   if [[ -e /host/old-kubeadm ]]; then folder+=/tmp/kubeadm-init-dryrun$$; fi
-  mkdir -p "$folder"
+  folder "$folder"
   {
     printf 'spec:\n  containers:\n  - command:\n    - %s\n' "$2"
     arguments "$1"
@@ -59,30 +72,34 @@ configure_kubelet() {
   cp /cluster/kubelet-config /var/lib/kubelet/config.yaml
 }
 
-handled=yes
+handled=yes version='' address=''
 case "$*" in
   'init phase control-plane all --dry-run --config '*)
     reject_configuration
-    version=$(document ClusterConfiguration | sed -n 's/^kubernetesVersion: //p')
-    servers=$(document ClusterConfiguration | sed -n 's/^ *- \(https:.*:2379\)$/\1/p' | paste -sd,)
-    address=$(document InitConfiguration | sed -n 's/^ *advertiseAddress: //p')
+    document ClusterConfiguration
+    field version kubernetesVersion "$document"
+    [[ $document != *:2379* ]] || servers=$(sed -n 's/^ *- \(https:.*:2379\)$/\1/p' <<<"$document" | paste -sd,)
+    document InitConfiguration
+    field address advertiseAddress "$document"
     render apiServer kube-apiserver "kube-apiserver:$version" --advertise-address="$address" --etcd-servers="${servers:-https://127.0.0.1:2379}"
     render controllerManager kube-controller-manager "kube-controller-manager:$version"
     render scheduler kube-scheduler "kube-scheduler:$version"
     ;;
   'init phase etcd local --dry-run --config '*)
-    tag=$(document ClusterConfiguration | sed -n 's/^ *imageTag: //p')
-    address=$(document InitConfiguration | sed -n 's/^ *advertiseAddress: //p')
-    name=$(document InitConfiguration | sed -n 's/^ *name: //p' | head -n 1)
+    document ClusterConfiguration
+    field tag imageTag "$document"
+    document InitConfiguration
+    field address advertiseAddress "$document"
+    field name name "$document"
     render etcd etcd "etcd:${tag:-3.7.0-0}" "--initial-cluster=$name=https://$address:2380" --initial-cluster-state=existing --name="$name"
     ;;
   'init phase certs apiserver --config '*)
-    settings=$(document ClusterConfiguration)
-    folder=$(sed -n 's/^certificatesDir: //p' <<<"$settings")
+    document ClusterConfiguration
+    field folder certificatesDir "$document"
     folder=${folder:-/etc/kubernetes/pki}
     # It keeps a certificate that exists.
     [[ ! -e $folder/apiserver.crt ]] || exit 0
-    names=$(awk '/^ *certSANs:/ { inside = 1; next } inside && /^ *- [^ ]*$/ { print $2; next } { inside = 0 }' <<<"$settings")
+    names=$(awk '/^ *certSANs:/ { inside = 1; next } inside && /^ *- [^ ]*$/ { print $2; next } { inside = 0 }' <<<"$document")
     alternative=DNS:kubernetes
     for name in $names; do
       if [[ $name =~ ^[0-9.]+$|: ]]; then alternative+=",IP:$name"; else alternative+=",DNS:$name"; fi
@@ -92,24 +109,25 @@ case "$*" in
     openssl req -config /tmp/openssl.cnf -x509 -days 365 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kube-apiserver \
       -addext "subjectAltName=$alternative" -keyout "$folder/apiserver.key" -out "$folder/apiserver.crt" 2>/dev/null
     ;;
-  'init phase upload-config kubeadm --config '*) document ClusterConfiguration >/cluster/kubeadm-config ;;
-  'init phase upload-config kubelet --config '*) document KubeletConfiguration >/cluster/kubelet-config ;;
-  'version -o short') cat /host/kubeadm-version 2>/dev/null || echo v1.37.2 ;;
+  'init phase upload-config kubeadm --config '*) document ClusterConfiguration && printf %s "$document" >/cluster/kubeadm-config ;;
+  'init phase upload-config kubelet --config '*) document KubeletConfiguration && printf %s "$document" >/cluster/kubelet-config ;;
+  'version -o short') show /host/kubeadm-version $'v1.37.2\n' ;;
   'init phase bootstrap-token --skip-token-print --config '*) sed -n 's/^bootstrapTokens: //p' >>/cluster/tokens ;;
   'init phase addon kube-proxy --print-manifest --config '*)
     echo '{"kind":"DaemonSet","metadata":{"namespace":"kube-system","name":"kube-proxy"},"spec":{"template":{}}}'
-    document KubeProxyConfiguration | jq -Rsc '{kind: "ConfigMap", metadata: {namespace: "kube-system", name: "kube-proxy"}, data: {config: .}}'
+    document KubeProxyConfiguration
+    printf %s "$document" | jq -Rsc '{kind: "ConfigMap", metadata: {namespace: "kube-system", name: "kube-proxy"}, data: {config: .}}'
     ;;
   'init phase addon kube-proxy --config '*)
-    text=$(cat)
-    config=- document KubeProxyConfiguration <<<"$text" >/cluster/kube-proxy-config
-    version=$(sed -n 's/^kubernetesVersion: //p' <<<"$text")
+    document KubeProxyConfiguration
+    printf %s "$document" >/cluster/kube-proxy-config
+    field version kubernetesVersion "$configuration"
     [[ $version == "$(</cluster/kube-proxy)" ]] || echo "$version" | tee /cluster/kube-proxy >>/cluster/kube-proxy-restarts
     ;;
   'init phase addon coredns --config '*) echo registry.k8s.io/coredns/coredns:v1.14.6 >/cluster/coredns-image ;;
   'certs check-expiration -o json')
     jq -Rn '{certificates: [inputs / " " | {name: .[0], expirationDate: .[1], missing: (.[2] == "missing"), externallyManaged: (.[2] == "external")}]}' \
-      /cluster/certificates
+      </cluster/certificates
     ;;
   'certs renew '*)
     grep -q "^$3 .* local\$" /cluster/certificates

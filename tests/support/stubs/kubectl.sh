@@ -18,7 +18,7 @@ fail() {
 }
 
 # The options before the command.
-kubeconfig='' namespace='' server=''
+kubeconfig='' namespace='' server='' seconds='' reads=''
 while (($# > 0)); do
   case $1 in
     --kubeconfig) kubeconfig=$2 && shift 2 ;;
@@ -39,9 +39,7 @@ if [[ $* == 'config view --raw -o jsonpath={range .clusters[*]}{.cluster.certifi
   exit
 fi
 [[ ! -e /cluster/down ]] || fail "$(</cluster/down)"
-refusals=$(cat /cluster/refusals 2>/dev/null || echo 0)
-if ((refusals > 0)); then
-  echo $((refusals - 1)) >/cluster/refusals
+if countdown /cluster/refusals; then
   fail 'Error from server (Forbidden): User "x" cannot do this: RBAC: clusterrole.rbac.authorization.k8s.io "y" not found'
 fi
 
@@ -68,6 +66,14 @@ set_entries() {
   done
 }
 
+# write_record FILE: the fields of a ConfigMap in JSON.
+write_record() {
+  local commands
+  folder /cluster/record
+  commands=$(jq -r '.data | to_entries[] | @sh "printf %s \(.value) >/cluster/record/\(.key)"' <"$1")
+  eval "$commands"
+}
+
 answer_proof "$@"
 case "$namespace $*" in
   *' get configmap kubeadm-ha -o go-template='*)
@@ -75,13 +81,9 @@ case "$namespace $*" in
     field=${field#*'"'}
     field=${field%'"'*}
     [[ -e /cluster/record/clusterId ]] || not_found configmaps kubeadm-ha
-    cat "/cluster/record/$field" 2>/dev/null || printf '<no value>'
+    show "/cluster/record/$field" '<no value>'
     ;;
-  *' patch configmap kubeadm-ha --type merge --patch-file '*)
-    jq -r '.data | to_entries[] | .key' "${*: -1}" | while read -r field; do
-      jq -j --arg field "$field" '.data[$field]' "${*: -1}" >"/cluster/record/$field"
-    done
-    ;;
+  *' patch configmap kubeadm-ha --type merge --patch-file '*) write_record "${*: -1}" ;;
   *' create configmap kubeadm-ha --dry-run=client -o yaml '*)
     for argument; do
       [[ $argument == --from-literal=* ]] || continue
@@ -90,12 +92,7 @@ case "$namespace $*" in
     done | jq -s '{data: add}'
     ;;
   *' apply'*' -f -') cat >>/cluster/applied ;;
-  *' apply -f '*)
-    mkdir -p /cluster/record
-    jq -r '.data | to_entries[] | .key' "${*: -1}" | while read -r field; do
-      jq -j --arg field "$field" '.data[$field]' "${*: -1}" >"/cluster/record/$field"
-    done
-    ;;
+  *' apply -f '*) write_record "${*: -1}" ;;
   *' delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found') ;;
   *' get node '*)
     name=$3
@@ -105,15 +102,12 @@ case "$namespace $*" in
     fi
     case "${*: -1}" in
       name) echo "node/$name" ;;
-      *metadata.uid*) cat "/cluster/nodes/$name/uid" ;;
-      *kubeletVersion*) cat "/cluster/nodes/$name/version" ;;
-      *'@.type=="Ready"'*) cat "/cluster/nodes/$name/ready" ;;
-      *volumesInUse*)
-        left=$(cat "/cluster/nodes/$name/volumes" 2>/dev/null || echo 0)
-        ((left == 0)) || { echo '["a-volume"]' && echo $((left - 1)) >"/cluster/nodes/$name/volumes"; }
-        ;;
+      *metadata.uid*) printf %s "$(<"/cluster/nodes/$name/uid")" ;;
+      *kubeletVersion*) printf %s "$(<"/cluster/nodes/$name/version")" ;;
+      *'@.type=="Ready"'*) printf %s "$(<"/cluster/nodes/$name/ready")" ;;
+      *volumesInUse*) ! countdown "/cluster/nodes/$name/volumes" || echo '["a-volume"]' ;;
       *unschedulable*) [[ ! -e /cluster/nodes/$name/cordoned ]] || echo true ;;
-      *metadata.labels*) cat "/cluster/nodes/$name/label" 2>/dev/null || true ;;
+      *metadata.labels*) show "/cluster/nodes/$name/label" ;;
       *spec.taints*) sed -E 's/=[^:]*//' "/cluster/nodes/$name/taint" 2>/dev/null || true ;;
       *) fail "unexpected call: kubectl $*" ;;
     esac
@@ -132,11 +126,12 @@ case "$namespace $*" in
     printf '%s' "${entry#*=}" >"/cluster/nodes/$3/${key//\//-}"
     ;;
   *' get lease '*)
-    seconds=$(cat /cluster/lease-seconds 2>/dev/null || echo 40)
-    reads=$(cat "/cluster/alive/$3" 2>/dev/null || echo none)
+    load seconds /cluster/lease-seconds 40
+    load reads "/cluster/alive/$3" none
     if [[ $reads != none ]] && ((reads == 0)); then
-      mkdir -p /cluster/leases
-      date -u +%FT%T.%6NZ >"/cluster/leases/$3"
+      folder /cluster/leases
+      now=$EPOCHREALTIME
+      TZ=UTC printf '%(%FT%T)T.%sZ\n' "${now%.*}" "${now#*.}" >"/cluster/leases/$3"
       echo "$(<"/cluster/leases/$3") $seconds"
     elif [[ -e /cluster/leases/$3 ]]; then
       [[ $reads == none ]] || echo $((reads - 1)) >"/cluster/alive/$3"
@@ -145,7 +140,7 @@ case "$namespace $*" in
     ;;
   *' wait --for=condition=Ready '*)
     for argument; do
-      [[ $argument != node/* ]] || [[ $(cat "/cluster/nodes/${argument#node/}/ready") == True ]] || fail "timed out waiting"
+      [[ $argument != node/* ]] || [[ $(<"/cluster/nodes/${argument#node/}/ready") == True ]] || fail "timed out waiting"
     done
     ;;
   *' get --raw /api/v1/nodes')
@@ -160,7 +155,7 @@ case "$namespace $*" in
   *' get nodes -o json')
     for node in /cluster/nodes/*; do
       for file in "$node"/kubeadm-ha-*; do
-        [[ ! -e $file ]] || jq -Rs --arg key "${file##*/kubeadm-ha-}" '{"kubeadm-ha/\($key)": .}' "$file"
+        [[ ! -e $file ]] || jq -Rs --arg key "${file##*/kubeadm-ha-}" '{"kubeadm-ha/\($key)": .}' <"$file"
       done | jq -s --arg name "${node##*/}" '{metadata: {name: $name, annotations: add}}'
     done | jq -s '{items: .}'
     ;;
@@ -186,15 +181,15 @@ case "$namespace $*" in
   *' get pods -A --field-selector spec.nodeName='*' -o json') cat /cluster/pods ;;
   *' get poddisruptionbudgets -A -o json') cat /cluster/budgets ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
-  *' get pods -l k8s-app=kube-dns '*) cat /cluster/coredns 2>/dev/null || true ;;
+  *' get pods -l k8s-app=kube-dns '*) show /cluster/coredns ;;
   *' rollout restart deployment/coredns') ;;
   *' rollout restart daemonset/kube-proxy') echo "restartedAt: $RANDOM" | tee -a /cluster/kube-proxy >>/cluster/kube-proxy-restarts ;;
   *' get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}') cat /cluster/kubeadm-config ;;
-  *' get configmap kubelet-config -o json') jq -Rs '{data: {kubelet: .}}' /cluster/kubelet-config ;;
+  *' get configmap kubelet-config -o json') jq -Rs '{data: {kubelet: .}}' </cluster/kubelet-config ;;
   *' patch configmap kubelet-config --type merge -p '*) jq -j .data.kubelet <<<"${*: -1}" >/cluster/kubelet-config ;;
   *' get configmap kube-proxy -o jsonpath={.data.config\.conf}') cat /cluster/kube-proxy-config ;;
-  *' get deployment coredns --ignore-not-found -o jsonpath='*) cat /cluster/coredns-image 2>/dev/null || true ;;
-  *' get --raw /metrics') cat /cluster/metrics 2>/dev/null || true ;;
+  *' get deployment coredns --ignore-not-found -o jsonpath='*) show /cluster/coredns-image ;;
+  *' get --raw /metrics') show /cluster/metrics ;;
   *)
     fail "unexpected call: kubectl $*"
     ;;

@@ -8,16 +8,23 @@
 # Services with `useless`. The configuration that the kubelet has started with may have `pressure: TEXT`, `unreachable: TEXT` and `maxPods: NUMBER`.
 # shellcheck disable=SC2154 # kubectl.sh sets the namespace
 
-setting() { sed -n "s/^$1: //p" /host/kubelet 2>/dev/null || true; }
-idles() { [[ -e /cluster/faults/$1 ]] || grep -qs -e --idle "/host/pods/$2"; }
+# setting NAME: sets `value` to what the kubelet has started with.
+setting() {
+  load value /host/kubelet
+  field value "$1" "$value"
+}
+idles() { [[ -e /cluster/faults/$1 ]] || holds "/host/pods/$2" --idle; }
 refuse_if() { [[ ! -e /cluster/faults/$1 ]] || fail "$(<"/cluster/faults/$1")"; }
 
 probe_pods() {
-  local node rest ready
+  local node rest ready probes=''
   ! idles controller kube-controller-manager || return 0
+  for node in /cluster/nodes/*; do probes+="${node##*/} 127.0.0.1"$'\n'; done
+  load probes /cluster/probes "$probes"
   while read -r node rest; do
+    [[ -n $node ]] || continue
     ready=True
-    if [[ -e /cluster/faults/services-$node ]] || grep -qs useless /cluster/daemon; then ready=False; fi
+    if [[ -e /cluster/faults/services-$node ]] || holds /cluster/daemon useless; then ready=False; fi
     if idles scheduler kube-scheduler; then
       probe_pod "$node" '' '"phase":"Pending"'
     elif [[ -z $rest ]]; then
@@ -25,39 +32,40 @@ probe_pods() {
     else
       probe_pod "$node" "$node" '"phase":"Running","podIP":"'"$rest"'","conditions":[{"type":"Ready","status":"'$ready'"}]'
     fi
-  done < <(cat /cluster/probes 2>/dev/null || for node in /cluster/nodes/*; do echo "${node##*/} 127.0.0.1"; done)
+  done <<<"$probes"
   [[ ! -e /cluster/unscheduled ]] || while read -r node rest; do
     probe_pod "$node" '' '"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"'"$rest"'"}]'
   done </cluster/unscheduled
 }
 
-# probe_pod FOR-NODE ON-NODE STATUS
+# probe_pod FOR-NODE ON-NODE STATUS: an item of a list.
 probe_pod() {
   local terms='"nodeSelectorTerms":[{"matchFields":[{"values":["'$1'"]}]}]'
-  printf '{"metadata":{"name":"probe-%s"},"status":{%s},"spec":{%s"affinity":{"nodeAffinity":{%s}}}}\n' "$1" "$3" "${2:+\"nodeName\":\"$2\",}" \
-    '"requiredDuringSchedulingIgnoredDuringExecution":{'"$terms"'}'
+  printf '%s{"metadata":{"name":"probe-%s"},"status":{%s},"spec":{%s"affinity":{"nodeAffinity":{%s}}}}\n' "${comma:-}" "$1" "$3" \
+    "${2:+\"nodeName\":\"$2\",}" '"requiredDuringSchedulingIgnoredDuringExecution":{'"$terms"'}'
+  comma=,
 }
 
 daemon_pods() {
   local restarts=0
-  if grep -qs broken /cluster/daemon; then restarts=1; fi
+  if holds /cluster/daemon broken; then restarts=1; fi
   jq --argjson restarts "$restarts" 'select(.kind == "DaemonSet") | {metadata: {namespace: .metadata.namespace, name: "\(.metadata.name)-x",
     ownerReferences: [{name: .metadata.name}]}, status: {conditions: [{type: "Ready", status: "True"}], containerStatuses: [{restartCount: $restarts}]}}' \
-    /cluster/objects
+    </cluster/objects
 }
 
 # answer_proof ARGUMENT...: ends this program if the request is one of a proof.
 answer_proof() {
-  local input
+  local input value
   case "$namespace $*" in
-    *' get pods -l run='*' -o json') probe_pods | jq -s '{items: .}' ;;
+    *' get pods -l run='*' -o json') printf '{"items":[' && probe_pods && echo ']}' ;;
     *' get pods -l run='*podIP*)
-      ! grep -qs "\"${4#run=}\"" /etc/kubernetes/manifests/kubeadm-ha-probe.yaml || grep -qs no_network /host/containerd || printf 127.0.0.1
+      ! holds /etc/kubernetes/manifests/kubeadm-ha-probe.yaml "\"${4#run=}\"" || holds /host/containerd no_network || printf 127.0.0.1
       ;;
-    *' get pods -A --field-selector spec.nodeName='*reason*) cat /cluster/own-pods 2>/dev/null || echo "Running shop/db " ;;
-    *' get node '*allocatable.pods*) setting maxPods | grep . || echo 110 ;;
-    *' get node '*'{.message}'*) setting pressure | sed 's/.*/DiskPressure=True (&)/' ;;
-    *' logs kubeadm-ha-probe-'*) [[ -z $(setting unreachable) ]] || fail "$(setting unreachable)" ;;
+    *' get pods -A --field-selector spec.nodeName='*reason*) show /cluster/own-pods $'Running shop/db \n' ;;
+    *' get node '*allocatable.pods*) setting maxPods && echo "${value:-110}" ;;
+    *' get node '*'{.message}'*) setting pressure && if [[ -n $value ]]; then echo "DiskPressure=True ($value)"; fi ;;
+    *' logs kubeadm-ha-probe-'*) setting unreachable && if [[ -n $value ]]; then fail "$value"; fi ;;
     *' get --raw /api/v1/nodes/'*/proxy/healthz)
       input=${3#/api/v1/nodes/}
       refuse_if "kubelet-${input%%/*}"
@@ -67,7 +75,7 @@ answer_proof() {
     *' create -o jsonpath='*) refuse_if write && cat >/cluster/probe-service && printf 'new.kube-system 127.0.0.11' ;;
     'kube-system apply -f -') refuse_if write && cat >/cluster/probe-daemon ;;
     *' delete daemonsets,services -l app=kubeadm-ha-verify '*) rm -f /cluster/probe-{daemon,service} ;;
-    *' get events '*) cat /cluster/events 2>/dev/null || true ;;
+    *' get events '*) show /cluster/events ;;
     *' apply --server-side '*)
       input=$(cat)
       case $input in
@@ -76,10 +84,10 @@ answer_proof() {
         *) echo "$input" >>/cluster/applied ;;
       esac
       ;;
-    *' get --ignore-not-found -o json -f -') [[ ! -e /cluster/objects ]] || jq -s '{kind: "List", items: .}' /cluster/objects ;;
+    *' get --ignore-not-found -o json -f -') [[ ! -e /cluster/objects ]] || jq -s '{kind: "List", items: .}' </cluster/objects ;;
     *' replace '*) cat >/cluster/objects ;;
     *' delete pod '*) cp /cluster/objects /cluster/daemon ;;
-    *' logs '*--all-containers*) ! grep -qs broken /cluster/daemon || echo 'E1226 no such mode' ;;
+    *' logs '*--all-containers*) ! holds /cluster/daemon broken || echo 'E1226 no such mode' ;;
     *' get pods -A --field-selector spec.nodeName='*' -o json')
       [[ -e /cluster/objects ]] || return 0
       daemon_pods | jq -s '{items: .}'

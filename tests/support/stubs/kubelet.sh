@@ -16,26 +16,28 @@ name=$(</host/name)
 address=$(</host/address)
 shopt -s nullglob
 
-# port NAME: the file that lets a component answer (curl.sh, etcdctl.sh).
+# port NAME: sets `port` to the file that lets a component answer (curl.sh, etcdctl.sh).
 port() {
   case $1 in
-    kube-apiserver) echo "/cluster/api/$address:6443" ;;
-    kube-controller-manager) echo /cluster/others/127.0.0.1:10257 ;;
-    kube-scheduler) echo /cluster/others/127.0.0.1:10259 ;;
-    etcd) echo "/etcd/up/$address" ;;
+    kube-apiserver) port=/cluster/api/$address:6443 ;;
+    kube-controller-manager) port=/cluster/others/127.0.0.1:10257 ;;
+    kube-scheduler) port=/cluster/others/127.0.0.1:10259 ;;
+    etcd) port=/etcd/up/$address ;;
+    *) port='' ;;
   esac
 }
 
 start_pod() {
-  local log broken
+  local log broken='' started
   end_pod "$1"
-  cp "/etc/kubernetes/manifests/$1.yaml" "/host/pods/$1"
+  show "/etc/kubernetes/manifests/$1.yaml" >"/host/pods/$1"
   echo "$1" >>/host/started
-  echo "$1-$(wc -l </host/started)" >"/host/ids/$1"
-  broken=$(sed -n 's/^ *- --broken=//p' "/host/pods/$1")
+  mapfile started </host/started
+  echo "$1-${#started[@]}" >"/host/ids/$1"
+  ! holds "/host/pods/$1" '- --broken=' || broken=$(sed -n 's/^ *- --broken=//p' "/host/pods/$1")
   if [[ -z $broken ]]; then
-    mkdir -p "$(dirname "$(port "$1")")"
-    echo 200 >"$(port "$1")"
+    folder "${port%/*}"
+    echo 200 >"$port"
   else
     log=/var/log/pods/kube-system_$1-${name}_uid/$1
     mkdir -p "$log"
@@ -44,7 +46,8 @@ start_pod() {
 }
 
 end_pod() {
-  rm -f "/host/pods/$1" "/host/ids/$1" "$(port "$1")"
+  port "$1"
+  rm -f "/host/pods/$1" "/host/ids/$1" "$port"
 }
 
 # sync_pods: a kubelet that runs starts what is missing, and replaces what has changed.
@@ -52,14 +55,15 @@ sync_pods() {
   local manifest pod
   [[ -e /host/kubelet ]] || return 0
   for manifest in /etc/kubernetes/manifests/*.yaml; do
-    pod=$(basename "$manifest" .yaml)
-    cmp -s "$manifest" "/host/pods/$pod" || start_pod "$pod"
+    pod=${manifest##*/}
+    pod=${pod%.yaml}
+    [[ -e /host/pods/$pod && $(<"$manifest") == "$(<"/host/pods/$pod")" ]] || start_pod "$pod"
   done
 }
 
 start_kubelet() {
   local program=/host/packages/kubelet policy checkpoint=/var/lib/kubelet/cpu_manager_state
-  cp /var/lib/kubelet/config.yaml /host/kubelet
+  show /var/lib/kubelet/config.yaml >/host/kubelet
   rm -f /host/looks /host/crashes
   sed -nE 's/^(broken|late): /E1218 /p' /var/lib/kubelet/config.yaml >/host/journal
   [[ ! -e /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf ]] || program=/usr/local/lib/kubeadm-ha/former-kubelet/kubelet
@@ -70,7 +74,7 @@ start_kubelet() {
   fi
   echo 0 >"/cluster/alive/$name"
   printf 'v%s' "$(<"$program")" >"/cluster/nodes/$name/version"
-  policy=$(sed -n 's/^cpuManagerPolicy: //p' /var/lib/kubelet/config.yaml)
+  field policy cpuManagerPolicy "$(</host/kubelet)"
   [[ -e $checkpoint ]] || echo "$policy" >"$checkpoint"
   if [[ $(<"$checkpoint") != "$policy" ]]; then
     echo 'E1218 "Failed to start ContainerManager" err="could not restore state from checkpoint"' >/host/journal
@@ -81,7 +85,7 @@ start_kubelet() {
 
 kubelet_state() {
   echo >>/host/looks
-  if grep -q '^late: ' /var/lib/kubelet/config.yaml && (($(wc -l </host/looks) > 3)); then touch /host/crashes; fi
+  if holds /var/lib/kubelet/config.yaml 'late: ' && (($(wc -l </host/looks) > 3)); then touch /host/crashes; fi
   if [[ -e /host/crashes ]]; then echo ActiveState=activating; else echo ActiveState=active; fi
 }
 
@@ -93,23 +97,22 @@ case "${0##*/} $*" in
   'systemctl show --property=ActiveState,InvocationID containerd') echo ActiveState=active ;;
   'systemctl restart containerd') cp /etc/containerd/config.toml /host/containerd ;;
   'systemctl '*) ;;
-  'ctr --connect-timeout 2s plugins ls') grep -qs broken /host/containerd || echo 'io.containerd.grpc.v1 cri linux/amd64 ok' ;;
+  'ctr --connect-timeout 2s plugins ls') holds /host/containerd broken || echo 'io.containerd.grpc.v1 cri linux/amd64 ok' ;;
   'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.name"=='*) ;;
   'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.namespace"==kube-system,labels."io.kubernetes.container.name"=='*)
     pod=${!#}
     pod=${pod##*==}
-    if grep -qs -e --flaps "/host/pods/$pod"; then start_pod "$pod"; fi
+    if holds "/host/pods/$pod" --flaps; then start_pod "$pod"; fi
     # A container that has ended is listed, too.
     echo "$pod-0"
-    cat "/host/ids/$pod" 2>/dev/null || true
+    show "/host/ids/$pod"
     ;;
   'ctr -n k8s.io tasks ls')
     echo 'TASK PID STATUS'
     for id in /host/ids/*; do echo "$(<"$id") 4711 RUNNING"; done
     ;;
   'ctr -n k8s.io tasks kill --signal SIG'*)
-    pod=$(basename "$(grep -lx "${*: -1}" /host/ids/*)")
-    end_pod "$pod"
+    for id in /host/ids/*; do [[ $(<"$id") != "${*: -1}" ]] || end_pod "${id##*/}"; done
     sync_pods
     ;;
   *)
