@@ -47,8 +47,8 @@ export interface StepOptions {
   readonly options?: pulumi.CustomResourceOptions;
 }
 
-/** Order, parent and lifetime of an installed step. */
-export interface InstalledStepOptions extends StepOptions {
+/** The same for a step that has other reasons to run than its parameters. */
+export interface RepeatedStepOptions extends StepOptions {
   /** No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. */
   readonly runsAgainFor?: Readonly<Record<string, pulumi.Input<string>>>;
 }
@@ -59,7 +59,7 @@ export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "tea
   step: S,
   target: StepTarget,
   parameters: Omit<StepInputs<S>, "HOST_NAME">,
-  options: InstalledStepOptions,
+  options: RepeatedStepOptions,
 ): remote.Command {
   return command(name, step, target, options, {
     create: installedStep(step, target.host.login.user),
@@ -76,11 +76,20 @@ export function command(
   name: string,
   step: Step,
   target: StepTarget,
-  { parent, dependsOn, secret, publicOutput, options }: StepOptions,
+  { secret, publicOutput, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
   rememberForMessages(name, { host: target.host, step });
   const dials = create !== undefined && !target.isOutOfReach;
+  const hasDelete = args.delete !== undefined;
+  const warns = dials && publicOutput === true;
+  const own: pulumi.CustomResourceOptions = {
+    ...(warns && { hooks: { afterCreate: [warningHook()], afterUpdate: [warningHook()] } }),
+    // Error output is never needed, and output only of the steps that say so. Pulumi keeps no output of a deletion.
+    ...(!hasDelete && {
+      additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
+    }),
+  };
   return new remote.Command(
     name,
     {
@@ -90,45 +99,43 @@ export function command(
       stdin: secret === true ? pulumi.secret(args.stdin) : args.stdin,
       // Live status lines would show what a script prints, and a long line makes the plugin hang.
       logging: remote.Logging.None,
-      // Sent as environment variables, which sshd refuses with a warning at every update.
+      // The plugin would send it as environment variables, which sshd refuses with a warning at every update.
       addPreviousOutputInEnv: false,
     },
     pulumi.mergeOptions(
-      {
-        parent,
-        dependsOn: dependsOn.filter((one) => one !== undefined),
-        ...(target.isOutOfReach && {
-          ignoreChanges: ["*"],
-          hooks: { beforeCreate: [refuseReplacementHook("maintenance")] },
-        }),
-        ...(dials && {
-          hooks: {
-            ...connectionHooks({ hasDelete: args.delete !== undefined }),
-            ...(publicOutput === true && {
-              afterCreate: [warningHook()],
-              afterUpdate: [warningHook()],
-            }),
-          },
-        }),
-        // What is deleted runs when the program, and its hooks with it, has ended, and nothing of its output is kept.
-        ...(args.delete === undefined && {
-          // Error output is never needed; neither is output, but for the steps that say so.
-          additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
-        }),
-      },
+      pulumi.mergeOptions(optionsOnHost(target, order, { dials, hasDelete }), own),
       options,
     ),
   );
+}
+
+/** The options of every resource that acts on a host: its order, and how it treats a host that does not answer or must not be asked. */
+export function optionsOnHost(
+  { isOutOfReach }: StepTarget,
+  { parent, dependsOn }: Pick<StepOptions, "parent" | "dependsOn">,
+  { dials, hasDelete }: { readonly dials: boolean; readonly hasDelete: boolean },
+): pulumi.CustomResourceOptions {
+  return {
+    parent,
+    dependsOn: dependsOn.filter((one) => one !== undefined),
+    ...(isOutOfReach && {
+      ignoreChanges: ["*"],
+      hooks: { beforeCreate: [refuseReplacementHook("maintenance")] },
+    }),
+    ...(dials && { hooks: connectionHooks({ hasDelete }) }),
+  };
 }
 
 /** The parameters as shell assignments, with the text before and after them. No step uses the generation. */
 export function standardInput(
   { generation }: StepTarget,
   parameters: object,
-  { before = "", after = "" } = {},
+  { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
-  return pulumi.output(parameters as Record<string, pulumi.Input<string>>).apply((known) => {
-    const all = { GENERATION: String(generation), ...known };
-    return before + assignments(all) + after;
-  });
+  const values = pulumi.output(parameters as Record<string, pulumi.Input<string>>);
+  return pulumi
+    .all([values, after])
+    .apply(
+      ([known, end]) => before + assignments({ GENERATION: String(generation), ...known }) + end,
+    );
 }

@@ -67,6 +67,11 @@ const kinds: readonly {
       "check on its console whether it is out of memory or its disk hangs, restart it, and",
   },
   {
+    sign: /subsystem request failed|version packet|failed to (stat|create) remote|failed to copy(?!.*connection lost)/,
+    what: ({ called }) => `${called} does not take the scripts by SFTP`,
+    remedy: () => "make room in the login user's home, or set `ssh.sftp: false`; then",
+  },
+  {
     sign: /handshake failed|ECONNRESET/,
     what: ({ called }) => `the SSH server of ${called} closes connections before the login`,
     remedy: () =>
@@ -80,7 +85,7 @@ const kinds: readonly {
       `check that it is up and can be reached from here${mayBeGone ? `. ${withoutIt(place)}` : "; then"}`,
   },
   {
-    sign: /EOF|connection reset|broken pipe|timed out|without exit status|use of closed network connection/,
+    sign: /EOF|connection (reset|lost)|broken pipe|timed out|without exit status|use of closed network connection/,
     what: ({ called }) => `the connection to ${called} was lost; the step may still run there`,
     remedy: () =>
       "check that it is up; the next run waits for a step that still runs, and continues:",

@@ -3,17 +3,12 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { shellQuote } from "../steps/assignments";
-import {
-  claimProgram,
-  preflightProgram,
-  preparationProgram,
-  teardownProgram,
-} from "../steps/bundle";
+import { claimProgram, preflightProgram, teardownProgram } from "../steps/bundle";
 import { asRoot, installedStep } from "../steps/stepCommand";
-import type { PrepareStep } from "../steps/steps";
 import {
   command,
   standardInput,
+  type RepeatedStepOptions,
   type StepInputs,
   type StepOptions,
   type StepTarget,
@@ -24,14 +19,18 @@ export function runPreflight(
   name: string,
   target: StepTarget,
   parameters: StepInputs<"preflight">,
-  options: StepOptions,
+  options: RepeatedStepOptions,
 ): remote.Command {
   return command(name, "preflight", target, options, {
     create: "bash -s",
-    stdin: standardInput(target, parameters, {
-      before: withSudo(target),
-      after: preflightProgram(),
-    }),
+    stdin: standardInput(
+      target,
+      { ...parameters, ...options.runsAgainFor },
+      {
+        before: withSudo(target),
+        after: preflightProgram(),
+      },
+    ),
   });
 }
 
@@ -50,20 +49,6 @@ function withSudo(target: StepTarget): string {
   // 127: there is no sudo.
   const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
   return `{ ${asRoot("preflight", target.host.login.user)} bash -s; code=$?; ${explain}; exit $code; }\n`;
-}
-
-/** Prepares a host whenever a parameter, one of its scripts or the connection changes. It also installs the scripts. */
-export function runPreparation<S extends PrepareStep>(
-  name: string,
-  step: S,
-  target: StepTarget,
-  parameters: StepInputs<S>,
-  options: StepOptions,
-): remote.Command {
-  return command(name, step, target, options, {
-    create: `${asRoot(step, target.host.login.user)} bash -s`,
-    stdin: standardInput(target, parameters, { after: preparationProgram(step, ...target.roles) }),
-  });
 }
 
 /**

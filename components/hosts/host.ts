@@ -4,15 +4,14 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { Role } from "../../config/facts/topology";
 import {
   runStep,
-  type InstalledStepOptions,
+  type RepeatedStepOptions,
   type StepInputs,
   type StepTarget,
 } from "../engine/command";
-import { runPreparation } from "../engine/hostCommands";
+import { runPreparation } from "../engine/preparation";
 import type { CertificatesStep, PrepareStep } from "../steps/steps";
 import { machineId } from "./conflicts";
 import type { Machine } from "./machine";
-import { prepareParameters } from "./preparation";
 import { claimOf, monitoringOf, teardownOf } from "./removable";
 
 /** A machine that the stack has claimed and prepared for its role. It is cleaned when its entry leaves the stack file. */
@@ -48,11 +47,14 @@ export class Host {
     const parent = machine;
     const teardown = teardownOf(name, args, { parent, dependsOn: [hostsReady] });
     const claim = claimOf(name, args, { parent, dependsOn: [teardown] });
-    const { step, inputs } = prepareParameters(args);
-    const prepared = runPreparation<PrepareStep>(`${name}-prepare`, step, target, inputs, {
-      parent,
-      dependsOn: [claim, ...after],
-    });
+    const { step, inputs: parameters } = machine.preparation;
+    const { program, acceptsUpload } = machine;
+    const prepared = runPreparation<PrepareStep>(
+      name,
+      target,
+      { step, parameters, program, acceptsUpload, claim },
+      { parent, dependsOn: after },
+    );
     this.prepared =
       monitoringOf(name, args, teardown, { parent, dependsOn: [prepared] }) ?? prepared;
   }
@@ -83,7 +85,7 @@ export class Host {
   installSecrets<S extends CertificatesStep>(
     step: S,
     secrets: Omit<StepInputs<S>, "HOST_NAME">,
-    options: Pick<InstalledStepOptions, "runsAgainFor" | "publicOutput"> = {},
+    options: Pick<RepeatedStepOptions, "runsAgainFor" | "publicOutput"> = {},
   ): remote.Command {
     return runStep(`${this.resourceName}-certificates`, step, this.target, secrets, {
       ...options,

@@ -12,8 +12,9 @@ import {
 import { inBatches } from "../engine/batches";
 import { suspectedConflicts } from "./conflicts";
 import { Host } from "./host";
+import type { HostArgs } from "./hostArgs";
 import { LostHost } from "./lostHost";
-import { Machine, type HostArgs } from "./machine";
+import { Machine } from "./machine";
 
 /** What {@link Hosts} need. */
 export interface HostsArgs {

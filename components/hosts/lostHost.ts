@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { hostType, type HostArgs } from "./machine";
+import type { HostArgs } from "./hostArgs";
+import { hostType } from "./machine";
 import { claimOf, monitoringOf, teardownOf } from "./removable";
 
 /**

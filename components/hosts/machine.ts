@@ -1,20 +1,14 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import type { ClusterConfig } from "../../config/clusterConfig";
-import { loadBalancerOfRole, type HostEntry, type Role } from "../../config/facts/topology";
+import type { Role } from "../../config/facts/topology";
 import type { StepTarget } from "../engine/command";
-import { connectionOf, loginOf } from "../engine/connection";
 import { isInState } from "../engine/existingResources";
 import { runPreflight } from "../engine/hostCommands";
+import { preparationOf, type Program } from "../steps/bundle";
+import { targetOf, type HostArgs } from "./hostArgs";
+import { prepareParameters, type PrepareParameters } from "./preparation";
 import { preflightParameters } from "./requirements";
-
-/** A host's entry in the stack file, and the stack that it belongs to. */
-export interface HostArgs extends HostEntry {
-  readonly config: ClusterConfig;
-  /** The cluster's id; the host's marker carries it. */
-  readonly clusterId: pulumi.Input<string>;
-}
 
 /**
  * The type of the component that is the parent of a host's own resources. It is not a child of its role's component, so its teardown
@@ -31,6 +25,10 @@ export class Machine extends pulumi.ComponentResource {
   readonly role: Role;
   /** Where steps for this machine run. */
   readonly target: StepTarget;
+  /** The step that prepares it for its role. */
+  readonly preparation: PrepareParameters;
+  /** The program of that step. */
+  readonly program: Program;
   /** The check that changes nothing. Every machine's must pass before any is changed. */
   readonly preflight: remote.Command;
 
@@ -45,6 +43,8 @@ export class Machine extends pulumi.ComponentResource {
     this.address = args.host.address;
     this.role = args.role;
     this.target = targetOf(args);
+    this.preparation = prepareParameters(args);
+    this.program = preparationOf(this.preparation.step, this.target.roles);
     this.preflight = this.check("preflight", "");
     this.registerOutputs();
   }
@@ -57,6 +57,12 @@ export class Machine extends pulumi.ComponentResource {
    */
   recheck(suspected: string): remote.Command {
     return this.check("recheck", suspected);
+  }
+
+  /** Whether the preflight has found that {@link program} can be uploaded: see `announce_sftp`. */
+  get acceptsUpload(): pulumi.Input<boolean> {
+    if (!this.args.config.spec.ssh.sftp) return false;
+    return this.preflight.stdout.apply((printed = "") => printed.startsWith("sftp yes\n"));
   }
 
   /** An earlier run has checked the machine again, so what its preflight has printed may be out of date. */
@@ -83,25 +89,13 @@ export class Machine extends pulumi.ComponentResource {
         ...parameters,
         SUSPECTED: parameters.SUSPECTED + suspected,
       },
-      { parent: this, dependsOn: [], publicOutput: true },
+      {
+        parent: this,
+        dependsOn: [],
+        publicOutput: true,
+        // SFTP may have been turned off since the last upload.
+        runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
+      },
     );
   }
-}
-
-/**
- * Where the steps of a host run.
- *
- * @param dialErrorLimit see `connectionOf`.
- */
-export function targetOf({ host, role, config }: HostArgs, dialErrorLimit?: number): StepTarget {
-  return {
-    isOutOfReach: host.gone || host.maintenance,
-    connection: connectionOf(config, host.name, dialErrorLimit),
-    host: { name: host.name, login: loginOf(config, host.name), bastion: config.bastion },
-    roles:
-      role === "control-plane" && loadBalancerOfRole(role, config.spec)
-        ? [role, "load-balancer"]
-        : [role],
-    generation: host.generation,
-  };
 }

@@ -18,7 +18,7 @@ import { containerdConfig, registryMirror } from "../kubernetes/render/container
 import { hostsEntries } from "./render/hostsEntries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
-import type { HostArgs } from "./machine";
+import type { HostArgs } from "./hostArgs";
 import { loadBalancerServices } from "./monitoring";
 
 /** The preparation a role needs, with its parameters. */

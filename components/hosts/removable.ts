@@ -4,7 +4,7 @@ import type { remote } from "@pulumi/command";
 import type { StepOptions } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { registerClaim, registerMonitoring, registerTeardown } from "../engine/hostCommands";
-import { targetOf, type HostArgs } from "./machine";
+import { targetOf, type HostArgs } from "./hostArgs";
 import { monitoringParameters } from "./monitoring";
 
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
@@ -18,15 +19,19 @@ const files = new Map(
     .map((path) => [basename(path, ".sh"), join(folder, path)]),
 );
 
-/**
- * A script of `components/scripts`, by its name without `.sh`. Comment lines are left empty, because the state has the text twice
- * for each host; line numbers in messages stay true. The mark of our files is no comment, but part of a text that a script writes.
- */
+/** A script of `components/scripts`, by its name without `.sh`. */
 function script(name: string): string {
   const file = files.get(basename(name));
   if (file === undefined) throw new Error(`${folder} has no ${basename(name)}.sh`);
-  const text = readFileSync(file, "utf8");
-  return text.replace(/^ *# (?!Written by kubeadm-ha|shellcheck ).*$/gm, "");
+  return readFileSync(file, "utf8");
+}
+
+/**
+ * A program for standard input, of which Pulumi's state has two copies. Comment lines are left empty, so line numbers in messages stay
+ * true. The mark of our files is no comment, but part of a text that a script writes.
+ */
+export function withoutComments(program: string): string {
+  return program.replace(/^ *# (?!Written by kubeadm-ha).*$/gm, "");
 }
 
 /**
@@ -47,7 +52,9 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 
 /** The program of a preflight, which runs before anything is installed on a host. */
 export function preflightProgram(): string {
-  const shared = ["lib", "versions", "peers", "preflight-warnings"].map((name) => `shared/${name}`);
+  const shared = ["lib", "versions", "peers", "sftp", "preflight-warnings"].map(
+    (name) => `shared/${name}`,
+  );
   return `${[...shared, "steps/preflight"].map(script).join("")}run_step preflight\n`;
 }
 
@@ -65,12 +72,37 @@ export function preparationProgram(step: PrepareStep, ...roles: readonly Role[])
   ].join("");
 }
 
+/** A program that is uploaded. */
+export interface Program {
+  readonly text: string;
+  /** SHA-256 of the text, in hexadecimal. */
+  readonly digest: string;
+}
+
+const preparations = new Map<string, Program>();
+
+/** The program of {@link preparationProgram} with its digest. All hosts with the same roles share one. */
+export function preparationOf(step: PrepareStep, roles: readonly Role[]): Program {
+  const key = [step, ...roles].join(" ");
+  const known = preparations.get(key);
+  if (known !== undefined) return known;
+  const text = preparationProgram(step, ...roles);
+  const program = { text, digest: createHash("sha256").update(text).digest("hex") };
+  preparations.set(key, program);
+  return program;
+}
+
+/** The program that checks an uploaded preparation, and runs it. */
+export function uploadRunner(): string {
+  return withoutComments(script("run-upload"));
+}
+
 /** The program of a teardown, which runs the one that is installed on the host. */
 export function teardownProgram(): string {
-  return script("launch/begin-teardown");
+  return withoutComments(script("begin-teardown"));
 }
 
 /** The program that claims a host for its stack, or releases it. */
 export function claimProgram(): string {
-  return script("launch/claim");
+  return withoutComments(script("claim"));
 }

@@ -29,6 +29,12 @@ export const ssh = z.strictObject({
     .describe(
       "With `false`, any host key is accepted. Whoever answers at a host's address then gets the cluster's keys.",
     ),
+  sftp: z
+    .boolean()
+    .default(true)
+    .describe(
+      "Upload the scripts by SFTP to hosts that offer it. Set `false` if a gateway blocks SFTP: the scripts then go with a command, and Pulumi's state is several times as large.",
+    ),
   bastion: z
     .strictObject({
       host: hostOrAddress

@@ -38,6 +38,7 @@ export interface Plan {
 /** The types of the product's resources. */
 export type ResourceType =
   | "command:remote:Command"
+  | "command:remote:CopyToRemote"
   | "random:index/randomId:RandomId"
   | "tls:index/privateKey:PrivateKey"
   | "tls:index/selfSignedCert:SelfSignedCert"
@@ -48,7 +49,7 @@ export type ResourceType =
 /** A run of Pulumi. */
 interface Run {
   readonly preview?: boolean;
-  /** What preflights print, by host. Default: nothing. */
+  /** What preflights print, by host. Default: that SFTP works. */
   readonly preflights?: Readonly<Record<string, string>>;
   /** What the state has as the output of other Commands, by name, whether they run or not. */
   readonly printed?: Readonly<Record<string, string>>;
@@ -116,15 +117,11 @@ export function standardInput({ inputs }: Registration): {
   return { parameters, program: rest };
 }
 
-/** The step that a Command runs. It is named in the command line, or at the end of the program on standard input. */
+/** The step that a Command runs. All preparations are called `prepare`. */
 export function stepOf(command: Registration): string {
   if (command.name.endsWith("-teardown")) return "teardown";
   if (command.name.endsWith("-claim")) return "claim";
-  return (
-    installedStep(command) ??
-    /\nrun_step ([a-z-]+)\n$/.exec(standardInput(command).program)?.[1] ??
-    ""
-  );
+  return installedStep(command) ?? /-(preflight|prepare)$/.exec(command.name)?.[1] ?? "";
 }
 
 /** The installed step that a Command runs; none where the program is on standard input. */
@@ -160,8 +157,9 @@ export const outputsOf: Outcome = (registration) => {
     case "command:remote:Command": {
       const secret = (key: string, text: string): unknown =>
         options.additionalSecretOutputs.includes(key) ? pulumi.secret(text) : text;
+      const step = name.endsWith("-preflight") ? "preflight" : installedStep(registration);
       return {
-        stdout: secret("stdout", printedBy(installedStep(registration) ?? "", name)),
+        stdout: secret("stdout", printedBy(step ?? "", name)),
         stderr: secret("stderr", ""),
       };
     }
@@ -174,6 +172,8 @@ export const outputsOf: Outcome = (registration) => {
 function printedBy(step: string, name: string): string {
   const host = name.replace(/-join$/, "");
   switch (step) {
+    case "preflight":
+      return "sftp yes\n";
     case "join":
       return `uid-of-${host}`;
     case "join-etcd":

@@ -7,6 +7,8 @@ main() {
   local library=/usr/local/lib/kubeadm-ha state=/var/lib/kubeadm-ha
   # The stack still has this host: Pulumi has replaced the resource, not removed it (claim.sh).
   [[ ! -f $state/claim ]] || return 0
+  # An upload stays in the login user's home until a preparation has succeeded (run-upload.sh).
+  rm -f .kubeadm-ha-????????.sh
   if [[ -x $library/scripts/run ]]; then
     export HOST_NAME ROLE CLUSTER_ID LOGIN_USER
     exec "$library/scripts/run" teardown

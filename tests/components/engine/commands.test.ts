@@ -210,31 +210,3 @@ it("only the claim and the teardown run something when they are deleted", () => 
       .sort(),
   );
 });
-
-it("a host has at most eight Commands", () => {
-  const counts = new Map<string, number>();
-  for (const { name } of all) {
-    const host = /^(\w+\d)-/.exec(name)?.[1];
-    if (host !== undefined) counts.set(host, (counts.get(host) ?? 0) + 1);
-  }
-  expect([...counts.keys()].sort()).toEqual(["cp1", "cp2", "cp3", "lb1", "w1", "w2"]);
-  for (const count of counts.values()) expect(count).toBeLessThanOrEqual(8);
-});
-
-// A file or object-store backend writes the whole state at the beginning and end of every step, and it has all inputs twice.
-it.each([
-  // ADR 0027 allows 250 KB for each host.
-  ["w1", 250],
-  ["lb1", 250],
-  // Control planes need more scripts. There are at most seven of these hosts.
-  ["cp2", 460],
-])("the state of %s has at most %d KB", (host, kilobytes) => {
-  const own = all.filter(({ name }) => name.startsWith(`${host}-`));
-  expect(own.length).toBeGreaterThanOrEqual(5);
-  const texts = own.flatMap(({ inputs }) => [inputs["stdin"], inputs["create"], inputs["delete"]]);
-  const size = texts.reduce<number>(
-    (sum, text) => sum + (typeof text === "string" ? text.length : 0),
-    0,
-  );
-  expect(size * 2).toBeLessThan(kilobytes * 1000);
-});

@@ -32,6 +32,7 @@ main() {
     } >&2
     exit 3
   fi
+  announce_sftp
   identities
   routes
   warn_of_other_interface <<<"$SUSPECTED"

@@ -1,0 +1,125 @@
+import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { assignments } from "../steps/assignments";
+import { uploadRunner, withoutComments, type Program } from "../steps/bundle";
+import { asRoot } from "../steps/stepCommand";
+import type { PrepareStep } from "../steps/steps";
+import {
+  command,
+  optionsOnHost,
+  standardInput,
+  type StepInputs,
+  type StepOptions,
+  type StepTarget,
+} from "./command";
+import { rememberForMessages } from "./connectionHook";
+import { isInState } from "./existingResources";
+
+/** A preparation, and how its program can get to the host. */
+export interface Preparation<S extends PrepareStep> {
+  readonly step: S;
+  readonly parameters: StepInputs<S>;
+  readonly program: Program;
+  /** The host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
+  readonly acceptsUpload: pulumi.Input<boolean>;
+  /** The upload waits for it: the teardown must be in the state before anything is on the host. */
+  readonly claim: remote.Command;
+}
+
+/**
+ * Prepares a host whenever a parameter, one of its scripts or the connection changes. It also installs the scripts.
+ *
+ * @param host what the logical names of the host's resources begin with.
+ */
+export function runPreparation<S extends PrepareStep>(
+  host: string,
+  target: StepTarget,
+  { step, parameters, program, acceptsUpload, claim }: Preparation<S>,
+  { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
+): remote.Command {
+  const name = `${host}-upload`;
+  const wanted = target.isOutOfReach ? isInState(name) : acceptsUpload;
+  const uploaded = pulumi.output(
+    knownOr(pulumi.output(wanted), true).then((isWanted) =>
+      isWanted ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
+    ),
+  );
+  const text = uploaded.apply(({ length }) =>
+    length === 0
+      ? withoutComments(program.text)
+      : assignments({
+          PROGRAM_FILE: remoteFile(target),
+          PROGRAM_DIGEST: program.digest,
+          PROGRAM_UPLOAD: name,
+        }) + uploadRunner(),
+  );
+  return command(
+    `${host}-prepare`,
+    step,
+    target,
+    { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploaded } },
+    {
+      create: `${asRoot(step, target.host.login.user)} bash -s`,
+      stdin: standardInput(target, parameters, { after: text }),
+    },
+  );
+}
+
+/**
+ * The value of an output, or a guess where a preview does not know it yet. `apply` would not run then, so the preview would lack the
+ * upload, and could not show which lines of the preparation's parameters change.
+ */
+async function knownOr<T>(output: pulumi.Output<T>, guess: T): Promise<T> {
+  let result = guess;
+  // Pulumi knows whether the result is secret once the function has run, or is certain not to run.
+  await pulumi.isSecret(output.apply((value) => void (result = value)));
+  return result;
+}
+
+function upload(
+  name: string,
+  target: StepTarget,
+  program: Program,
+  order: Pick<StepOptions, "parent" | "dependsOn">,
+): remote.CopyToRemote {
+  rememberForMessages(name, { host: target.host, step: "upload" });
+  return new remote.CopyToRemote(
+    name,
+    {
+      connection: target.connection,
+      // The state has only the digest of a file. It would have the whole text of a StringAsset.
+      source: new pulumi.asset.FileAsset(localFile(program)),
+      remotePath: remoteFile(target),
+    },
+    optionsOnHost(target, order, { dials: !target.isOutOfReach, hasDelete: false }),
+  );
+}
+
+/**
+ * The upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
+ * with everything that may mean another machine or another home. `begin-teardown.sh` knows its form.
+ */
+function remoteFile({ host: { login }, generation }: StepTarget): string {
+  const machine = JSON.stringify([login.host, login.port, login.user, login.hostKey, generation]);
+  return `.kubeadm-ha-${createHash("sha256").update(machine).digest("hex").slice(0, 8)}.sh`;
+}
+
+const written = new Map<string, string>();
+
+/** Writes a program into a file that lasts as long as this process. Pulumi compares files by content, so its path may change. */
+function localFile({ text, digest }: Program): string {
+  const known = written.get(digest);
+  if (known !== undefined) return known;
+  const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const file = join(folder, "prepare.sh");
+  writeFileSync(file, text);
+  written.set(digest, file);
+  return file;
+}
