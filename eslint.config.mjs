@@ -1,43 +1,74 @@
+import jest from "eslint-plugin-jest";
 import tseslint from "typescript-eslint";
 
-/** The layers of docs/architecture.md: who may import whom. */
-function layer(files, forbidden, why) {
+const tests = ["tests/**", "lab/tests/**"];
+
+/** What the layers of docs/architecture.md must not import. */
+const forbidden = {
+  lab: {
+    group: ["**/lab/**", "**/tests/**"],
+    message: "The product knows neither the lab nor the tests.",
+  },
+  commands: {
+    group: ["@pulumi/command"],
+    allowTypeImports: true,
+    message: "Only components/engine creates remote.Command and remote.CopyToRemote.",
+  },
+  pulumi: {
+    group: ["@pulumi/*", "**/engine/*", "**/config/clusterConfig"],
+    message: "Renderers and steps are pure: they take plain values and return text.",
+  },
+  components: {
+    group: ["**/components/**", "@pulumi/command", "@pulumi/tls", "@pulumi/random"],
+    message: "config knows the stack file and nothing else.",
+  },
+};
+
+/** A folder of the product. If several of these match a file, only the last one applies. */
+function layer(files, ...patterns) {
   return {
     files,
-    rules: {
-      "no-restricted-imports": ["error", { patterns: [{ group: forbidden, message: why }] }],
-    },
+    rules: { "no-restricted-imports": ["error", { patterns: [forbidden.lab, ...patterns] }] },
   };
 }
 
 export default tseslint.config(
   { ignores: ["node_modules/", ".lab/", "lab/toolchain/**/*.js", "bin/"] },
-  ...tseslint.configs.recommendedTypeChecked,
+  ...tseslint.configs.recommended,
   {
     files: ["**/*.ts"],
+    ignores: tests,
+    extends: tseslint.configs.recommendedTypeCheckedOnly,
     languageOptions: { parserOptions: { project: "./tsconfig.check.json" } },
     rules: {
-      "@typescript-eslint/no-floating-promises": "error",
       "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
       "@typescript-eslint/switch-exhaustiveness-check": "error",
       "@typescript-eslint/no-non-null-assertion": "error",
       "@typescript-eslint/explicit-module-boundary-types": "error",
     },
   },
-  { files: ["**/*.{js,mjs,cjs}"], ...tseslint.configs.disableTypeChecked },
-  layer(
-    ["components/*/render/**", "components/network/**", "components/text/**"],
-    ["@pulumi/*", "**/lab/**", "**/engine/*"],
-    "Renderers are pure: plain values in, text out.",
-  ),
-  layer(
-    ["config/**"],
-    ["**/components/**", "**/lab/**", "@pulumi/command", "@pulumi/tls", "@pulumi/random"],
-    "config knows the stack file and nothing else.",
-  ),
-  layer(
-    ["cli/**", "components/*.ts", "components/engine/**"],
-    ["**/lab/**"],
-    "The product never knows the lab.",
-  ),
+  {
+    files: tests.map((folder) => `${folder}/*.ts`),
+    plugins: { jest },
+    rules: {
+      "@typescript-eslint/no-explicit-any": "off",
+      "jest/no-disabled-tests": "error",
+      "jest/no-focused-tests": "error",
+      "jest/valid-expect": "error",
+    },
+  },
+  {
+    // Not for scenarios, whose helpers throw when a cluster is not as it should be.
+    files: ["**/*.test.ts"],
+    rules: {
+      "jest/expect-expect": [
+        "error",
+        { assertFunctionNames: ["expect*", "**.expect*", "fc.assert"] },
+      ],
+    },
+  },
+  layer(["index.ts", "{cli,components,tools}/**/*.ts"], forbidden.commands),
+  layer(["components/engine/**/*.ts"]),
+  layer(["components/{*/render,network,steps,text}/**/*.ts"], forbidden.pulumi),
+  layer(["config/**/*.ts"], forbidden.components),
 );

@@ -20,14 +20,9 @@ it.each(stackFiles)("permanent resources keep their URNs with %s etcd", async (t
   const { resources } = await plan(file);
   const urns = resources.filter(isPermanent).map(({ urn }) => urn);
   const missing = recorded[topology].filter((urn) => !urns.includes(urn));
-  if (missing.length > 0) {
-    throw new Error(
-      "These URNs are the identity of permanent resources in the state of every user, and must never change. " +
-        "With another URN, Pulumi would delete the resource and create a new one: the cluster would get new keys, " +
-        "or its hosts would be cleaned. Restore the names, types and parents of:\n" +
-        missing.join("\n"),
-    );
-  }
+  // These URNs are in the state of every user, and must never change. With another URN, Pulumi would delete the resource and create a
+  // new one: the cluster would get new keys, or its hosts would be cleaned. If one is missing, restore its name, type and parents.
+  expect(missing).toEqual([]);
   const added = urns.filter((urn) => !recorded[topology].includes(urn));
   if (added.length > 0) {
     throw new Error(

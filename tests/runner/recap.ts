@@ -8,8 +8,10 @@ import { diagnostics } from "../../lab/pulumiOutput";
 export interface Outcome {
   readonly passed: number;
   readonly failed: number;
-  /** Those that did not run because there was no time left. Default: none. */
+  /** Those that did not run. Default: none. */
   readonly skipped?: number;
+  /** What a layer that runs beside others has to print. */
+  readonly output?: string;
   /** The failed tests, each with its reason in a few lines. They are printed at the end of the output. */
   readonly recap?: readonly string[];
 }

@@ -14,7 +14,7 @@ interface Selection {
   readonly layers?: string[];
 }
 
-/** The selected layers. If none is named: the fast ones for `npm test`, all for CI. */
+/** The selected layers. If none is named: all for CI, and all but the slow ones for `npm test`. */
 function chosen({ unit, e2e, part, layers: names }: Selection): readonly Layer[] {
   const wanted = [...(names ?? []), ...(unit === true ? ["units"] : []), ...(e2e ? ["e2e"] : [])];
   if (wanted.length > 0) return layers.filter(({ name }) => wanted.includes(name));
@@ -27,9 +27,15 @@ async function outcomeOf(layer: Layer, wanted: Wanted): Promise<Outcome> {
     return await layer.run(wanted);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    process.stdout.write(`${error.message}\n`);
-    return { passed: 0, failed: 1 };
+    return { passed: 0, failed: 1, output: `${error.message}\n` };
   }
+}
+
+/** Runs a layer, and measures its time. */
+async function timed(layer: Layer, wanted: Wanted): Promise<Outcome & { seconds: number }> {
+  const begin = performance.now();
+  const outcome = await outcomeOf(layer, wanted);
+  return { ...outcome, seconds: (performance.now() - begin) / 1000 };
 }
 
 async function main(selection: Selection): Promise<void> {
@@ -44,16 +50,20 @@ async function main(selection: Selection): Promise<void> {
   let isStopped = false;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.once(signal, () => (isStopped = true));
-  for (const layer of chosen(selection)) {
+  const selected = chosen(selection);
+  const concurrent = selected.filter((layer) => layer.concurrent);
+  const started = new Map(concurrent.map((layer) => [layer, timed(layer, wanted)]));
+  for (const layer of selected) {
     if (isStopped) {
       bad.push(`${layer.name} (not run)`);
       continue;
     }
-    const begin = performance.now();
     process.stdout.write(`\n== ${layer.name}\n`);
-    const { passed, failed, skipped = 0, recap = [] } = await outcomeOf(layer, wanted);
-    const seconds = duration((performance.now() - begin) / 1000);
-    process.stdout.write(`== ${layer.name}: ${passed} passed, ${failed} failed (${seconds})\n`);
+    const outcome = await (started.get(layer) ?? timed(layer, wanted));
+    const { passed, failed, skipped = 0, recap = [], output = "", seconds } = outcome;
+    process.stdout.write(
+      `${output}== ${layer.name}: ${passed} passed, ${failed} failed (${duration(seconds)})\n`,
+    );
     sum.passed += passed;
     sum.failed += failed;
     sum.skipped += skipped;
@@ -64,9 +74,9 @@ async function main(selection: Selection): Promise<void> {
   const total = duration(performance.now() / 1000);
   const verdict = bad.length === 0 ? "all layers passed" : `failed layers: ${bad.join(", ")}`;
   for (const recap of recaps) process.stdout.write(`\nfailed: ${recap}\n`);
-  const skipped = sum.skipped === 0 ? "" : `, ${sum.skipped} skipped`;
+  const skipped = sum.skipped === 0 ? "" : `; ${sum.skipped} tests were skipped`;
   process.stdout.write(
-    `\n${verdict} (${total})\n${sum.passed} passed, ${sum.failed} failed${skipped}\n`,
+    `\n${verdict} (${total})${skipped}\n${sum.passed} passed, ${sum.failed} failed\n`,
   );
   if (bad.length > 0) process.exitCode = 1;
 }

@@ -209,7 +209,6 @@ function runIndex(): StackOutputs {
   const module = { exports: {} };
   // eslint-disable-next-line @typescript-eslint/no-require-imports -- the imports of index.ts, by their own paths
   const load = (path: string): unknown => require(join(root, path));
-  // eslint-disable-next-line @typescript-eslint/no-implied-eval, @typescript-eslint/no-unsafe-call -- the text of a module
   new Function("require", "module", "exports", code)(load, module, module.exports);
   return module.exports as StackOutputs;
 }

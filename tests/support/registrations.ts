@@ -74,7 +74,6 @@ const pending = new Map<string, Registration>();
 // Pulumi's mocks receive neither dependencies nor options (pulumi/pulumi#14421), so the request itself is recorded.
 // tests/components/registrations.test.ts fails when a new SDK changes the internals that are used here.
 const monitor = MockMonitor.prototype as unknown as Monitor;
-// eslint-disable-next-line @typescript-eslint/unbound-method -- called with its own `this` below
 const register = monitor.registerResource;
 monitor.registerResource = function (this: Monitor, request, callback) {
   const { inputs, secretInputs } = unwrapped(request.getObject().toJavaScript());

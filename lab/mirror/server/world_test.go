@@ -51,8 +51,8 @@ func TestFilesByNameAndByAddress(t *testing.T) {
 	world := newWorld(folder(t), names)
 	for url, file := range map[string]string{
 		"https://deb.example.org/debian/README": "internet/deb.example.org/debian/README",
-		"http://198.18.255.2/apt/InRelease":    "mirror/apt/InRelease",
-		"http://198.18.255.2:80/apt/InRelease": "mirror/apt/InRelease",
+		"http://198.18.255.2/apt/InRelease":     "mirror/apt/InRelease",
+		"http://198.18.255.2:80/apt/InRelease":  "mirror/apt/InRelease",
 	} {
 		if got := body(t, get(t, world, url)); got != file {
 			t.Errorf("%s: %q", url, got)

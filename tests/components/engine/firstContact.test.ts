@@ -40,7 +40,7 @@ async function messageAbout(login: { host: string; port: number }): Promise<stri
 
 it("an SSH server that answers gets one connection", async () => {
   const { login, clients } = await serve((client) => client.write(greeting));
-  await untilItAnswers(login, patience);
+  await expect(untilItAnswers(login, patience)).resolves.toBeUndefined();
   expect(clients()).toBe(1);
 });
 
@@ -73,7 +73,7 @@ it("a run waits for a host that still boots", async () => {
   const contact = untilItAnswers(login, { ...patience, attempts: 100 });
   await new Promise((resolve) => setTimeout(resolve, 100));
   await serve((client) => client.write(greeting), login.port);
-  await contact;
+  await expect(contact).resolves.toBeUndefined();
 });
 
 it.each(["127.0.0.1", "localhost"])("a refused connection is reported: %s", async (host) => {
