@@ -21,6 +21,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   changes: everyHost,
   ports: everyHost,
   versions: etcdMembers,
+  records: etcdMembers,
   members: etcdMembers,
   schedule: etcdMembers,
   certificates: [...nodes, "etcd"],

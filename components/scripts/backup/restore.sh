@@ -63,7 +63,7 @@ fetch_snapshot() {
   local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
     "\`npm run backup -- list\` shows which host has it: set restore.host"
-  read -r _ size id whose <<<"$(awk -v name="$1" '$1 == name { line = $0 } END { print line }' <<<"$COPIES")"
+  read -r size id whose <<<"$(pick copy 'bytes id owner' name="$1" <<<"$COPIES" | tail -n 1)"
   [[ -n $size ]] || die "there is no snapshot $1 on this host, and none of this cluster in the repository; nothing was changed" \
     "\`npm run backup -- list\` shows all snapshots"
   require_space "$STATE" "$size"
@@ -94,7 +94,7 @@ require_space_for_old_data() {
 
 # newest_snapshot: a copy without a cluster's id only counts until this cluster has sent one with its id.
 newest_snapshot() {
-  { snapshot_names && { grep ' own$' <<<"$COPIES" || echo "$COPIES"; } | cut -d ' ' -f 1; } | sort | tail -n 1
+  { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | sort | tail -n 1
 }
 
 # highest_revision [REVISION...]: of these, of the snapshots that this host knows, and of earlier restores.

@@ -29,10 +29,10 @@ require_majority() {
 die_without_majority() {
   local advice="bring back enough etcd members for a majority, then $RUN_AGAIN; if they are lost: docs/disaster-recovery.md"
   local name address running=() count=0
-  while read -r name address _; do
+  while read -r name address; do
     count=$((count + 1))
     if is_our_etcd "$address"; then running+=("$name"); fi
-  done <<<"${MEMBERS%$'\n'}"
+  done < <(pick host 'name address' <<<"$MEMBERS")
   ((${#running[@]} > 0)) || die "no etcd member answers; nothing was started" "$advice"
   die "etcd has no majority: ${#running[@]} of the $count members in the stack file can be reached (${running[*]});\
  nothing was changed" "$advice"
@@ -66,7 +66,7 @@ refuse_alarms() {
   while read -r id kind; do
     [[ -n $id ]] || continue
     # Here in decimal digits, in the members' list in hexadecimal ones.
-    name=$(etcd_members | awk -v id="$(printf '%x' "$id")" '$1 == id { print $3 }')
+    name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
   done <<<"$(etcdctl_at "$HEALTHY_MEMBER" alarm list | sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p')"
   case $alarms in

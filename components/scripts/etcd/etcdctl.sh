@@ -29,13 +29,13 @@ serves() {
 
 # find_healthy_member [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER, the address that the functions below ask.
 find_healthy_member() {
-  local name address
-  while read -r name address _; do
-    if [[ -n $name && $address != "${1:-}" ]] && serves "$address"; then
+  local address
+  for address in $(pick host address address!="${1:-}" <<<"$ETCD_HOSTS"); do
+    if serves "$address"; then
       HEALTHY_MEMBER=$address
       return
     fi
-  done <<<"${ETCD_HOSTS%$'\n'}"
+  done
   return 1
 }
 
@@ -48,18 +48,17 @@ etcd_members() {
 
 # member_ids ADDRESS...: the ids of the members with these peer addresses.
 member_ids() {
-  etcd_members | awk -v urls="$(printf 'https://%s:2380 ' "$@")" 'index(urls, $4 " ") { print $1 }'
+  etcd_members | among etcd peer "$(printf 'https://%s:2380 ' "$@")" | pick etcd id
 }
 
 # own_entry ID: voter or learner; nothing where etcd's list does not have it with this host's address.
 own_entry() {
-  etcd_members |
-    awk -v id="$1" -v url="https://${ADDRESS:?}:2380" '$1 == id && $4 == url { print ($6 == "true" ? "learner" : "voter") }'
+  etcd_members | pick etcd learner id="$1" peer="https://${ADDRESS:?}:2380" | sed 's/true/learner/; s/false/voter/'
 }
 
 # learner_started ID
 learner_started() {
-  [[ $(etcd_members | awk -v id="$1" '$1 == id { print $2 }') == started ]]
+  [[ $(etcd_members | pick etcd status id="$1") == started ]]
 }
 
 # promote ID: only the leader knows whether a learner has all data, so this is retried until it agrees.
@@ -70,8 +69,17 @@ promote() {
 # initial_cluster: for a new member. etcd compares this list with its members: their number and addresses must match. Names only need to
 # differ.
 initial_cluster() {
-  etcd_members | awk -v url="https://$ADDRESS:2380" -v own="$HOST_NAME" \
-    '{ printf "%s%s=%s", (NR == 1 ? "" : ","), ($4 == url ? own : $3 == "-" ? $1 : $3), $4 }'
+  local id name peer
+  etcd_members | pick etcd 'id name peer' | while read -r id name peer; do
+    [[ $name != - ]] || name=$id
+    [[ $peer != "https://$ADDRESS:2380" ]] || name=$HOST_NAME
+    printf '%s=%s\n' "$name" "$peer"
+  done | paste -sd,
+}
+
+# peer_urls < ADDRESSES: prints the URL at which etcd's other members reach each of them.
+peer_urls() {
+  sed 's|.*|https://&:2380|'
 }
 
 # host_of URL
@@ -83,14 +91,13 @@ host_of() {
 # majority_without ID...: would a majority of today's voters serve without these? Sets VOTERS, NEEDED and LEFT. Without the members'
 # list, as during an election, VOTERS is 0.
 majority_without() {
-  local list id client learner
+  local list id client
   VOTERS=0 NEEDED=1 LEFT=0
   list=$(etcd_members) || return 1
-  while read -r id _ _ _ client learner; do
-    [[ $learner == false ]] || continue
+  while read -r id client; do
     VOTERS=$((VOTERS + 1))
     if [[ " $* " != *" $id "* ]] && serves "$(host_of "$client")"; then LEFT=$((LEFT + 1)); fi
-  done <<<"$list"
+  done < <(pick etcd 'id client' learner=false <<<"$list")
   NEEDED=$((VOTERS / 2 + 1))
   ((LEFT >= NEEDED))
 }
@@ -100,7 +107,7 @@ refuse_majority_loss() {
   local names
   if (($# == 0)) || majority_without "$@"; then return; fi
   ((VOTERS > 0)) || die "the etcd member at $HEALTHY_MEMBER stopped answering" "$RUN_AGAIN"
-  names=$(etcd_members | awk -v ids=" $* " 'index(ids, " " $1 " ") { print $3 }' | paste -sd,)
+  names=$(etcd_members | among etcd id "$*" | pick etcd name | paste -sd,)
   die "etcd has $VOTERS voting members and needs $NEEDED; without $names only $LEFT would be healthy" \
     "change fewer hosts at a time, or bring the others back first; nothing was changed"
 }
@@ -121,12 +128,12 @@ remove_etcd_member() {
 member_removed() {
   local left
   if etcdctl_at "$HEALTHY_MEMBER" member remove "$1"; then return; fi
-  left=$(etcd_members) && [[ -n $left ]] && ! grep -q "^$1 " <<<"$left"
+  left=$(etcd_members) && [[ -n $left && -z $(pick etcd id id="$1" <<<"$left") ]]
 }
 
 # is_learner ID
 is_learner() {
-  [[ $(etcd_members | awk -v id="$1" '$1 == id { print $6 }') == true ]]
+  [[ $(etcd_members | pick etcd learner id="$1") == true ]]
 }
 
 # The others must be a majority of those that are left: one of two members can leave.
@@ -174,13 +181,13 @@ hand_over_leadership() {
 }
 
 healthy_successor() {
-  local id client learner
-  while read -r id _ _ _ client learner; do
-    if [[ $id != "$1" && $learner == false ]] && serves "$(host_of "$client")"; then
+  local id client
+  while read -r id client; do
+    if [[ -n $id ]] && serves "$(host_of "$client")"; then
       printf '%s' "$id"
       return
     fi
-  done <<<"$(etcd_members)"
+  done <<<"$(etcd_members | pick etcd 'id client' id!="$1" learner=false)"
 }
 
 # status_field NAME: of `endpoint status -w fields` on standard input.

@@ -85,48 +85,42 @@ node_versions() {
 
 # kubelet_versions: of the members that are not in maintenance, the oldest first.
 kubelet_versions() {
-  node_versions |
-    awk 'NR == FNR { if ($3 != "-") member[$1] = 1; next } $1 in member { print substr($2, 2) }' <(printf '%s\n' "$MEMBERS") - | sort -V -u
-}
-
-# control_planes: name and address of those that are not in maintenance.
-control_planes() {
-  awk '$4 == "control-plane" && $3 != "-" { print $1, $2 }' <<<"$MEMBERS"
+  node_versions | among node-version name "$(pick member name identity!=- <<<"$MEMBERS")" | pick node-version version | cut -c 2- | sort -V -u
 }
 
 # unhealthy_nodes: one that has not joined yet, or is in maintenance, is no obstacle.
 unhealthy_nodes() {
-  local name address identity role ready states
+  local name address role states
+  local -A ready=()
   states=$(node_states)
-  while read -r name address identity role; do
-    ready=$(awk -v name="$name" '$1 == name { print $2 }' <<<"$states")
-    if [[ -z $ready || $identity == - ]]; then continue; fi
-    [[ $ready == True ]] || problem "$name: the node is not Ready"
+  index_by_name ready node-state ready "$states"
+  while read -r name address role; do
+    [[ -n ${ready[$name]:-} ]] || continue
+    [[ ${ready[$name]} == True ]] || problem "$name: the node is not Ready"
     [[ $role != control-plane ]] || api_answers "$address:6443" /readyz || problem "$name: its API server is not ready"
-  done <<<"${MEMBERS%$'\n'}"
+  done < <(pick member 'name address role' identity!=- <<<"$MEMBERS")
 }
 
 # control_planes_left_behind: those in maintenance keep their version, and cannot skip a minor version later. No kubelet may be newer than an
 # API server that it reaches.
 control_planes_left_behind() {
-  local name address identity role version versions
+  local name address version versions
   versions=$(node_versions)
-  while read -r name address identity role; do
-    if [[ $role != control-plane || $identity != - ]]; then continue; fi
-    version=$(awk -v name="$name" '$1 == name { print $2 }' <<<"$versions")
+  while read -r name address; do
+    version=$(pick node-version version name="$name" <<<"$versions")
     [[ -z $version ]] || (($(minor_of "$version") + 1 >= $(minor_of "$KUBERNETES_VERSION"))) ||
       problem "$name: is in maintenance with Kubernetes ${version#v}, and could not skip a minor version later: first remove\
  \`maintenance\` and upgrade it with the old kubernetes.version, or remove it from the cluster"
     ! api_answers "$address:6443" /readyz ||
       problem "$name: is in maintenance, but its API server runs, and kubelets must not be newer: remove \`maintenance\`"
-  done <<<"${MEMBERS%$'\n'}"
+  done < <(pick member 'name address' role=control-plane identity=- <<<"$MEMBERS")
 }
 
 stacked_etcd_problems() {
   local name client alarms
-  while read -r _ _ name _ client _; do
+  while read -r name client; do
     serves "$(host_of "$client")" || problem "$name: its etcd member is not healthy"
-  done <<<"$(etcd_members)"
+  done <<<"$(etcd_members | pick etcd 'name client')"
   alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG")
   [[ -z $alarms ]] || problem "etcd reports ${alarms//$'\n'/, }"
   etcd_release_problem
@@ -136,9 +130,9 @@ etcd_release_problem() {
   local wanted running client minor lowest
   wanted=$(etcd_release)
   # The oldest, after an upgrade of etcd that was interrupted.
-  running=$(while read -r _ _ _ _ client _; do
+  running=$(for client in $(etcd_members | pick etcd client); do
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
-  done <<<"$(etcd_members)" | sort -V | sed -n 1p)
+  done | sort -V | sed -n 1p)
   [[ -n $wanted && -n $running ]] || return 0
   minor=$(minor_of "$wanted")
   lowest=$(lowest_etcd_before "$minor")
@@ -153,9 +147,9 @@ etcd_release_problem() {
 # removed_apis: what was requested since each API server started, and is missing in the new version.
 removed_apis() {
   local address
-  while read -r _ address; do
+  for address in $(pick member address role=control-plane identity!=- <<<"$MEMBERS"); do
     ! api_answers "$address:6443" /readyz || kube --server="https://$address:6443" get --raw /metrics
-  done <<<"$(control_planes)" |
+  done |
     sed -nE 's/^apiserver_requested_deprecated_apis\{group="([^"]*)",removed_release="1\.([0-9]+)",resource="([^"]*)".*version="([^"]*)"\} 1$/\2 \3 \1\/\4/p' |
     sort -u | while read -r minor resource version; do
     ((minor > $(minor_of "$KUBERNETES_VERSION"))) ||

@@ -4,8 +4,10 @@
 PROBE=kubeadm-ha-verify
 # How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.
 PATIENCE=120
+# How long a restarted pod must stay up before it counts as working.
+HOLD_SECONDS=10
 # The API server that a proof asks. Default: any, through the load balancer.
-THROUGH=()
+PROVEN_SERVER=''
 # Nodes without room for a test pod.
 FULL=''
 FIX=''
@@ -36,6 +38,22 @@ cluster_fails() {
 require_endpoint() {
   wait_until 30 "the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the API does not answer through the load balancer at $ENDPOINT" "check the load balancer's journal, and the API servers"
+}
+
+# through_api_server ADDRESS PROOF...: runs a proof through the API server at this address, and not through the load balancer.
+through_api_server() {
+  local PROVEN_SERVER=$1
+  "${@:2}"
+}
+
+# proof_kube ARGUMENTS...: `kube` for the requests that prove an API server. Reading the nodes' states and cleaning up may use any.
+proof_kube() {
+  kube ${PROVEN_SERVER:+"--server=https://$PROVEN_SERVER:6443"} "$@"
+}
+
+# hold_since BEGIN: returns when HOLD_SECONDS have passed since this value of SECONDS. The caller then checks that its pods still run.
+hold_since() {
+  while ((SECONDS - $1 < HOLD_SECONDS)); do sleep 1; done
 }
 
 # cluster_fault TEXT FIX
@@ -79,8 +97,8 @@ write_fault() {
 prove_controllers() {
   PROBE_RUN=$(date +%s%N) FAILED=kube-apiserver
   {
-    kube "${THROUGH[@]}" -n kube-system delete daemonset "$PROBE" --ignore-not-found --wait=false &&
-      probe_daemon "$@" | kube "${THROUGH[@]}" -n kube-system apply -f -
+    proof_kube -n kube-system delete daemonset "$PROBE" --ignore-not-found --wait=false &&
+      probe_daemon "$@" | proof_kube -n kube-system apply -f -
   } >>"$LOG" 2>"$ANSWER" || write_fault || return 1
   FAILED=kube-controller-manager
   wait_until "$PATIENCE" "the controller manager" probes_exist || cluster_fault "the controller manager creates no pod for a new DaemonSet" \
@@ -107,7 +125,7 @@ remove_probes() {
 # read_probes: sets PROBES, a line for each test pod: its node, its state, its address or -, its name, and what holds it back. The states
 # are waiting (for the scheduler), full (its node), stuck, running and ready.
 read_probes() {
-  PROBES=$(kube "${THROUGH[@]}" -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r '.items[]
+  PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r '.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
     | [.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0],
       (if $is.Ready.status == "True" then "ready" elif .status.phase == "Running" and .status.podIP then "running"
@@ -123,33 +141,34 @@ probes_exist() {
 }
 
 probes_are_placed() {
-  probes_exist && ! grep -qE '^\S+ waiting ' <<<"$PROBES"
+  probes_exist && [[ -z $(pick test-pod pod state=waiting <<<"$PROBES") ]]
 }
 
 # probes_are STATES NAMES: sets BEHIND to the nodes whose test pod has none of these states.
 probes_are() {
   read_probes || return 1
-  BEHIND=$(without_down "$2" | grep -vxF "$(awk -v states="^($1)$" '$2 ~ states { print $1 }' <<<"$PROBES")") || true
+  BEHIND=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
+  [[ -z $BEHIND ]] || BEHIND=$(without_down "$BEHIND")
   [[ -z $BEHIND ]]
 }
 
 # without_down LINES: those that do not begin with a node that is down. Kubernetes does not know whether such a node is Ready.
 without_down() {
-  awk 'NR == FNR { if ($2 == "Unknown") down[$1]; next } NF && !($1 in down)' <(echo && { node_states || true; }) - <<<"$1"
+  except host name "$(nodes_down || true)" <<<"$1"
 }
 
 prove_pods() {
   BEHIND=$1
-  wait_until "$PATIENCE" "a pod on every node" probes_are 'running|ready|full' "$1" || cluster_fault "a pod cannot start on every node:
+  wait_until "$PATIENCE" "a pod on every node" probes_are 'running ready full' "$1" || cluster_fault "a pod cannot start on every node:
 $(probes_behind)" "kubectl -n kube-system describe pods -l app=$PROBE (left there for you to inspect)" || return 1
-  FULL=$(awk '$2 == "full" { print $1 }' <<<"$PROBES")
+  FULL=$(pick test-pod node state=full <<<"$PROBES")
 }
 
 # probes_behind: with the last warning about the pod, which has the error of the kubelet or the pod network. Five nodes are enough.
 probes_behind() {
   local node pod why
   for node in $(head -n 5 <<<"$BEHIND"); do
-    read -r _ _ _ pod why < <(grep "^$node " <<<"$PROBES" || echo "- - - - has no pod")
+    read -r pod why <<<"$(pick test-pod 'pod obstacle' node="$node" <<<"$PROBES" | grep . || echo "- has no pod")"
     why+=" $(kube -n kube-system get events --field-selector "involvedObject.name=$pod,type=Warning" \
       -o 'jsonpath={range .items[*]}{.message}{"\n"}{end}' 2>>"$LOG" | tail -n 1 | cut -c 1-400 || true)"
     printf '    %s: %s\n' "$node" "${why% }"
@@ -165,14 +184,8 @@ prove_kubelets() {
     "journalctl -u kubelet on $node; control planes must reach its port 10250. With serverTLSBootstrap, its request must be approved: kubectl get csr"
 }
 
-# prove_kubelet_client NAME ADDRESS: the API server of this control plane reaches the kubelet there.
-prove_kubelet_client() {
-  local THROUGH=("--server=https://$2:6443")
-  prove_kubelets "$1"
-}
-
 kubelet_answers() {
-  kube "${THROUGH[@]}" get --raw "/api/v1/nodes/$1/proxy/healthz"
+  proof_kube get --raw "/api/v1/nodes/$1/proxy/healthz"
 }
 
 # all_pass WHAT CHECK LINES: waits until the check succeeds for the words of each line, which begins with a node. BEHIND has those that fail.
@@ -198,10 +211,10 @@ prove_pod_network() {
   local pods pid node address
   local hosts="check that the hosts reach each other as flannel needs it: vxlan by UDP 8472; host-gw in one layer-2 network that forwards\
  pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off"
-  pid=$(pod_process "$(awk -v node="$HOST_NAME" '$1 == node && $3 != "-" { print $4; exit }' <<<"$PROBES")")
+  pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)")
   IN_POD=()
   [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
-  pods=$(awk 'NR == FNR { wanted[$1]; next } $1 in wanted && $2 ~ /^(running|ready)$/ { print $1, $3 }' <(echo "$1") - <<<"$PROBES")
+  pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
   all_pass "the pod network" answers_full_size "$pods" && return
   read -r node address <<<"$BEHIND"
   if pings "$address" 56 >>"$LOG" 2>&1; then
@@ -249,7 +262,7 @@ resolves() {
 }
 
 prove_services() {
-  wait_until "$PATIENCE" "a new Service on every node" probes_are 'ready|full' "$1" || services_fault "${BEHIND//$'\n'/ }"
+  wait_until "$PATIENCE" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${BEHIND//$'\n'/ }"
 }
 
 # services_fault NAMES
@@ -261,9 +274,9 @@ services_fault() {
 # allow_node_proofs: a worker reads the logs of its test pod, which are empty, to prove that an API server reaches its kubelet.
 allow_node_proofs() {
   local rules
-  rules=$(cluster_record members | jq -Rn --arg pod "$NODE_PROBE" '"rbac.authorization.k8s.io" as $group | "kubeadm-ha:probe" as $name
+  rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" '"rbac.authorization.k8s.io" as $group | "kubeadm-ha:probe" as $name
     | ({kind: "Role", rules: [{apiGroups: [""], resources: ["pods/log"], verbs: ["get"],
-        resourceNames: ([$pod] + [inputs | select(. != "") | "\($pod)-\(split(" ")[0])"])}]},
+        resourceNames: ([$pod] + [inputs | "\($pod)-\(.)"])}]},
       {kind: "RoleBinding", roleRef: {apiGroup: $group, kind: "Role", name: $name},
         subjects: [{apiGroup: $group, kind: "Group", name: "system:nodes"}]})
     + {apiVersion: "\($group)/v1", metadata: {name: $name, namespace: "kube-system"}}')

@@ -20,7 +20,7 @@ apply_objects() {
 # find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER: one among the control planes that are recorded or wanted (MEMBERS).
 find_stacked_etcd() {
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
-    awk '$4 == "control-plane" && !seen[$2]++ { print $1, $2 }')
+    pick member 'name address' role=control-plane | awk '!seen[$0]++')
   find_healthy_member "${1:-}" || die "etcd has no majority, or no member can be reached" \
     "start the other control planes, then $RUN_AGAIN"
 }
@@ -41,6 +41,11 @@ write_cluster_record() {
 # node_states: a line for each Node: its name, and whether it is Ready.
 node_states() {
   kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}'
+}
+
+# nodes_down: prints the names of the nodes that are down. Kubernetes does not know whether such a node is Ready.
+nodes_down() {
+  node_states | pick node-state name ready=Unknown
 }
 
 # network_daemons: the DaemonSets that Services and flannel need on each node, as NAMESPACE/NAME.
@@ -64,13 +69,12 @@ set_apart() {
 
 # other_control_planes: the addresses of those that have joined, a line each.
 other_control_planes() {
-  local recorded name address role node
+  local recorded name address node
   recorded=$(cluster_record members) || return 1
-  while read -r name address _ role; do
-    [[ $role == control-plane && $name != "$HOST_NAME" ]] || continue
+  while read -r name address; do
     node=$(kube get node "$name" --ignore-not-found -o name) || return 1
     [[ -z $node ]] || printf '%s\n' "$address"
-  done <<<"$recorded"
+  done < <(pick member 'name address' role=control-plane name!="$HOST_NAME" <<<"$recorded")
 }
 
 # require_api_server ADDRESSES: before the one on this host stops for a while, one of these must be ready.

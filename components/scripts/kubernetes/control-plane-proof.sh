@@ -22,7 +22,7 @@ prove_control_plane() {
       control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
       wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
     fi
-    while ((SECONDS - begin < 10)); do sleep 1; done
+    hold_since "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true
     [[ -n $FAILED ]] || return 0
   done
@@ -30,8 +30,9 @@ prove_control_plane() {
 }
 
 control_plane_acts() {
-  local THROUGH=("--server=https://$ADDRESS:6443") result=0
-  prove_controllers '{}' "$HOST_NAME" && FAILED=kube-apiserver && prove_kubelets "$HOST_NAME" || result=1
+  local result=0
+  through_api_server "$ADDRESS" prove_controllers '{}' "$HOST_NAME" && FAILED=kube-apiserver &&
+    through_api_server "$ADDRESS" prove_kubelets "$HOST_NAME" || result=1
   remove_probes
   return "$result"
 }
@@ -39,5 +40,5 @@ control_plane_acts() {
 # static_containers: a line for each static pod, with the id of its container.
 static_containers() {
   local name
-  for name in "${STATIC_PODS[@]}"; do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs)"; done
+  for name in $(static_pods); do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs)"; done
 }

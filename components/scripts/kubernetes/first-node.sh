@@ -40,11 +40,9 @@ effective() {
 
 # restart_daemons OBJECTS: the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
 restart_daemons() {
-  local begin
   end_daemons "$1"
   wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
-  begin=$SECONDS
-  while ((SECONDS - begin < 10)); do sleep 1; done
+  hold_since "$SECONDS"
   daemons_run "$1" || fault "$(daemon_error "$1")"
 }
 
@@ -52,11 +50,11 @@ restart_daemons() {
 end_daemons() {
   local namespace pod
   ENDED_DAEMONS=0
-  while read -r namespace pod _; do
+  while read -r namespace pod; do
     [[ -n $pod ]] || continue
     attempt kube -n "$namespace" delete pod "$pod" --ignore-not-found --timeout=120s
     ENDED_DAEMONS=$((ENDED_DAEMONS + 1))
-  done <<<"$(own_daemons "$1")"
+  done <<<"$(own_daemons "$1" | pick daemon-pod 'namespace pod')"
 }
 
 # own_daemons OBJECTS: a line for each pod of their DaemonSets on this node: its namespace, its name, and `ready` or what keeps it from
@@ -80,14 +78,16 @@ daemons_have_started() {
 # daemons_run OBJECTS: as many as there were. A DaemonSet may be for other nodes only.
 daemons_run() {
   local pods
-  pods=$(own_daemons "$1") && awk -v ended="$ENDED_DAEMONS" 'NF { all++; ready += $3 == "ready" } END { exit ready < all || all < ended }' <<<"$pods"
+  pods=$(own_daemons "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
+    (($(pick daemon-pod pod <<<"$pods" | wc -l) >= ENDED_DAEMONS))
 }
 
 # daemon_error OBJECTS: of the first pod that does not work, or else of any, with the last error in its log.
 daemon_error() {
   local pods namespace pod condition said
   pods=$(own_daemons "$1" 2>>"$LOG") || true
-  read -r namespace pod condition < <(grep -v ' ready$' <<<"$pods" || echo "$pods")
+  read -r namespace pod condition <<<"$({ pick daemon-pod line condition!=ready <<<"$pods" && echo "$pods"; } |
+    pick daemon-pod 'namespace pod condition')"
   if [[ -z $pod ]]; then
     printf 'its DaemonSet has no pod here'
     return

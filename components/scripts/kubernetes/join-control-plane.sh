@@ -6,8 +6,8 @@ is_complete_control_plane() {
   api_answers "$ADDRESS:6443" /readyz || return 1
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   HEALTHY_MEMBER=$ADDRESS
-  etcd_members 2>>"$LOG" |
-    awk -v name="$HOST_NAME" '$2 == "started" && $3 == name && $6 == "false" { found = 1 } END { exit !found }'
+  local id
+  id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
 }
 
 # mark_control_plane: as kubeadm does. After a restore, the kubelet of one that is newer than the snapshot registers its Node without that.
@@ -38,7 +38,7 @@ clear_learners() {
   remove_members_at "$ADDRESS" "$HOST_NAME"
   if wait_until 120 "etcd to promote another new member" no_learner; then return; fi
   learner=$(learner_address)
-  name=$(cluster_record members | awk -v address="$learner" '$2 == address { print $1 }')
+  name=$(cluster_record members | pick member name address="$learner")
   die "etcd accepts one new member at a time, and ${name:=the host} ($learner) has been joining for two minutes" \
     "see why it does not end (journalctl -t kubeadm-ha on that host); then $RUN_AGAIN,\
  with $name before $HOST_NAME in the stack file, or with \`gone: true\`"
@@ -51,7 +51,8 @@ no_learner() {
 
 # learner_address: of the member that is being added.
 learner_address() {
-  etcd_members | awk -F'[ /:]+' '/ true$/ { print $5 }'
+  local peer
+  peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
 }
 
 # return_to_etcd: a control plane that is no member of stacked etcd any more, or has lost its data, joins it again.

@@ -1,25 +1,34 @@
-# Compares the members that the stack file wants with the recorded ones. Both MEMBERS and the record have a line for each:
-# `name address identity …`. The identity changes when the machine is replaced; it is - for a host in maintenance.
+# Compares the members that the stack file wants (MEMBERS) with those that the cluster has recorded. Both are lists of the layout `member`.
+# An identity changes when the machine is replaced. In MEMBERS it is - for a host in maintenance.
 
-# wanted_members RECORD: MEMBERS, with the recorded line for a host in maintenance. One that has never joined is left out.
+# wanted_members RECORD: prints MEMBERS with the recorded line for each host in maintenance. One that has never joined is left out.
 wanted_members() {
-  awk 'NR == FNR { recorded[$1] = $0; next } $3 != "-" { print; next } $1 in recorded { print recorded[$1] }' \
-    <(printf '%s\n' "$1") <(printf '%s\n' "$MEMBERS")
+  local name identity line
+  local -A recorded_lines=()
+  index_by_name recorded_lines member line "$1"
+  pick member 'name identity line' <<<"$MEMBERS" | while read -r name identity line; do
+    [[ $identity != - ]] || line=${recorded_lines[$name]:-}
+    [[ -z $line ]] || printf '%s\n' "$line"
+  done
 }
 
-# replaced_members RECORD: the names of those whose machine is not the recorded one.
+# replaced_members RECORD: prints the names of the members whose machine is not the recorded one.
 replaced_members() {
-  awk 'NR == FNR { recorded[$1] = $3; next } ($1 in recorded) && recorded[$1] != $3 { print $1 }' \
-    <(printf '%s\n' "$1") <(printf '%s\n' "$MEMBERS")
+  local name identity
+  local -A identities=()
+  index_by_name identities member identity "$1"
+  pick member 'name identity' <<<"$MEMBERS" | while read -r name identity; do
+    [[ ${identities[$name]-$identity} == "$identity" ]] || printf '%s\n' "$name"
+  done
 }
 
-# removed_members RECORD: the recorded lines of those that the stack file no longer has.
+# removed_members RECORD [NAMES]: prints the recorded lines of the members that are not among these names. Default: those in MEMBERS.
 removed_members() {
-  awk 'NR == FNR { wanted[$1] = 1; next } NF && !($1 in wanted)' <(printf '%s\n' "$MEMBERS") <(printf '%s\n' "$1")
+  except member name "${2-$(pick member name <<<"$MEMBERS")}" <<<"$1"
 }
 
-# new_record RECORD: written before the joins, or the next run would take a machine that has just joined for a stale entry.
-# Removed members stay in the record until they have left the cluster.
+# new_record RECORD: prints the record that must be written before the joins. Otherwise the next run would take a machine that has just
+# joined for a stale entry. Removed members stay in the record until they have left the cluster.
 new_record() {
   printf '%s\n' "${MEMBERS%$'\n'}"
   removed_members "$1"
@@ -27,5 +36,5 @@ new_record() {
 
 # recorded_address NAME RECORD
 recorded_address() {
-  awk -v name="$1" '$1 == name { print $2 }' <<<"$2"
+  pick member address name="$1" <<<"$2"
 }

@@ -40,7 +40,7 @@ refuse_another_source() {
 
 revisions_of_members() {
   local address
-  while read -r _ address _; do
+  for address in $(pick host address <<<"$MEMBERS"); do
     if tcp_open "$address" 2379; then member_revision "$address" || true; fi
-  done <<<"${MEMBERS%$'\n'}"
+  done
 }

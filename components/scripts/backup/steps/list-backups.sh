@@ -8,5 +8,5 @@ main() {
   load_backup_settings && has_repository || return 0
   open_repository
   read_copies etcd stack
-  awk 'NF { print "repository", $1, $2 }' <<<"$COPIES"
+  pick copy 'name bytes' <<<"$COPIES" | sed 's/^/repository /'
 }

@@ -12,25 +12,25 @@ main() {
   MEMBERS=$(wanted_members "$recorded")
   members=$(etcd_members)
   replaced=$(replaced_members "$recorded")
-  removed=$(removed_members "$recorded" | awk '{ print $1 }')
+  removed=$(removed_members "$recorded" | pick member name)
   refuse_running_machines "$replaced" "$recorded" "$members"
   # shellcheck disable=SC2046 # a list of ids
-  refuse_majority_loss $(ids "$replaced $removed" "$recorded" "$(grep ' false$' <<<"$members")")
+  refuse_majority_loss $(entries_of "$replaced $removed" "$recorded" "$(pick etcd line learner=false <<<"$members")")
   remove_learners "$members"
   remove_entries "$replaced" "$recorded" "$members"
-  remove_entries "$(down "$removed" "$recorded")" "$recorded" "$members"
-  record_members "$recorded"
+  remove_entries "$(not_serving "$removed" "$recorded")" "$recorded" "$members"
+  record_etcd_members "$recorded"
   # What compares the members with the stack file later runs again after each check: a run that failed may have removed some that are wanted
   # again.
   printf '%(%s)T%s' -1 "${removed:+ ${removed//$'\n'/ }}"
 }
 
-# ids NAMES RECORD MEMBERS: the entries in etcd that belong to recorded names, by their peer URL: a member that has
+# entries_of NAMES RECORD MEMBERS: the entries in etcd that belong to recorded names, by their peer URL: a member that has
 # never started has no name.
-ids() {
+entries_of() {
   local name
   for name in $1; do
-    awk -v url="https://$(recorded_address "$name" "$2"):2380" '$4 == url { print $1 }' <<<"$3"
+    pick etcd id peer="https://$(recorded_address "$name" "$2"):2380" <<<"$3"
   done
 }
 
@@ -65,19 +65,18 @@ keep_snapshot_of_version() {
 
 # The versions of the members that answer, the oldest first.
 running_versions() {
-  local id client
-  while read -r id _ _ _ client _; do
-    [[ $client != - ]] || continue
+  local client
+  for client in $(etcd_members | pick etcd client client!=-); do
     tcp_open "$(host_of "$client")" 2379 || continue
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
-  done <<<"$(etcd_members)" | sort -V -u
+  done | sort -V -u
 }
 
 # A machine that was replaced no longer serves.
 refuse_running_machines() {
   local name client
   for name in $1; do
-    client=$(awk -v url="https://$(recorded_address "$name" "$2"):2380" '$4 == url && $6 == "false" { print $5 }' <<<"$3")
+    client=$(pick etcd client peer="https://$(recorded_address "$name" "$2"):2380" learner=false <<<"$3")
     [[ -n $client && $client != - ]] || continue
     ! serves "$(host_of "$client")" ||
       die "the old machine of $name still runs, and the stack file now has another one under this name" \
@@ -87,14 +86,14 @@ refuse_running_machines() {
 
 # Members join one after the other, and none joins now: a learner was left by an interrupted join.
 remove_learners() {
-  local id name learner
-  while read -r id _ name _ _ learner; do
-    if [[ $learner == true ]]; then remove_etcd_member "$id" "$name, a learner"; fi
-  done <<<"$1"
+  local id name
+  while read -r id name; do
+    remove_etcd_member "$id" "$name, a learner"
+  done < <(pick etcd 'id name' learner=true <<<"$1")
 }
 
 # Those of the names that do not serve: nobody can join while etcd waits for them.
-down() {
+not_serving() {
   local name
   for name in $1; do serves "$(recorded_address "$name" "$2")" || printf '%s\n' "$name"; done
 }
@@ -102,15 +101,15 @@ down() {
 remove_entries() {
   local name id members
   for name in $1; do
-    for id in $(ids "$name" "$2" "$3"); do
+    for id in $(entries_of "$name" "$2" "$3"); do
       # A learner's was removed before.
       members=$(etcd_members)
-      if grep -q "^$id " <<<"$members"; then remove_etcd_member "$id" "$name"; fi
+      if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$id" "$name"; fi
     done
   done
 }
 
-record_members() {
+record_etcd_members() {
   local members
   members=$(new_record "$1")
   [[ $members == "$1" ]] || write_etcd_record members "$members"

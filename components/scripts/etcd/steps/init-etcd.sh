@@ -33,14 +33,13 @@ main() {
 # Whatever listens on another host of the stack is either a member or unknown.
 others_answer() {
   local name address found=no
-  while read -r name address _; do
-    [[ $address != "$ADDRESS" ]] || continue
+  while read -r name address; do
     tcp_open "$address" 2380 || tcp_open "$address" 2379 || continue
     wait_until 30 "$name to identify itself" is_our_etcd "$address" ||
       die "something that is not this stack's etcd answers on $name ($address); nothing was changed" \
         "check what listens on its ports 2379 and 2380"
     found=yes
-  done <<<"${MEMBERS%$'\n'}"
+  done < <(pick host 'name address' address!="$ADDRESS" <<<"$MEMBERS")
   [[ $found == yes ]]
 }
 

@@ -151,8 +151,8 @@ finish() {
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
-  [[ $members != *" $PEER_URL "* ]] || return 0
-  learner=$(awk '$6 == "true" { print $4 }' <<<"$members")
+  [[ -z $(pick etcd id peer="$PEER_URL" <<<"$members") ]] || return 0
+  learner=$(pick etcd peer learner=true <<<"$members")
   if [[ -n $learner ]]; then
     echo "the one at $learner is not promoted yet"
     return 1

@@ -9,9 +9,9 @@ main() {
   wait_until 120 "every member to be healthy" all_healthy ||
     die "not every etcd member is healthy: $(unhealthy | paste -sd ' ')" \
       "journalctl -u etcd there; if etcd does not know it any more: \`pulumi up --replace '**Command::*-NAME-*'\`; no member was removed"
-  remove_members
+  remove_unwanted_members
   verify_members
-  print_members
+  report_etcd_members
 }
 
 all_healthy() {
@@ -20,49 +20,49 @@ all_healthy() {
 
 # Members that run and are not healthy. One whose host is down does no harm: there is a majority without it.
 unhealthy() {
-  local name address mode
-  while read -r name address _ mode; do
-    [[ $mode == maintenance ]] || is_healthy "$address" || is_silent "$address" 2379 || printf '%s\n' "$name"
-  done <<<"${MEMBERS%$'\n'}"
+  local name address
+  while read -r name address; do
+    reports_health "$address" || is_silent "$address" 2379 || printf '%s\n' "$name"
+  done < <(pick joined-etcd 'name address' mode!=maintenance <<<"$MEMBERS")
 }
 
-is_healthy() {
+reports_health() {
   etcdctl_at "$1" endpoint health >>"$LOG" 2>&1
 }
 
-print_members() {
+report_etcd_members() {
   local name address id mode
   while read -r name address id mode; do
-    if [[ $id == - ]]; then continue; fi
     if [[ $mode == maintenance ]]; then
       printf '%s %s %s\n' "$id" "$name" "$mode"
-    elif is_healthy "$address"; then
+    elif reports_health "$address"; then
       printf '%s\n' "$id"
     else
       printf '%s %s\n' "$id" "$name"
     fi
-  done <<<"${MEMBERS%$'\n'}"
+  done < <(pick joined-etcd 'name address id mode' id!=- <<<"$MEMBERS")
 }
 
 # Members that the stack file no longer has. One that somebody else added is not in the record: verify_members reports it.
-remove_members() {
-  local recorded name address
+remove_unwanted_members() {
+  local recorded removed name address
   recorded=$(etcd_record members)
-  while read -r name address _; do
-    if [[ -z $name ]]; then continue; fi
+  removed=$(removed_members "$recorded" "$(pick joined-etcd name <<<"$MEMBERS")")
+  while read -r name address; do
     remove_members_at "$address" "$name"
-    recorded=$(awk -v name="$name" '$1 != name' <<<"$recorded")
+    recorded=$(pick member line name!="$name" <<<"$recorded")
     write_etcd_record members "$recorded"
-  done <<<"$(removed_members "$recorded")"
+  done < <(pick member 'name address' <<<"$removed")
 }
 
 # Hosts in maintenance are not compared: etcd may have been restored without one, and what an interrupted join left is no member yet.
 verify_members() {
-  local wanted there
-  wanted=$(awk 'NF && $4 != "maintenance" { print $3, "started", $1, "https://" $2 ":2380", "https://" $2 ":2379", "false" }' <<<"$MEMBERS")
-  wanted=$(sort <<<"$wanted")
-  there=$(etcd_members | awk 'NR == FNR { if ($4 == "maintenance") away["https://" $2 ":2380"] = 1; next } !($4 in away)' \
-    <(printf '%s\n' "$MEMBERS") - | sort)
+  local id name address wanted away there
+  wanted=$(pick joined-etcd 'id name address' mode!=maintenance <<<"$MEMBERS" | while read -r id name address; do
+    echo "$id started $name https://$address:2380 https://$address:2379 false"
+  done | sort)
+  away=$(pick joined-etcd address mode=maintenance <<<"$MEMBERS" | peer_urls)
+  there=$(etcd_members | except etcd peer "$away" | sort)
   [[ $wanted == "$there" ]] || die "etcd's members are not those of the stack file:
 $(diff <(printf '%s\n' "$wanted") <(printf '%s\n' "$there") | sed -n 's/^< /    wanted: /p; s/^> /    found:  /p')" \
     "raise the generation of a missing host; remove a surplus member: etcdctl member remove ID (docs/etcd.md, \"Run etcdctl\")"

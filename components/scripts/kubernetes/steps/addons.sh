@@ -18,7 +18,7 @@ main() {
 # A DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one: no other would be replaced.
 ignore_nodes_that_are_down() {
   local down daemons daemon
-  down=$(node_states | grep -c ' Unknown$') || return 0
+  down=$(nodes_down | grep -c .) || return 0
   daemons=$(network_daemons)
   for daemon in $daemons; do
     run_logged kube -n "${daemon%/*}" patch daemonset "${daemon#*/}" --type merge \

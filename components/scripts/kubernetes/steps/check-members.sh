@@ -20,10 +20,10 @@ main() {
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     # shellcheck disable=SC2046 # a list of addresses
-    check_stacked_etcd $(addresses_of_leaving "$recorded" "$replaced"$'\n'"$(awk '{ print $1 }' <<<"$removed")")
+    check_stacked_etcd $(addresses_of_leaving "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")")
   fi
   for name in $replaced; do remove_old_machine "$name" "$recorded"; done
-  if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(awk '$4 == "control-plane"' <<<"$removed")"; fi
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$removed"; fi
   # Now, because machines that this run replaces or removes are no obstacles.
   # Not in front of the call: that would export it, and a large cluster's list is too long for the environment.
   local wanted=$MEMBERS
@@ -50,8 +50,7 @@ refuse_changed_settings() {
 
 # addresses_of_leaving RECORD NAMES: of the control planes among them.
 addresses_of_leaving() {
-  awk 'NR == FNR { leaving[$1] = 1; next } $4 == "control-plane" && ($1 in leaving) { print $2 }' \
-    <(printf '%s\n' "$2") <(printf '%s\n' "$1")
+  among member name "$2" <<<"$1" | pick member address role=control-plane
 }
 
 # check_stacked_etcd ADDRESS...: of the members that are to leave.
@@ -60,7 +59,7 @@ check_stacked_etcd() {
   (($# > 0)) || return 0
   find_stacked_etcd
   leaving=$(member_ids "$@")
-  voters=$(etcd_members | awk '$6 == "false" { print $1 }' | grep -xF "$leaving" || true)
+  voters=$(etcd_members | among etcd id "$leaving" | pick etcd id learner=false)
   # shellcheck disable=SC2086 # a list of ids
   refuse_majority_loss $voters
 }
@@ -69,7 +68,7 @@ check_stacked_etcd() {
 remove_old_machine() {
   local name=$1 address role
   address=$(recorded_address "$name" "$2")
-  role=$(awk -v name="$name" '$1 == name { print $4 }' <<<"$2")
+  role=$(pick member role name="$name" <<<"$2")
   refuse_running_machine "$name" "$2"
   note "$name was replaced: removing what the old machine left in the cluster"
   if [[ $role == control-plane && $ETCD_TOPOLOGY == stacked ]]; then
@@ -82,8 +81,8 @@ remove_old_machine() {
 # is_same_machine NAME RECORD: does only its address differ? An identity consists of the machine's id, its address and its generation.
 is_same_machine() {
   local before now
-  before=$(awk -v name="$1" '$1 == name { print $3 }' <<<"$2")
-  now=$(awk -v name="$1" '$1 == name { print $3 }' <<<"$MEMBERS")
+  before=$(pick member identity name="$1" <<<"$2")
+  now=$(pick member identity name="$1" <<<"$MEMBERS")
   [[ ${now%%/*} != unknown && ${now%%/*}/${now##*/} == "${before%%/*}/${before##*/}" ]]
 }
 
@@ -91,11 +90,10 @@ is_same_machine() {
 # removed control plane that is down leaves etcd before the joins. One that still serves is removed after them.
 remove_dead_members() {
   local name address
-  while read -r name address _; do
-    if [[ -z $name ]]; then continue; fi
+  while read -r name address; do
     find_stacked_etcd "$address"
     serves "$address" || remove_members_at "$address" "$name"
-  done <<<"$1"
+  done < <(pick member 'name address' role=control-plane <<<"$1")
 }
 
 # refuse_running_machine NAME RECORD: a kubelet that still renews its lease belongs to a machine that runs. A lease that ended long ago is

@@ -3,21 +3,22 @@
 # is - for a host in maintenance that has never joined.
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 
+# Our annotations of the Nodes, each under `NODE KEY`.
+declare -gA ANNOTATIONS=()
+
 main() {
-  local all=$NODES name labels taints scheduling
-  NODES=$(awk '$2 != "-"' <<<"$NODES")
+  local name labels taints
+  local -A scheduling_of=()
   refuse_missing_nodes
-  ANNOTATIONS=$(kube get nodes -o json | jq -r '.items[].metadata | "\(.name) \(.annotations // {} | to_entries[] | "\(.key) \(.value)")"')
-  while read -r name _ labels taints; do
-    apply "$name" label "${labels#-}"
-    apply "$name" taint "${taints#-}"
-    scheduling=$(awk -v name="$name" '$1 == name { print $2 }' <<<"$CONTROL_PLANES")
-    [[ -z $scheduling ]] || set_scheduling "$name" "$scheduling"
-  done <<<"${NODES%$'\n'}"
+  read_annotations
+  index_by_name scheduling_of scheduling scheduling "$CONTROL_PLANES"
+  while read -r name labels taints; do
+    apply_metadata "$name" label "${labels#-}"
+    apply_metadata "$name" taint "${taints#-}"
+    [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}"
+  done < <(pick node-metadata 'name labels taints' uid!=- <<<"$NODES")
   # Now the others accept the pods of those that are drained.
-  # Not in front of the call: that would export it, and a large cluster's list is too long for the environment.
-  NODES=$all
-  remove_members
+  remove_unwanted_nodes
   spread_coredns
 }
 
@@ -25,28 +26,26 @@ main() {
 refuse_missing_nodes() {
   local states missing
   states=$(node_states)
-  missing=$(awk 'NF { print $1 }' <<<"$NODES" | grep -vxFf <(awk '{ print $1 }' <<<"$states")) || true
+  missing=$(except node-metadata name "$(pick node-state name <<<"$states")" <<<"$NODES" | pick node-metadata name uid!=-)
   [[ -z $missing ]] || die "these nodes are no members of the cluster: ${missing//$'\n'/, }" \
     "run all steps of each again: \`pulumi up --replace '**Command::*-NAME-*'\`"
 }
 
 # Nodes that the stack file no longer has. A Node that somebody else joined is not in the record: it stays.
-remove_members() {
+remove_unwanted_nodes() {
   local recorded removed name address role failed=no
   local -A drains=()
-  # shellcheck disable=SC2034 # for removed_members
-  local MEMBERS=$NODES
   recorded=$(cluster_record members)
-  removed=$(removed_members "$recorded")
+  removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
   # All at once: none waits for another's slow pods.
-  while read -r name _; do
+  for name in $(pick member name <<<"$removed"); do
     drain "$name" &
     drains[$name]=$!
-  done <<<"$removed"
-  while read -r name address _ role; do
+  done
+  while read -r name address role; do
     if wait "${drains[$name]}"; then remove_member "$name" "$address" "$role"; else failed=yes; fi
-  done <<<"$removed"
+  done <<<"$(pick member 'name address role' <<<"$removed")"
   # Each has said why.
   [[ $failed == no ]] || exit 1
 }
@@ -61,24 +60,29 @@ remove_member() {
   fi
   run_logged kube delete node "$name" --ignore-not-found
   recorded=$(cluster_record members)
-  write_cluster_record members "$(awk -v name="$name" '$1 != name' <<<"$recorded")"
+  write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"
 }
 
-# apply NODE KIND WANTED: labels or taints as the stack file has them. An annotation records which are ours, so that one
+# apply_metadata NODE KIND WANTED: labels or taints as the stack file has them. An annotation records which are ours, so that one
 # that left the stack file is removed, and one that somebody else set stays.
-apply() {
+apply_metadata() {
   local name=$1 kind=$2 wanted=$3 annotation=kubeadm-ha/$2s before needed arguments
-  before=$(annotation_of "$name" "$annotation")
+  before=${ANNOTATIONS["$name $annotation"]:-}
   [[ $before != "$wanted" ]] || return 0
-  needed=$(changes "$before" "$wanted" "$kind" | still_needed "$name" "$kind")
+  needed=$(metadata_changes "$before" "$wanted" "$kind" | still_needed "$name" "$kind")
   mapfile -t arguments <<<"$needed"
   [[ -z $needed ]] || run_logged kube "$kind" node "$name" --overwrite "${arguments[@]}"
   run_logged kube annotate node "$name" --overwrite "$annotation=$wanted"
 }
 
-# annotation_of NODE KEY: its value; empty for none.
-annotation_of() {
-  awk -v node="$1" -v key="$2" '$1 == node && $2 == key { print $3 }' <<<"$ANNOTATIONS"
+# read_annotations: fills ANNOTATIONS with one request.
+read_annotations() {
+  local lines node key value
+  lines=$(kube get nodes -o json | jq -r '.items[].metadata
+    | "\(.name) \(.annotations // {} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value)")"')
+  while read -r node key value; do
+    ANNOTATIONS["$node $key"]=$value
+  done <<<"$lines"
 }
 
 # still_needed NODE KIND: without the removal of taints that are already gone, for which kubectl would fail. (For labels it does not.)
@@ -93,7 +97,7 @@ still_needed() {
 # was set.
 set_scheduling() {
   local name=$1 scheduling=$2 before present annotation=kubeadm-ha/control-plane
-  before=$(annotation_of "$name" "$annotation")
+  before=${ANNOTATIONS["$name $annotation"]:-}
   [[ ${before:-dedicated} != "$scheduling" ]] || return 0
   if [[ $scheduling == schedulable ]]; then
     present=$(printf '%s-\n' "$CONTROL_PLANE_TAINT" | still_needed "$name" taint)
@@ -105,9 +109,9 @@ set_scheduling() {
   run_logged kube annotate node "$name" --overwrite "$annotation=$scheduling"
 }
 
-# changes OLD NEW KIND: kubectl's arguments that lead from one list to the other: all of the new, and `key-` for what is
+# metadata_changes OLD NEW KIND: kubectl's arguments that lead from one list to the other: all of the new, and `key-` for what is
 # only in the old. A label is identified by its key, a taint by its key and effect (`key=value:effect`).
-changes() {
+metadata_changes() {
   local entry key
   local -A wanted=()
   for entry in ${2//,/ }; do
@@ -130,7 +134,7 @@ spread_coredns() {
   nodes=$(kube -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
   [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && $(wc -l <<<"${NODES%$'\n'}") -gt 1 ]] || return 0
   # While those that have just joined are not Ready, all pods would go to the first one that is.
-  mapfile -t wanted < <(awk '{ print "node/" $1 }' <<<"${NODES%$'\n'}")
+  mapfile -t wanted < <(pick node-metadata name <<<"$NODES" | sed 's|^|node/|')
   wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${wanted[@]}" || true
   note "spreading CoreDNS over the nodes"
   run_logged kube -n kube-system rollout restart deployment/coredns

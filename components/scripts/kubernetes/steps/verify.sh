@@ -7,17 +7,17 @@
 
 main() {
   local names control_planes away
-  away=$(awk '$5 == "maintenance" { print "https://" $2 ":2380" }' <<<"$NODES")
-  NODES=$(awk 'NF && $4 != "-"' <<<"$NODES")
-  names=$(awk '{ print $1 }' <<<"$NODES")
-  control_planes=$(awk '$3 == "control-plane" { print $1 "/" $2 }' <<<"$NODES")
+  away=$(pick joined-node address mode=maintenance <<<"$NODES" | peer_urls)
+  NODES=$(pick joined-node line uid!=- <<<"$NODES")
+  names=$(pick joined-node name <<<"$NODES")
+  control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
   verify_api_servers "$control_planes"
   verify_versions
   if [[ $POD_NETWORK != none ]]; then
     verify_nodes_ready "$names"
     verify_daemons
   fi
-  require_cluster_works "$(awk '$5 != "maintenance" { print $1 }' <<<"$NODES")"
+  require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
   verify_kubelet_clients "$control_planes"
   allow_node_proofs
   # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready.
@@ -33,7 +33,7 @@ main() {
 summarize() {
   local unavailable down cordoned network=true
   [[ $POD_NETWORK != none ]] || network=false
-  unavailable=$({ left_out && awk 'NF > 1 { print $2 }' <<<"$ETCD_MEMBERS"; } | sort -u)
+  unavailable=$({ left_out && pick etcd-report name name!= <<<"$ETCD_MEMBERS"; } | sort -u)
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s}\n' "$@" "$network" \
     "$(date -u +%FT%TZ)" \
     "$(jq -Rsc 'split("\n") | map(select(. != ""))' <<<"$unavailable")"
@@ -49,51 +49,49 @@ summarize() {
 }
 
 in_maintenance() {
-  awk '$5 == "maintenance" { print $1 }' <<<"$NODES"
-  awk '$3 == "maintenance" { print $2 }' <<<"$ETCD_MEMBERS"
+  pick joined-node name mode=maintenance <<<"$NODES"
+  pick etcd-report name mode=maintenance <<<"$ETCD_MEMBERS"
 }
 
 # left_out: the names of nodes that are in maintenance or down. Kubernetes does not know whether a node that is down is Ready.
 left_out() {
   in_maintenance
-  node_states | awk '$2 == "Unknown" { print $1 }'
+  nodes_down
 }
 
-# These two are for waits, in which a request that fails is no error yet.
-is_left_out() {
-  grep -qxF "$1" <<<"$(left_out || true)"
-}
-
+# without_left_out LINES: prints those that do not begin with such a node. It is for waits, in which a request that fails is no error yet.
 without_left_out() {
-  grep -vxF "$(left_out || true)" <<<"$1"
+  except host name "$(left_out || true)" <<<"$1"
 }
 
 verify_versions() {
-  local versions wrong
+  local versions name wrong=''
+  local -A version=()
   versions=$(node_versions)
-  wrong=$(awk -v wanted="v$KUBERNETES_VERSION" 'NR == FNR { version[$1] = $2; next }
-    $5 != "maintenance" && version[$1] != wanted { print "    " $1 ": " (version[$1] ? version[$1] : "no such Node") }' \
-    <(printf '%s\n' "$versions") - <<<"$NODES")
-  [[ -z $wrong ]] || die "not at v$KUBERNETES_VERSION:"$'\n'"$wrong" \
+  index_by_name version node-version version "$versions"
+  for name in $(pick joined-node name mode!=maintenance <<<"$NODES"); do
+    [[ ${version[$name]:-} == "v$KUBERNETES_VERSION" ]] || wrong+=$'\n'"    $name: ${version[$name]:-no such Node}"
+  done
+  [[ -z $wrong ]] || die "not at v$KUBERNETES_VERSION:$wrong" \
     "run all steps of these nodes again: \`pulumi up --replace '**Command::*-NAME-*'\`"
 }
 
 verify_api_servers() {
-  local server
-  for server in $1; do
-    wait_until 90 "${server%/*}'s API server" ready_or_left_out "$server" ||
-      die "the API server of ${server%/*} (${server#*/}:6443) is not ready" \
-        "curl -k 'https://${server#*/}:6443/readyz?verbose' says which check fails"
-  done
+  local name address
+  while read -r name address; do
+    wait_until 90 "$name's API server" ready_or_left_out "$name" "$address" ||
+      die "the API server of $name ($address:6443) is not ready" "curl -k 'https://$address:6443/readyz?verbose' says which check fails"
+  done < <(pick host 'name address' <<<"$1")
   require_endpoint
 }
 
 # Each API server has its own certificate for kubelets, and the load balancer may have chosen the same one for the whole proof.
 verify_kubelet_clients() {
-  local server
-  for server in $1; do
-    is_left_out "${server%/*}" || prove_kubelet_client "${server%/*}" "${server#*/}" || die "through ${server%/*}: $FAULT" "$FIX"
-  done
+  local name address
+  # prove_kubelets leaves out a node that is down.
+  while read -r name address; do
+    through_api_server "$address" prove_kubelets "$name" || die "through $name: $FAULT" "$FIX"
+  done < <(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
 }
 
 # wait_in_api SECONDS WHAT COMMAND...: wait_until for a command that asks the API. If the API has failed meanwhile, that is the error.
@@ -104,12 +102,12 @@ wait_in_api() {
 }
 
 ready_or_left_out() {
-  api_answers "${1#*/}:6443" /readyz || is_left_out "${1%/*}"
+  api_answers "$2:6443" /readyz || grep -qxF "$1" <<<"$(left_out || true)"
 }
 
 verify_nodes_ready() {
   wait_in_api 180 "the nodes" nodes_ready "$1" ||
-    die "not Ready: $(node_states | awk '$2 == "False" { print $1 }' | paste -sd ' ')" \
+    die "not Ready: $(node_states | pick node-state name ready=False | paste -sd ' ')" \
       "kubectl describe node NAME, and journalctl -u kubelet on that host"
 }
 
@@ -156,19 +154,19 @@ ready_pods() {
 # etcd's voting members are exactly the control planes, and each that is not left out is healthy. Those in maintenance are not compared: etcd
 # may have been restored without one, and what an interrupted join left is no member yet.
 verify_etcd() {
-  local server wanted
+  local address wanted
   find_stacked_etcd
-  wanted=$(for server in $1; do printf '%s\n' "${server%/*}"; done | grep -vxF "$(in_maintenance)" | sort)
+  wanted=$(except host name "$(in_maintenance)" <<<"$1" | pick host name | sort)
   wait_until 60 "etcd's members" etcd_equals "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
 $(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (docs/etcd.md)"
-  for server in $1; do
-    is_left_out "${server%/*}" || run_logged etcdctl_at "${server#*/}" endpoint health
+  for address in $(without_left_out "$1" | pick host address); do
+    run_logged etcdctl_at "$address" endpoint health
   done
 }
 
 # etcd_equals NAMES AWAY: the peer URLs of hosts in maintenance.
 etcd_equals() {
   local members
-  members=$(etcd_members | grep -vF "${2:-nobody}") || return 1
-  [[ $(awk '$2 == "started" && $6 == "false" { print $3 }' <<<"$members" | sort) == "$1" && $(wc -l <<<"$members") == "$(wc -l <<<"$1")" ]]
+  members=$(etcd_members | except etcd peer "$2") || return 1
+  [[ $(pick etcd name status=started learner=false <<<"$members" | sort) == "$1" && $(wc -l <<<"$members") == "$(wc -l <<<"$1")" ]]
 }

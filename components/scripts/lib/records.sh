@@ -1,0 +1,83 @@
+# Lists with a line for each host, member or pod, whose columns are separated by spaces. This file names the columns, and other scripts
+# select them by name. Each reader passes over its input once, and no list becomes an argument of a program: it may be too long for that.
+
+# A last column whose name ends in three dots takes the rest of its line.
+declare -gA LAYOUTS=(
+  # components/steps/records.ts writes these and explains their columns. Each `member` line is also a `host` line.
+  ['host']='name address'
+  ['member']='name address identity role'
+  ['joined-etcd']='name address id mode'
+  ['joined-node']='name address role uid mode'
+  ['node-metadata']='name uid labels taints'
+  ['scheduling']='name scheduling'
+  ['pod-network']='name namespace daemon removal...'
+  # The function in each comment writes the lines.
+  ['etcd']='id status name peer client learner'     # etcd_members
+  ['etcd-report']='id name mode'                    # report_etcd_members
+  ['node-state']='name ready'                       # node_states
+  ['node-version']='name version'                   # node_versions
+  ['test-pod']='node state address pod obstacle...' # read_probes
+  ['daemon-pod']='namespace pod condition...'       # own_daemons
+  ['copy']='name bytes id owner'                    # read_copies
+)
+
+# The readers' awk programs begin with these functions. Values are compared as texts, because an id such as 1e5 looks like a number.
+# shellcheck disable=SC2016 # These variables are awk's.
+COLUMN_FUNCTIONS='
+  BEGIN { has_rest = sub(/\.\.\.$/, "", layout); count = split(layout, names); for (i = 1; i <= count; i++) number[names[i]] = i }
+  function column(name) {
+    if (name in number || name == "line") return number[name] + 0
+    print "the layout `" layout "` has no column " name >"/dev/stderr"
+    exit 2
+  }
+  function value(at,   text) {
+    text = $at ""
+    if (has_rest && at == count) while (++at <= NF) text = text " " $at
+    return text
+  }'
+
+# pick LAYOUT 'COLUMN...' [COLUMN=VALUE | COLUMN!=VALUE]... < LINES: prints these columns of the lines that meet all conditions. The
+# column `line` is the whole line. Empty lines are left out.
+pick() {
+  awk -v layout="${LAYOUTS[$1]}" -v columns="$2" "$COLUMN_FUNCTIONS"'
+    BEGIN {
+      shown = split(columns, at)
+      for (i = 1; i <= shown; i++) at[i] = column(at[i])
+      for (i = 1; i < ARGC; i++) {
+        match(ARGV[i], /!?=/)
+        tested[i] = column(substr(ARGV[i], 1, RSTART - 1)); equal[i] = RLENGTH == 1; wanted[i] = substr(ARGV[i], RSTART + RLENGTH)
+      }
+      conditions = ARGC - 1; ARGC = 1
+    }
+    NF {
+      for (i = 1; i <= conditions; i++) if ((value(tested[i]) == wanted[i]) != equal[i]) next
+      for (i = 1; i <= shown; i++) printf "%s%s", value(at[i]), (i < shown ? " " : "\n")
+    }' "${@:3}"
+}
+
+# among LAYOUT COLUMN WORDS < LINES: prints the lines that have one of the words in this column.
+among() {
+  filter_by_words 1 "$@"
+}
+
+# except LAYOUT COLUMN WORDS < LINES: prints the lines that have none of the words in this column.
+except() {
+  filter_by_words 0 "$@"
+}
+
+# filter_by_words 1|0 LAYOUT COLUMN WORDS < LINES
+filter_by_words() {
+  awk -v keep="$1" -v layout="${LAYOUTS[$2]}" -v tested="$3" "$COLUMN_FUNCTIONS"'
+    BEGIN { tested = column(tested) }
+    NR == FNR { for (i = 1; i <= NF; i++) words[$i]; next }
+    NF && (value(tested) in words) == keep' <(printf '%s\n' "$4") -
+}
+
+# index_by_name ARRAY LAYOUT COLUMN LINES: fills the caller's associative array with this column of each line, under the line's name.
+index_by_name() {
+  local -n indexed=$1
+  local key entry
+  while read -r key entry; do
+    indexed["$key"]=$entry
+  done < <(pick "$2" "name $3" <<<"$4")
+}
