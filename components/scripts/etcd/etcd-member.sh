@@ -133,8 +133,8 @@ start_etcd() {
   run_logged systemctl start --no-block etcd
 }
 
-# stop_etcd: where it runs.
-stop_etcd() {
+# stop_external_etcd: where it runs.
+stop_external_etcd() {
   [[ ! -f $ETCD_SERVICE ]] || run_logged systemctl stop etcd
 }
 

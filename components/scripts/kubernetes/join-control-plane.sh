@@ -82,7 +82,7 @@ return_to_etcd() {
 join_etcd_again() {
   local id
   note "joining etcd again"
-  stop_etcd
+  stop_stacked_etcd
   put_data_aside
   clear_learners
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \

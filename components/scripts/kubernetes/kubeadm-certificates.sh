@@ -16,7 +16,7 @@ add_certificate_names() {
   for name in "${names[@]}"; do certificate_has "$name" || missing+=("$name"); done
   ((${#missing[@]} > 0)) || return 0
   note "a new certificate for the API server, with ${missing[*]}"
-  issue_api_server_certificate
+  issue_api_server_certificate "$1"
   wait_until 120 "the API server's new certificate" api_server_shows_certificate ||
     die "the API server does not use its new certificate" "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME* on this host, then $RUN_AGAIN"
 }
@@ -28,7 +28,7 @@ issue_api_server_certificate() {
   install -d -m 0700 "$NEW_CERTIFICATES"
   ln -s ../ca.crt ../ca.key "$NEW_CERTIFICATES"
   run_logged kubeadm init phase certs apiserver --config /dev/stdin \
-    < <(sed "s|^kind: ClusterConfiguration$|&\ncertificatesDir: $NEW_CERTIFICATES|" "$SETTINGS_FILE")
+    < <(sed "s|^kind: ClusterConfiguration$|&\ncertificatesDir: $NEW_CERTIFICATES|" "$1")
   run_logged mv -f "$NEW_CERTIFICATES"/apiserver.{key,crt} "${API_SERVER_CERTIFICATE%/*}"
   rm -rf "$NEW_CERTIFICATES"
 }

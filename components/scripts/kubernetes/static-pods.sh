@@ -8,6 +8,12 @@ FORMER_MANIFESTS=$STATE/former-manifests
 # The wanted ones, until they work.
 RENDERED=$STATE/rendered-manifests
 
+# static_pods: prints those of a control plane in the order in which they must end. An API server must not run without its etcd.
+static_pods() {
+  printf '%s\n' kube-apiserver kube-controller-manager kube-scheduler
+  [[ $ETCD_TOPOLOGY == external ]] || echo etcd
+}
+
 # works NAME: does this static pod serve?
 works() {
   case $1 in
@@ -25,8 +31,8 @@ is_healthy() {
   [[ $(curl -sk -o /dev/null -m 3 -w '%{http_code}' "https://${address:-127.0.0.1}:$2/healthz") == 200 ]]
 }
 
-# stop_etcd: with the API server, which needs it.
-stop_etcd() {
+# stop_stacked_etcd: with the API server, which needs it.
+stop_stacked_etcd() {
   install -d -m 0700 "$STOPPED_MANIFESTS"
   without_kubelet stop_static_pods kube-apiserver etcd
 }
@@ -49,6 +55,21 @@ restore_manifests() {
   for name; do
     if [[ -f $STOPPED_MANIFESTS/$name.yaml ]]; then mv -f "$STOPPED_MANIFESTS/$name.yaml" "$MANIFESTS/"; fi
   done
+}
+
+# replace_static_pods FOLDER NAME...: with the folder's files, each as a whole. Nothing ends before all replacements are on the disk. The
+# kubelet ignores a manifest whose name begins with a dot.
+replace_static_pods() {
+  local name
+  for name in "${@:2}"; do
+    run_logged install -m 0600 "$1/$name.yaml" "$MANIFESTS/.$name.new"
+    run_logged sync -d "$MANIFESTS/.$name.new"
+  done
+  # A load balancer would lead clients to an API server without its etcd for some seconds.
+  if [[ " $* " == *" etcd "* ]]; then end_containers kube-apiserver; fi
+  for name in "${@:2}"; do end_containers "$name"; done
+  install_files "$1/files"
+  for name in "${@:2}"; do run_logged mv -f "$MANIFESTS/.$name.new" "$MANIFESTS/$name.yaml"; done
 }
 
 # without_kubelet COMMAND...: without it nobody starts ended containers again, and one that has just started does not wait for old pods.

@@ -10,6 +10,8 @@ import {
 const typed = typedContracts();
 const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
 
+const clusterProof = ["cluster-proof", "network-proof"];
+
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
   "prepare-node": ["kubelet", "containerd"],
@@ -21,12 +23,12 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "update-node",
     "kubelet",
     "drain",
-    "former-manifests",
+    "static-pod-rollback",
   ],
   "update-worker": ["update-node", "kubelet", "drain"],
-  addons: ["cluster-proof"],
-  verify: ["cluster-proof"],
-  probe: ["cluster-proof"],
+  addons: clusterProof,
+  verify: clusterProof,
+  probe: clusterProof,
   "reconcile-members": ["drain"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
   preflight: ["peers", "preflight-warnings"],

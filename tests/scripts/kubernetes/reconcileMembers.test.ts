@@ -146,7 +146,7 @@ it.each([
   ["a=1:NoSchedule,a=1:NoExecute", "a=2:NoSchedule", "taint", "a=2:NoSchedule a:NoExecute-"],
 ])("changes '%s' to '%s' by kubectl %s: %s", (old, wanted, kind, expected) => {
   const parameters = `HOST_NAME=h NODES=n CONTROL_PLANES=c ETCD_TOPOLOGY=stacked DRAIN_SECONDS=1`;
-  const text = `${parameters}\nsource "$SCRIPTS/steps/reconcile-members.sh"\nchanges '${old}' '${wanted}' ${kind}`;
+  const text = `${parameters}\nsource "$SCRIPTS/steps/reconcile-members.sh"\nmetadata_changes '${old}' '${wanted}' ${kind}`;
   expect(machine.bash(text).stdout.trim().split("\n").join(" ")).toBe(expected);
 });
 

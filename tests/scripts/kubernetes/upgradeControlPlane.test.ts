@@ -136,7 +136,7 @@ it("etcd returns to its cluster with the wanted version before the API server is
 it("static pods that an interrupted run has stopped are started before they get their new settings", () => {
   begin("cp2");
   const stopped = "/var/lib/kubeadm-ha/stopped-manifests";
-  expect(host.bash("stop_etcd").code).toBe(0);
+  expect(host.bash("stop_stacked_etcd").code).toBe(0);
   expect(host.list(stopped)).toEqual(["etcd.yaml", "kube-apiserver.yaml"]);
   host.forget();
   expect(host.update(argument("apiServer", "v", "4"))).toEqual(succeeded);

@@ -6,7 +6,7 @@
 KUBEADM_RUNS=$STATE/kubeadm-restore
 
 main() {
-  took_part "$RESTORE" || cluster_is_restored || restore
+  took_part "$RESTORE" || cluster_is_restored || restore_control_plane
   write_if_changed "$LAST_RESTORE" 0600 "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
@@ -15,7 +15,7 @@ cluster_is_restored() {
   api_answers "$ENDPOINT" /readyz && [[ $(cluster_record restored) == "$RESTORE" ]]
 }
 
-restore() {
+restore_control_plane() {
   if [[ -e $KUBEADM_RUNS ]]; then
     note "kubeadm was interrupted here: starting again"
     reset_kubeadm
@@ -23,7 +23,7 @@ restore() {
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     note "restoring etcd"
-    stop_etcd
+    stop_stacked_etcd
     replace_data
     start_control_plane
     wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"

@@ -6,15 +6,15 @@
 
 main() {
   ETCD_HOSTS=$MEMBERS
-  took_part "$RESTORE" || is_restored "$RESTORE" || restore
+  took_part "$RESTORE" || is_restored "$RESTORE" || restore_member
   write_if_changed "$LAST_RESTORE" 0600 "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 
-restore() {
+restore_member() {
   local recorded
   note "restoring etcd"
-  stop_etcd
+  stop_external_etcd
   replace_data
   chown -R etcd:etcd "$ETCD_DATA"
   install_certificates

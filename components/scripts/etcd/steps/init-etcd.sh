@@ -17,17 +17,17 @@ main() {
     return
   fi
   if contains "$ETCD_INITIALIZING" "$CLUSTER_ID"; then
-    if is_recorded; then
+    if etcd_is_recorded; then
       note "etcd had been initialized: continuing"
     else
       note "an initialization was interrupted here: starting again"
-      initialize
+      initialize_etcd
     fi
   else
     refuse_existing_etcd
-    initialize
+    initialize_etcd
   fi
-  complete
+  complete_etcd
 }
 
 # Whatever listens on another host of the stack is either a member or unknown.
@@ -53,9 +53,9 @@ refuse_existing_etcd() {
 }
 
 # Nobody can have joined before this step has ended, so starting again loses nothing.
-initialize() {
+initialize_etcd() {
   write_if_changed "$ETCD_INITIALIZING" 0600 "$CLUSTER_ID"
-  stop_etcd
+  stop_external_etcd
   delete_data
   install_certificates
   configure_member
@@ -69,13 +69,13 @@ $(last_errors)" "journalctl -u etcd"
 }
 
 # Did the initialization get as far as its record?
-is_recorded() {
+etcd_is_recorded() {
   serves "$ADDRESS" || return 1
   HEALTHY_MEMBER=$ADDRESS
   [[ $(etcd_record cluster) == "$CLUSTER_ID" ]]
 }
 
-complete() {
+complete_etcd() {
   HEALTHY_MEMBER=$ADDRESS
   write_etcd_record members ""
   # The record's last line says that everything before it is done.

@@ -17,9 +17,9 @@ main() {
   if [[ -n $id ]]; then entry=$(own_entry "$id"); fi
   if [[ $entry == voter ]]; then
     note "already a member"
-    keep
-  elif [[ $entry != learner ]] || ! is_running || ! finish "$id"; then
-    join
+    update_member
+  elif [[ $entry != learner ]] || ! is_running || ! finish_learner "$id"; then
+    join_as_learner
   fi
   wait_for_etcd "this member" serves "$ADDRESS" || die "this host's etcd does not serve:
 $(last_errors)" "$DAMAGED"
@@ -62,7 +62,7 @@ count_restarts() {
 }
 
 # A member uses renewed certificates at once, and everything else after a restart.
-keep() {
+update_member() {
   install_certificates
   if contains "$ETCD_SETTINGS" "$ETCD_ENVIRONMENT" && contains "$ETCD_SERVICE" "$ETCD_UNIT"; then
     configure_member
@@ -113,13 +113,13 @@ is_fresh() {
   systemctl is-active -q etcd && ! is_stale && serves "$ADDRESS"
 }
 
-# join: through another member, as a learner, which has no vote until it has all data.
-join() {
+# join_as_learner: through another member, as a learner, which has no vote until it has all data.
+join_as_learner() {
   find_healthy_member "$ADDRESS" || die "no other etcd member answers; nothing was started" \
     "bring back enough etcd members for a majority, then $RUN_AGAIN"
   refuse_another_etcd
   refuse_unknown_data
-  stop_etcd
+  stop_external_etcd
   # What this host was before: an interrupted join's learner, or the member of a machine that was wiped.
   remove_members_at "$ADDRESS" "$HOST_NAME"
   delete_data
@@ -137,11 +137,11 @@ ETCD_INITIAL_CLUSTER_STATE=existing"
   wait_for_etcd "the learner to start" learner_started "$id" || die "the learner does not start:
 $(last_errors)" "journalctl -u etcd"
   note "learner started"
-  finish "$id" || die "the learner is not promoted: $(tail -n 1 "$LOG" | cut -c 1-300)" "journalctl -u etcd"
+  finish_learner "$id" || die "the learner is not promoted: $(tail -n 1 "$LOG" | cut -c 1-300)" "journalctl -u etcd"
 }
 
-# finish ID: with much data this takes minutes. A learner that an earlier run left behind is finished, too.
-finish() {
+# finish_learner ID: with much data this takes minutes. A learner that an earlier run left behind is finished, too.
+finish_learner() {
   wait_until 300 "the learner to have all data" promote "$1" || return 1
   note "promoted"
 }

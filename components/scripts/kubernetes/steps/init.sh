@@ -19,7 +19,7 @@ main() {
   if endpoint_answers --insecure; then
     endpoint_answers --cacert "$PKI/ca.crt" ||
       die "something that is not this cluster answers at $ENDPOINT; nothing was changed" "choose another endpoint for this stack"
-    if is_recorded; then
+    if cluster_is_recorded; then
       note "already initialized: the endpoint answers"
       return
     fi
@@ -31,14 +31,14 @@ main() {
   else
     [[ -z $EXISTS ]] || die "the cluster exists, and its API does not answer at $ENDPOINT; nothing was changed" \
       "start its control planes, then $RUN_AGAIN"
-    initialize
+    initialize_cluster
   fi
-  complete
+  complete_cluster
 }
 
 # An API server with our own CA answers: did an earlier run initialize the cluster, without Pulumi recording it? Only an answer of the
 # API shows that there is no record: without one, this host may be a member.
-is_recorded() {
+cluster_is_recorded() {
   local id begin=$SECONDS error=$STATE/record-error
   until id=$(cluster_record clusterId 2>"$error"); do
     # Forbidden: kubeadm init was interrupted before it gave the administrator's group its rights.
@@ -62,7 +62,7 @@ kubeadm_has_run() {
 }
 
 # Nobody can have joined a cluster that has no record yet, so starting again loses nothing.
-initialize() {
+initialize_cluster() {
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   # kubeadm init only warns of an unknown key.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN" \
@@ -103,7 +103,7 @@ create_etcd_data() {
   : >"$COMPLETE_DATA"
 }
 
-complete() {
+complete_cluster() {
   local advice="check the load balancer's journal, and firewalls between them"
   run_logged systemctl start kubelet
   if [[ $BALANCER == existing ]]; then advice=$HAIRPIN; fi

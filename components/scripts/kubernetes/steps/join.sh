@@ -11,7 +11,7 @@ main() {
   else
     # kubeadm would wait without a message.
     reach_api 60 /readyz
-    join $SECONDS
+    join_cluster $SECONDS
   fi
   [[ $ETCD_TOPOLOGY == external || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
@@ -63,9 +63,9 @@ clear_interrupted_join() {
   if [[ $ROLE == control-plane ]]; then run_logged kube delete node "$HOST_NAME" --ignore-not-found; fi
 }
 
-# join BEGIN: retried for a minute when an API server that is not ready interrupts it, which alone can refuse kubeadm a connection. The Node
+# join_cluster BEGIN: retried for a minute when an API server that is not ready interrupts it, which alone can refuse kubeadm a connection. The Node
 # of a worker that was down may still count as Ready.
-join() {
+join_cluster() {
   local said
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
     "run \`pulumi up --replace '**Command::*-$HOST_NAME-*'\`, which runs all its steps again"
@@ -79,7 +79,7 @@ join() {
     note "kubeadm join has ended"
   elif ((SECONDS - $1 < 60)) && [[ $said =~ $UNREADY|refused|'"Ready" already exists' ]]; then
     sleep 1
-    join "$1"
+    join_cluster "$1"
   else
     trap - ERR
     printf '%s\n' "$said" >&2

@@ -3,14 +3,12 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 
+# kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
-# The order in which they end: an API server must not run without its etcd.
-STATIC_PODS=(kube-apiserver kube-controller-manager kube-scheduler)
-[[ $ETCD_TOPOLOGY == external ]] || STATIC_PODS+=(etcd)
 
 main() {
   local node version limit
-  if ! is_member; then
+  if ! has_joined; then
     note "not a member yet"
     return
   fi
@@ -28,7 +26,7 @@ main() {
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
   render_manifests
   update_kubeadm_rbac
-  add_certificate_names
+  add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
   # An upgrade renews all, as kubeadm's own does. The cluster's record does not have a new validity yet.
@@ -85,7 +83,7 @@ update_node_and_record() {
 }
 
 # A join that was interrupted after its last step counts.
-is_member() {
+has_joined() {
   is_set_up && { joined_before || is_complete_control_plane; }
 }
 
@@ -117,7 +115,7 @@ keep_initial_cluster() {
 update_static_pods() {
   local name changed=()
   RESTARTED=()
-  for name in "${STATIC_PODS[@]}"; do
+  for name in $(static_pods); do
     if has_changed "$name" || { [[ $name == kube-apiserver ]] && api_server_must_restart; }; then changed+=("$name"); fi
   done
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
@@ -141,21 +139,6 @@ update_static_pods() {
 has_changed() {
   ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" ||
     { grep -qF "$USED_FILES" "$RENDERED/$1.yaml" && files_changed; }
-}
-
-# replace_static_pods FOLDER NAME...: with the folder's files, each as a whole. Nothing ends before all replacements are on the disk. The
-# kubelet ignores a manifest whose name begins with a dot.
-replace_static_pods() {
-  local name
-  for name in "${@:2}"; do
-    run_logged install -m 0600 "$1/$name.yaml" "$MANIFESTS/.$name.new"
-    run_logged sync -d "$MANIFESTS/.$name.new"
-  done
-  # A load balancer would lead clients to an API server without its etcd for some seconds.
-  if [[ " $* " == *" etcd "* ]]; then end_containers kube-apiserver; fi
-  for name in "${@:2}"; do end_containers "$name"; done
-  install_files "$1/files"
-  for name in "${@:2}"; do run_logged mv -f "$MANIFESTS/.$name.new" "$MANIFESTS/$name.yaml"; done
 }
 
 # prepare_restart NAME...: the API and etcd must go on without this host.

@@ -30,7 +30,7 @@ return_to_former_manifests() {
 # its data.
 replace_with_former_manifests() {
   local name names=()
-  for name in "${STATIC_PODS[@]}"; do
+  for name in $(static_pods); do
     if [[ -f $FORMER_MANIFESTS/$name.yaml && ($name != etcd || $1 == etcd) ]]; then names+=("$name"); fi
   done
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
@@ -49,8 +49,8 @@ static_pods_work() {
 # failing_static_pod: the name of one that does not work. The others need etcd, and then the API server.
 failing_static_pod() {
   local name
-  for name in etcd "${STATIC_PODS[@]}"; do
-    [[ " ${STATIC_PODS[*]} " != *" $name "* ]] || works "$name" || {
+  for name in $(static_pods | sed -n '/^etcd$/p') $(static_pods); do
+    works "$name" || {
       printf '%s' "$name"
       return
     }

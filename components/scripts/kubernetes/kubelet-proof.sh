@@ -1,0 +1,26 @@
+# The proof that API servers reach kubelets, as `kubectl logs` and `kubectl exec` need it.
+
+# prove_kubelets NAMES: `kubectl logs` and `exec` go this way.
+prove_kubelets() {
+  local node
+  all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
+  node=${BEHIND%%$'\n'*}
+  cluster_fault "an API server does not reach the kubelet on ${BEHIND//$'\n'/ }: $(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400)" \
+    "journalctl -u kubelet on $node; control planes must reach its port 10250. With serverTLSBootstrap, its request must be approved: kubectl get csr"
+}
+
+kubelet_answers() {
+  proof_kube get --raw "/api/v1/nodes/$1/proxy/healthz"
+}
+
+# allow_node_proofs: a worker reads the logs of its test pod, which are empty, to prove that an API server reaches its kubelet.
+allow_node_proofs() {
+  local rules
+  rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" '"rbac.authorization.k8s.io" as $group | "kubeadm-ha:probe" as $name
+    | ({kind: "Role", rules: [{apiGroups: [""], resources: ["pods/log"], verbs: ["get"],
+        resourceNames: ([$pod] + [inputs | "\($pod)-\(.)"])}]},
+      {kind: "RoleBinding", roleRef: {apiGroup: $group, kind: "Role", name: $name},
+        subjects: [{apiGroup: $group, kind: "Group", name: "system:nodes"}]})
+    + {apiVersion: "\($group)/v1", metadata: {name: $name, namespace: "kube-system"}}')
+  apply_objects "$rules"
+}

@@ -1,0 +1,79 @@
+# The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
+
+# create_probe_service: another one for the pods of the cluster's DNS. Sets its name and address: those of the DNS itself, if that is the
+# user's own.
+create_probe_service() {
+  local dns created
+  PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS
+  dns=$(kube -n kube-system get service kube-dns --ignore-not-found -o json 2>"$ANSWER") || write_fault || return 1
+  [[ $(jq '.spec.selector | length' <<<"$dns") -gt 0 ]] || return 0
+  created=$(jq --arg app "$PROBE" '{apiVersion, kind, metadata: {generateName: "\($app)-", labels: {app: $app}},
+    spec: {selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]}}' <<<"$dns" |
+    kube -n kube-system create -o 'jsonpath={.metadata.name}.kube-system {.spec.clusterIP}' -f - 2>"$ANSWER") || write_fault || return 1
+  read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS <<<"$created"
+}
+
+# prove_pod_network NAMES: from the test pod on this node, or from the host if it has none.
+prove_pod_network() {
+  local pods pid node address
+  local hosts="check that the hosts reach each other as flannel needs it: vxlan by UDP 8472; host-gw in one layer-2 network that forwards\
+ pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off"
+  pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)")
+  IN_POD=()
+  [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
+  pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
+  all_pass "the pod network" answers_full_size "$pods" && return
+  read -r node address <<<"$BEHIND"
+  if pings "$address" 56 >>"$LOG" 2>&1; then
+    cluster_fault "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
+      "the network between the hosts has a smaller MTU than their interfaces: correct that, or set network.cni.mtu"
+  else
+    cluster_fault "the pod $address on $node cannot be reached from $HOST_NAME (ping)" "$hosts"
+  fi
+}
+
+# pod_process POD: a process of it on this host.
+pod_process() {
+  [[ -n $1 ]] || return 0
+  awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' \
+    <(echo && ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.name\"==$1" 2>>"$LOG") <(ctr -n k8s.io tasks ls 2>>"$LOG")
+}
+
+# answers_full_size NODE ADDRESS: a route may have a smaller MTU than its interface. The headers of IP and ICMP have 28 bytes.
+answers_full_size() {
+  local route mtu
+  route=$("${IN_POD[@]}" ip -json route get "$2") || return 1
+  mtu=$(jq -r '[.. | .mtu? | values][0] // empty' <<<"$route")
+  [[ -n $mtu ]] || mtu=$("${IN_POD[@]}" ip -json link show "$(jq -r '.[0].dev' <<<"$route")" | jq '[.[0].mtu, 65535] | min') || return 1
+  pings "$2" $((mtu - 28))
+}
+
+# pings ADDRESS BYTES: in one packet.
+pings() {
+  "${IN_POD[@]}" ping -n -q -c 1 -W 2 -M "do" -s "$2" "$1"
+}
+
+# The name of the new Service shows that the DNS still follows the API, and its address that Services do.
+prove_dns() {
+  local pods="kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
+  wait_until "$PATIENCE" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
+    cluster_fault "CoreDNS at $DNS_ADDRESS does not resolve kubernetes.default.svc.$DNS_DOMAIN" "$pods" || return 1
+  wait_until "$PATIENCE" "the name of a new Service" resolves "$PROBE_SERVICE" "$DNS_ADDRESS" ||
+    cluster_fault "CoreDNS does not learn of a new Service" "kubectl -n kube-system logs -l k8s-app=kube-dns" || return 1
+  wait_until "$PATIENCE" "a new Service" resolves "$PROBE_SERVICE" "$PROBE_SERVICE_ADDRESS" || services_fault "$HOST_NAME"
+}
+
+# resolves SERVICE SERVER: `host` also succeeds if the answer has no address.
+resolves() {
+  [[ $("${IN_POD[@]}" host -t A -W 2 "$1.svc.$DNS_DOMAIN." "$2") == *" has address "* ]]
+}
+
+prove_services() {
+  wait_until "$PATIENCE" "a new Service on every node" probes_are 'ready full' "$1" || services_fault "${BEHIND//$'\n'/ }"
+}
+
+# services_fault NAMES
+services_fault() {
+  cluster_fault "a new Service cannot be reached from $1" \
+    "see what kube-proxy logs there (kubectl -n kube-system get pods -l k8s-app=kube-proxy -o wide), and that the node reaches the nodes with CoreDNS"
+}
