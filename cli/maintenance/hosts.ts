@@ -1,5 +1,5 @@
 import type { StepParameters } from "../../components/steps/steps";
-import { hostLines } from "../../components/steps/hostLines";
+import { hostLines } from "../../components/steps/records";
 import type { HostSpec, Spec } from "../../config/schema/spec";
 import {
   etcdMembersOf,

@@ -6,7 +6,7 @@ import type { Host } from "../hosts/host";
 import { runStep } from "../engine/command";
 import { backupCalendar } from "./render/backup";
 import { restoreId } from "./restore";
-import { hostLines } from "../steps/hostLines";
+import { hostLines } from "../steps/records";
 
 /** A host with an etcd member, stacked or external. */
 export interface EtcdMember {

@@ -13,7 +13,7 @@ import { EtcdPki } from "./etcdPki";
 import { joinedAs, outputOf } from "../engine/printed";
 import { runStep, type StepInputs } from "../engine/command";
 import { etcdEnvironment, etcdUnit } from "./render/member";
-import { hostLines } from "../steps/hostLines";
+import { etcdMemberLines, hostLines, joinedEtcdLines } from "../steps/records";
 import type { EtcdMember } from "./etcdBackups";
 import { prepareRestore, restoreId } from "./restore";
 
@@ -97,12 +97,16 @@ export class EtcdCluster extends pulumi.ComponentResource {
       first.target,
       {
         CLUSTER_ID: this.args.pki.clusterId,
-        MEMBERS: pulumi.concat(
-          ...this.members.map(
-            ({ host: { name, address, mode }, joined }) =>
-              pulumi.interpolate`${name} ${address} ${joinedAs(joined)} ${mode}\n`,
-          ),
-        ),
+        MEMBERS: pulumi
+          .output(
+            this.members.map(({ host: { name, address, mode }, joined }) => ({
+              name,
+              address,
+              id: joinedAs(joined),
+              mode,
+            })),
+          )
+          .apply(joinedEtcdLines),
       },
       {
         parent: this,
@@ -203,7 +207,13 @@ export class EtcdCluster extends pulumi.ComponentResource {
   /** The members of the stack file, each with the identity of its machine. */
   private wanted(): pulumi.Output<string> {
     return this.args.hosts.results.apply((results) =>
-      this.hosts.map((host) => `${host.name} ${host.address} ${host.identity(results)}\n`).join(""),
+      etcdMemberLines(
+        this.hosts.map((host) => ({
+          name: host.name,
+          address: host.address,
+          identity: host.identity(results),
+        })),
+      ),
     );
   }
 

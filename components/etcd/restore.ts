@@ -6,7 +6,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { Spec } from "../../config/schema/spec";
 import { firstAvailable, type HostWithSecrets } from "../hosts/host";
 import { runStep } from "../engine/command";
-import { hostLines } from "../steps/hostLines";
+import { hostLines } from "../steps/records";
 
 /** A restore of etcd that the stack file asks for. */
 export interface Restore {

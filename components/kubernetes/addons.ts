@@ -2,12 +2,14 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
 import { firstAvailable } from "../hosts/host";
+import { otherNetworks } from "../network/footprints";
 import { podNetworkManifest } from "../network/podNetwork";
+import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 import { clusterProofParameters } from "./render/clusterProof";
 import { drainRbac } from "./render/drainRbac";
-import { initConfiguration } from "./render/kubeadm";
+import { initConfiguration, kubeProxyConfiguration } from "./render/kubeadm";
 
 /**
  * Registers what runs in the cluster itself: kube-proxy, CoreDNS and the pod network. They follow the members' check, which refuses
@@ -19,17 +21,21 @@ export function installAddons(
 ): remote.Command {
   const { name, spec, config } = cluster;
   const { host, joined } = firstAvailable(controlPlanes);
-  const { DNS_ADDRESS, DNS_DOMAIN } = clusterProofParameters(spec);
+  const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP } = clusterProofParameters(spec);
+  const manifest = podNetworkManifest(spec, config.cniManifest) ?? "";
   return runStep(
     `${name}-addons`,
     "addons",
     host.target,
     {
-      CNI_MANIFEST: podNetworkManifest(spec, config.cniManifest) ?? "",
+      CNI_MANIFEST: manifest,
+      OTHER_NETWORKS: otherNetworks(manifest),
       KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, host),
+      KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(cluster.kubeadm)),
       DRAIN_RBAC: drainRbac(),
       DNS_ADDRESS,
       DNS_DOMAIN,
+      POD_NETWORK_HELP,
     },
     {
       parent: cluster.beforeJoins,

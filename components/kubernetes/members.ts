@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { nodesOf } from "../../config/facts/topology";
 import { runStep } from "../engine/command";
 import type { Host, HostWithSecrets } from "../hosts/host";
+import { memberLines, nodeMetadataLines, schedulingLines } from "../steps/records";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 import { fixedSettings } from "./render/fixedSettings";
@@ -13,10 +14,14 @@ import { labelsOf, taintsOf } from "./render/nodeMetadata";
 /** The nodes of the stack file, each with the identity of its machine. */
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
   return hosts.results.apply((results) =>
-    hosts
-      .of(nodesOf(spec))
-      .map((host) => `${host.name} ${host.address} ${host.identity(results)} ${host.role}\n`)
-      .join(""),
+    memberLines(
+      hosts.of(nodesOf(spec)).map((host) => ({
+        name: host.name,
+        address: host.address,
+        identity: host.identity(results),
+        role: host.role,
+      })),
+    ),
   );
 }
 
@@ -99,15 +104,22 @@ export function reconcileMembers(
     {
       ETCD_TOPOLOGY: spec.etcd.topology,
       DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
-      NODES: pulumi.concat(
-        ...nodes.map(
-          ({ spec: node, uid }) =>
-            pulumi.interpolate`${node.name} ${uid} ${labelsOf(node)} ${taintsOf(node)}\n`,
-        ),
+      NODES: pulumi
+        .output(
+          nodes.map(({ spec: node, uid }) => ({
+            name: node.name,
+            uid,
+            labels: labelsOf(node),
+            taints: taintsOf(node),
+          })),
+        )
+        .apply(nodeMetadataLines),
+      CONTROL_PLANES: schedulingLines(
+        spec.controlPlanes.map((node) => ({
+          name: node.name,
+          scheduling: node.schedulable ? "schedulable" : "dedicated",
+        })),
       ),
-      CONTROL_PLANES: spec.controlPlanes
-        .map((node) => `${node.name} ${node.schedulable ? "schedulable" : "dedicated"}\n`)
-        .join(""),
     },
     {
       parent: cluster.afterJoins,

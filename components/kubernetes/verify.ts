@@ -8,6 +8,7 @@ import { runStep } from "../engine/command";
 import { outputOf } from "../engine/printed";
 import type { Host } from "../hosts/host";
 import { podNetworkManifest } from "../network/podNetwork";
+import { joinedNodeLines } from "../steps/records";
 import type { Cluster } from "./cluster";
 import { membershipOf, type Members } from "./members";
 import { clusterProofParameters } from "./render/clusterProof";
@@ -30,7 +31,8 @@ export function verifyCluster(
 ): remote.Command {
   const { name, spec } = cluster;
   const { first, nodes } = members;
-  const { ENDPOINT, DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK } = clusterProofParameters(spec);
+  const { ENDPOINT, DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK, POD_NETWORK_HELP } =
+    clusterProofParameters(spec);
   return runStep(
     `${name}-verify`,
     "verify",
@@ -41,12 +43,18 @@ export function verifyCluster(
       DNS_ADDRESS,
       DNS_DOMAIN,
       POD_NETWORK,
-      NODES: pulumi.concat(
-        ...nodes.map(
-          ({ host: { name: node, address, role, mode }, uid }) =>
-            pulumi.interpolate`${node} ${address} ${role} ${uid} ${mode}\n`,
-        ),
-      ),
+      POD_NETWORK_HELP,
+      NODES: pulumi
+        .output(
+          nodes.map(({ host: { name, address, role, mode }, uid }) => ({
+            name,
+            address,
+            role,
+            uid,
+            mode,
+          })),
+        )
+        .apply(joinedNodeLines),
       ETCD_MEMBERS: reconciled.etcd ? outputOf(reconciled.etcd) : "",
     },
     {

@@ -18,14 +18,14 @@ export interface EtcdSteps {
     ETCD_VERSION: string;
     /** A new version makes a snapshot. */
     KUBERNETES_VERSION: string;
-    /** `name address identity`, a line for each wanted member; the identity is `-` for a host in maintenance. */
+    /** The wanted members, by `etcdMemberLines`. */
     MEMBERS: string;
   };
   "join-etcd": EtcdMemberParameters;
   "reconcile-etcd-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;
-    /** `name address id mode`, a line for each wanted member; the mode is `normal` or `maintenance`. */
+    /** The wanted members, by `joinedEtcdLines`. */
     MEMBERS: string;
   };
 }
@@ -39,6 +39,6 @@ export interface EtcdMemberParameters {
   /** The member's settings: /etc/etcd/etcd.env. */
   ETCD_ENVIRONMENT: string;
   ETCD_UNIT: string;
-  /** `name address`, a line for each wanted member. */
+  /** The wanted members, by `hostLines`. */
   MEMBERS: string;
 }

@@ -50,17 +50,22 @@ export interface KubernetesSteps {
     HOST_NAME: string;
     /** Empty if the user installs a pod network. */
     CNI_MANIFEST: string;
+    /** See `otherNetworks`. */
+    OTHER_NETWORKS: string;
     /** kubeadm's complete configuration. */
     KUBEADM_CONFIG: string;
+    /** The part of it that is for kube-proxy. */
+    KUBE_PROXY_CONFIG: string;
     DRAIN_RBAC: string;
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
+    POD_NETWORK_HELP: string;
   };
   "check-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;
     SETTINGS: string;
-    /** `name address identity role`, a line for each wanted node; the identity is `-` for a host in maintenance. */
+    /** The wanted nodes, by `memberLines`. */
     MEMBERS: string;
     KUBERNETES_VERSION: string;
     /** kubeadm's ClusterConfiguration, as far as it names images. */
@@ -110,9 +115,9 @@ export interface KubernetesSteps {
   "reconcile-members": {
     HOST_NAME: string;
     ETCD_TOPOLOGY: EtcdTopology;
-    /** `name uid labels taints`, a line for each node; `-` for none. */
+    /** By `nodeMetadataLines`. */
     NODES: string;
-    /** `name schedulable|dedicated`, a line for each control plane. */
+    /** By `schedulingLines`. */
     CONTROL_PLANES: string;
     /** How long draining a node may take. */
     DRAIN_SECONDS: string;
@@ -124,7 +129,8 @@ export interface KubernetesSteps {
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
     POD_NETWORK: "verify" | "none";
-    /** `name address role uid mode`, a line for each node; the mode is `normal` or `maintenance`. */
+    POD_NETWORK_HELP: string;
+    /** By `joinedNodeLines`. */
     NODES: string;
     /** What `reconcile-etcd-members` printed; empty with stacked etcd. */
     ETCD_MEMBERS: string;

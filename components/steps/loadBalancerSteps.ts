@@ -1,6 +1,6 @@
 import type { HostSpec, ManagedLoadBalancerSpec } from "../../config/schema/spec";
 import { haproxyBackend } from "../loadBalancer/render/haproxy";
-import { hostLines } from "./hostLines";
+import { hostLines } from "./records";
 
 /** The load balancer in front of the API servers. */
 export interface LoadBalancerSteps {

@@ -13,7 +13,7 @@ export interface OperationSteps {
   backup: { HOST_NAME: string; ADDRESS: string };
   "check-backups": {
     HOST_NAME: string;
-    /** `name address`, a line for each host with an etcd member. */
+    /** The hosts with an etcd member, by `hostLines`. */
     MEMBERS: string;
     INTERVAL_HOURS: string;
   };
@@ -33,7 +33,7 @@ export interface OperationSteps {
   };
   "fetch-snapshot": {
     HOST_NAME: string;
-    /** `name address`, a line for each host with an etcd member. */
+    /** The hosts with an etcd member, by `hostLines`. */
     MEMBERS: string;
     FROM: string;
     /** Identifies the restore. */
@@ -42,12 +42,12 @@ export interface OperationSteps {
   };
   "stop-etcd": {
     HOST_NAME: string;
-    /** `name address`, a line for each host with an etcd member. */
+    /** The hosts with an etcd member, by `hostLines`. */
     MEMBERS: string;
     RESTORE: string;
   };
   "restore-etcd": EtcdMemberParameters & {
-    /** `name address identity`, a line for each wanted member. */
+    /** The wanted members, by `etcdMemberLines`. */
     MEMBERS: string;
     FROM: string;
     RESTORE: string;
@@ -85,6 +85,7 @@ export interface OperationSteps {
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
     POD_NETWORK: "verify" | "none";
+    POD_NETWORK_HELP: string;
     NODE_NAMES: string;
   };
   "begin-drill": {
@@ -122,7 +123,7 @@ interface MaintenanceParameters {
   HOST_NAME: string;
   ADDRESS: string;
   ROLE: Role;
-  /** `name address`, a line for each host with an etcd member; empty if this host has none. */
+  /** The hosts with an etcd member, by `hostLines`; empty if this host has none. */
   MEMBERS: string;
   /** Empty if the host is no load balancer, or if no other one can take the address over. */
   VIRTUAL_IP: string;

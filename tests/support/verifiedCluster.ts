@@ -64,6 +64,7 @@ export class VerifiedCluster extends Sandbox {
       DNS_ADDRESS: dns,
       DNS_DOMAIN: "cluster.local",
       POD_NETWORK: "verify",
+      POD_NETWORK_HELP: "check the pod network",
       NODES: this.nodes(),
       ETCD_MEMBERS: "",
       ...more,

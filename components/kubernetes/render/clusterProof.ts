@@ -14,6 +14,8 @@ export interface ClusterProofParameters {
   readonly DNS_DOMAIN: string;
   /** `none` if the stack file has no pod network: then pods are not started. */
   readonly POD_NETWORK: "verify" | "none";
+  /** What to check if pods do not reach each other. */
+  readonly POD_NETWORK_HELP: string;
   /** A line for each node that is not in maintenance. */
   readonly NODE_NAMES: string;
 }
@@ -21,11 +23,13 @@ export interface ClusterProofParameters {
 /** The parameters of the step `probe`, without the host's name. `verify` and `addons` take a part of them. */
 export function clusterProofParameters(spec: Spec): ClusterProofParameters {
   const { network } = spec;
+  const { isVerified, help } = podNetworkOf(spec);
   return {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
     DNS_DOMAIN: network.dnsDomain,
-    POD_NETWORK: podNetworkOf(spec).isVerified ? "verify" : "none",
+    POD_NETWORK: isVerified ? "verify" : "none",
+    POD_NETWORK_HELP: help,
     NODE_NAMES: nodesOf(spec)
       .filter((node) => !node.maintenance)
       .map(({ name }) => `${name}\n`)

@@ -22,15 +22,18 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
     },
     clusterConfiguration(cluster),
     kubeletConfiguration(cluster.fragments.kubelet),
-    merge(
-      {
-        apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
-        kind: "KubeProxyConfiguration",
-        ...(cluster.isMonitored && { metricsBindAddress: `0.0.0.0:${metricsPorts.kubeProxy}` }),
-      },
-      cluster.fragments.kubeProxy,
-    ),
+    kubeProxyConfiguration(cluster),
   ]);
+}
+
+/** kube-proxy's configuration. The cluster records a digest of its text, so another text installs kube-proxy again. */
+export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluster): Tree {
+  const generated = {
+    apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+    kind: "KubeProxyConfiguration",
+    ...(isMonitored && { metricsBindAddress: `0.0.0.0:${metricsPorts.kubeProxy}` }),
+  };
+  return merge(generated, fragments.kubeProxy);
 }
 
 /**

@@ -16,8 +16,6 @@ create_probe_service() {
 # prove_pod_network NAMES: from the test pod on this node, or from the host if it has none.
 prove_pod_network() {
   local pods pid node address
-  local hosts="check that the hosts reach each other as flannel needs it: vxlan by UDP 8472; host-gw in one layer-2 network that forwards\
- pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off"
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)")
   IN_POD=()
   [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
@@ -28,7 +26,7 @@ prove_pod_network() {
     cluster_fault "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
       "the network between the hosts has a smaller MTU than their interfaces: correct that, or set network.cni.mtu"
   else
-    cluster_fault "the pod $address on $node cannot be reached from $HOST_NAME (ping)" "$hosts"
+    cluster_fault "the pod $address on $node cannot be reached from $HOST_NAME (ping)" "$POD_NETWORK_HELP"
   fi
 }
 

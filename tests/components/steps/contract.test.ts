@@ -50,10 +50,13 @@ it("reads the types as they are, intersections too", () => {
   expect(typed.get("addons")).toEqual([
     "HOST_NAME",
     "CNI_MANIFEST",
+    "OTHER_NETWORKS",
     "KUBEADM_CONFIG",
+    "KUBE_PROXY_CONFIG",
     "DRAIN_RBAC",
     "DNS_ADDRESS",
     "DNS_DOMAIN",
+    "POD_NETWORK_HELP",
   ]);
   expect(typed.get("prepare-load-balancer")).toEqual(
     expect.arrayContaining(["APT_SOURCE", "PACKAGES"]),

@@ -1,5 +1,10 @@
 import { drainRbac } from "../../../components/kubernetes/render/drainRbac";
-import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
+import {
+  initConfiguration,
+  kubeProxyConfiguration,
+} from "../../../components/kubernetes/render/kubeadm";
+import { otherNetworks } from "../../../components/network/footprints";
+import { yamlDocument } from "../../../components/text/yaml";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 import { addressOf, RunningNode } from "../../support/runningNode";
 import { succeeded, type Outcome } from "../../support/sandbox";
@@ -26,6 +31,9 @@ function install(
   return host.step("addons", {
     HOST_NAME: "cp1",
     CNI_MANIFEST: manifest,
+    OTHER_NETWORKS: otherNetworks(manifest),
+    KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(settings)),
+    POD_NETWORK_HELP: "check the pod network",
     KUBEADM_CONFIG: initConfiguration(settings, { name: "cp1", address: addressOf("cp1") }),
     DRAIN_RBAC: drainRbac(),
     DNS_ADDRESS: "127.0.0.10",

@@ -13,6 +13,7 @@ const probe = (POD_NETWORK: "verify" | "none" = "verify"): Outcome =>
     DNS_ADDRESS: dns,
     DNS_DOMAIN: "cluster.local",
     POD_NETWORK,
+    POD_NETWORK_HELP: "check the pod network",
     NODE_NAMES: "cp1\ncp2\ncp3\nw1\n",
   });
 const dnsFailsFor = (pattern: string): void =>

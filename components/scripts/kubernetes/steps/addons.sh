@@ -1,12 +1,13 @@
 # After the control planes: what the cluster itself runs. The pod network, kube-proxy and CoreDNS get the version and the settings of the
 # stack file, and kubelets may drain and prove their own nodes.
-: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${DRAIN_RBAC:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
+: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${OTHER_NETWORKS?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
+: "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}"
 
 # While it is updated: kube-proxy's configuration before.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
-  refuse_flannel
+  refuse_other_networks
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_proofs
   update_kube_proxy
@@ -26,16 +27,16 @@ ignore_nodes_that_are_down() {
   done
 }
 
-# Two pod networks at once work on no node, and flannel leaves its interfaces and configuration on each. In a stack without a pod network,
-# a flannel that lacks our annotation is the user's.
-refuse_flannel() {
-  local flannel
-  [[ $CNI_MANIFEST != *kube-flannel* ]] || return 0
-  flannel=$(kube -n kube-flannel get daemonset kube-flannel-ds --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
-  [[ -n $flannel && (-n $CNI_MANIFEST || $flannel == *kubeadm-ha/configuration*) ]] || return 0
-  die "flannel is the cluster's pod network, and the stack file has another one, or none" \
-    "set network.cni back, or remove flannel first, which disconnects all pods: \`kubectl delete namespace kube-flannel\`,\
- delete /etc/cni/net.d/10-flannel.conflist on every node, reboot the nodes one after the other, then $RUN_AGAIN"
+# Two pod networks at once work on no node, and a former one leaves its interfaces and configuration on each. In a stack without a pod
+# network, one that lacks our annotation was installed by the user, and may stay.
+refuse_other_networks() {
+  local name namespace daemon removal found
+  while read -r name namespace daemon removal; do
+    found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
+    [[ -n $found && (-n $CNI_MANIFEST || $found == *kubeadm-ha/configuration*) ]] || continue
+    die "$name is the cluster's pod network, and the stack file has another one, or none" \
+      "set network.cni back, or remove $name first, which disconnects all pods: $removal, then $RUN_AGAIN"
+  done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
 }
 
 install_pod_network() {
@@ -49,8 +50,7 @@ update_kube_proxy() {
   local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
-  # The configuration's last document is that of kube-proxy.
-  wanted=$(sha256sum <<<"$(image kube-proxy)${KUBEADM_CONFIG##*$'\n---\n'}")
+  wanted=$(sha256sum <<<"$(image kube-proxy)$KUBE_PROXY_CONFIG")
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
   # After an interrupted run it is there already.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"

@@ -3,7 +3,7 @@
 # Nodes that are down or in maintenance are left out: if this run had to change one, it has failed before.
 # Prints a small JSON summary, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
-: "${POD_NETWORK:?}" "${ETCD_MEMBERS?}"
+: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}"
 
 main() {
   local names control_planes away
