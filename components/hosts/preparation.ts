@@ -124,7 +124,9 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
     IMAGES: podNetworkOf(spec).images.join("\n"),
     CONTAINERD_CONFIG: containerdConfig(spec.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
-  };
+    HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
+    HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
+  } as const;
 }
 
 function baseParameters({ host, role, config, clusterId }: HostArgs) {

@@ -3,6 +3,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
+import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
 import type { PrepareStep } from "./steps";
 
@@ -52,10 +53,7 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 
 /** The program of a preflight, which runs before anything is installed on a host. */
 export function preflightProgram(): string {
-  const shared = ["lib", "versions", "peers", "sftp", "preflight-warnings"].map(
-    (name) => `shared/${name}`,
-  );
-  return `${[...shared, "steps/preflight"].map(script).join("")}run_step preflight\n`;
+  return `${preflightText(script)}run_step preflight\n`;
 }
 
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */

@@ -65,6 +65,10 @@ export interface HostSteps {
     KUBEADM_CONFIG: string;
     /** The user's arguments of the kubelet, separated by spaces. */
     KUBELET_ARGUMENTS: string;
+    /** Whether the node runs a member of a stacked etcd. */
+    HAS_ETCD: "yes" | "no";
+    /** Whether the node is a load balancer, too. */
+    HAS_LOAD_BALANCER: "yes" | "no";
   };
   teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
   claim: { CLUSTER_ID: string };

@@ -18,24 +18,36 @@ const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
 const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // lib/
   lib: everyHost,
-  changes: everyHost,
+  commands: everyHost,
+  wait: everyHost,
+  lock: everyHost,
+  files: everyHost,
+  proxy: everyHost,
   ports: everyHost,
   versions: etcdMembers,
   records: etcdMembers,
   members: etcdMembers,
-  schedule: etcdMembers,
+  schedule: everyHost,
   certificates: [...nodes, "etcd"],
 
   // os/
   packages: everyHost,
+  debian: everyHost,
 
   // host/
+  "install-scripts": everyHost,
+  "hosts-file": everyHost,
   "prepare-base": everyHost,
+  "teardown-folders": everyHost,
   maintenance: everyHost,
   monitoring: everyHost,
   inotify: nodes,
   "containerd-drop-ins": nodes,
   containerd: nodes,
+  kernel: nodes,
+  "node-network": nodes,
+  "node-packages": nodes,
+  images: nodes,
 
   // load-balancer/
   "load-balancer": loadBalancers,

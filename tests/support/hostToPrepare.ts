@@ -30,6 +30,8 @@ const worker: StepParameters["prepare-node"] = {
   KUBEADM_IMAGES: "coredns|kube-proxy|pause",
   KUBEADM_CONFIG: imagesConfiguration("1.37.2", {}),
   KUBELET_ARGUMENTS: "",
+  HAS_ETCD: "no",
+  HAS_LOAD_BALANCER: "no",
 };
 
 const loadBalancer: StepParameters["prepare-load-balancer"] = {

@@ -9,7 +9,7 @@ OWN_METRICS=/run/kubeadm-ha-metrics
 
 # remove_monitoring: everything but the packages, which stay until the teardown.
 remove_monitoring() {
-  if declare -F unschedule >/dev/null; then unschedule write-metrics; fi
+  unschedule write-metrics
   if [[ -f $EXPORTER_UNIT_FILE ]]; then
     attempt systemctl disable --now "$EXPORTER"
     rm -f "$EXPORTER_UNIT_FILE"

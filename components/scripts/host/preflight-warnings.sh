@@ -72,7 +72,7 @@ warn_of_clock() {
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
   [[ -n $CONTAINERD_PACKAGE && -f $file && ! -f $MARKER ]] || return 0
-  [[ $(dpkg-query -W -f '${Conffiles}' "$CONTAINERD_PACKAGE" 2>&1) != *"$(md5sum <$file | cut -c 1-32)"* ]] || return 0
+  ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (docs/operations.md); the file is kept as $file.before-kubeadm-ha"

@@ -1,8 +1,7 @@
 # The kubelet's packages and its arguments.
 
 KUBELET_CONFIG_FILE=/var/lib/kubelet/config.yaml
-# The kubelet's unit reads the user's arguments from here, and kubeadm's from there.
-KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
+# The kubelet's unit reads kubeadm's arguments from here, and the user's from KUBELET_ARGUMENTS_FILE.
 KUBEADM_FLAGS_FILE=/var/lib/kubelet/kubeadm-flags.env
 
 # write_kubelet_arguments: leaves the file alone if it has none of ours and needs none.
@@ -16,14 +15,12 @@ KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS"
 
 # install_kubelet: from the packages that prepare-node has downloaded, with kubectl. It still runs with the old version.
 install_kubelet() {
-  [[ -n $(missing "kubelet=$KUBERNETES_VERSION-*" "kubectl=$KUBERNETES_VERSION-*") ]] || return 0
-  compgen -G "$KUBELET_PACKAGES/*.deb" >/dev/null ||
+  [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=$KUBERNETES_VERSION") ]] || return 0
+  has_downloads "$KUBELET_PACKAGES" ||
     die "the packages of the kubelet $KUBERNETES_VERSION are missing in $KUBELET_PACKAGES" \
       "run \`pulumi up --replace '**Command::*-$HOST_NAME-prepare'\`, which downloads them"
-  if dpkg_interrupted; then finish_packages; fi
-  run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages \
-    "$KUBELET_PACKAGES"/*.deb
-  run_logged retry_apt apt-mark hold kubelet kubectl
+  install_downloads "$KUBELET_PACKAGES"
+  hold_packages kubelet kubectl
 }
 
 # kubelet_version: the one that runs, without a leading v.

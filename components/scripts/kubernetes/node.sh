@@ -1,4 +1,4 @@
-# What the steps of every node share beside lib.sh and changes.sh: access to the API, kubeadm.
+# What the steps of every node share: access to the API, kubeadm.
 
 # The join credential; its path is also in kubeadm's configuration (components/kubernetes/render/kubeadm.ts).
 JOIN_CONF=$STATE/join.conf

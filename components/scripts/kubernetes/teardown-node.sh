@@ -35,7 +35,7 @@ clean_node() {
     attempt systemctl unmask swap.target
     attempt systemctl start swap.target
   fi
-  rm -f /etc/apt/keyrings/kubeadm-ha-docker.asc "$KUBELET_MOUNTS" "$FORMER_KUBELET_UNIT"
+  rm -f "$KUBELET_MOUNTS" "$FORMER_KUBELET_UNIT"
   rmdir "${KUBELET_MOUNTS%/*}" 2>/dev/null || true
   remove_containerd
 }

@@ -9,8 +9,7 @@ LOG_DIRECTORY=/var/log/kubeadm-ha
 LOG=/dev/null
 MARKER=$STATE/marker
 PKI=$STATE/pki
-# needrestart would restart the kubelet after each installation.
-export DEBIAN_FRONTEND=noninteractive LC_ALL=C NEEDRESTART_SUSPEND=1
+export LC_ALL=C
 
 # run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. Its standard input is
 # closed: it may contain the rest of this program.

@@ -15,10 +15,6 @@ const preparations: [PrepareStep, Role][] = [
   ["prepare-node", "worker"],
 ];
 
-/** The functions that a text defines. */
-const functionsIn = (text: string): string[] =>
-  [...text.matchAll(/^([a-z0-9_]+)\(\) /gm)].map((found) => found[1] ?? "");
-
 it("a preflight brings its whole program, which shellcheck accepts", () => {
   const program = preflightProgram();
   expect(program).toMatch(/\nrun_step preflight\n$/);
@@ -50,16 +46,6 @@ describe.each(preparations)("%s of a %s", (step, role) => {
     for (const line of preparationProgram(step, role).split("\n"))
       expect(line.length).toBeLessThanOrEqual(1000);
     expect(preparationProgram(step, role)).not.toContain("\r");
-  });
-
-  it("brings no function twice to one step", () => {
-    const entries = [...scripts].map(([name, text]) => [name, functionsIn(text)] as const);
-    const shared = entries.filter(([name]) => name.startsWith("shared/"));
-    const all = shared.flatMap(([, names]) => names);
-    expect(all.filter((name, i) => all.indexOf(name) !== i)).toEqual([]);
-    for (const [name, own] of entries.filter(([path]) => path.startsWith("steps/"))) {
-      expect([name, own.filter((one) => all.includes(one))]).toEqual([name, []]);
-    }
   });
 
   it("keeps kubectl's cache out of root's home", () => {

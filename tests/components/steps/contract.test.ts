@@ -14,7 +14,7 @@ const clusterProof = ["cluster-proof", "network-proof"];
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
-  "prepare-node": ["kubelet", "containerd"],
+  "prepare-node": ["kubelet", "containerd", "node-packages", "images"],
   join: ["join-control-plane"],
   "check-members": ["check-upgrade"],
   "update-control-plane": [
@@ -85,7 +85,8 @@ describe.each([...typed.keys()])("%s", (step) => {
   it("uses no parameter that it does not name, and names none that it does not use", () => {
     const common = [
       "lib",
-      "changes",
+      "proxy",
+      "debian",
       "packages",
       "node",
       "cluster",

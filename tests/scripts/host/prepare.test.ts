@@ -54,7 +54,7 @@ kernel.keys.root_maxbytes=25000000
 
   it("with stacked etcd closes a data disk to other users, and waits for it behind a link", () => {
     host.run(["bash", "-c", "mkdir -pm 755 /data/etcd && ln -s /data/etcd /var/lib/etcd"], "");
-    expect(host.prepare({ ROLE: "control-plane", KUBEADM_IMAGES: "etcd|pause" })).toEqual(
+    expect(host.prepare({ ROLE: "control-plane", HAS_ETCD: "yes" })).toEqual(
       succeeded,
     );
     expect(host.mode("/data/etcd")).toBe("700");
@@ -94,7 +94,7 @@ describe("a load balancer that is no longer to be on the control planes", () => 
 
   it("is refused, also after a first run that failed: nothing would remove it", () => {
     expect(host.prepare().stderr).toContain("onControlPlanes cannot change while the cluster");
-    expect(host.prepare({ PACKAGES: "conntrack haproxy" })).toEqual(succeeded);
+    expect(host.prepare({ HAS_LOAD_BALANCER: "yes" })).toEqual(succeeded);
   });
 });
 
@@ -104,6 +104,7 @@ describe("etcdctl", () => {
     HOST_NAME: "cp1",
     ROLE: "control-plane",
     KUBEADM_IMAGES: "etcd|kube-apiserver|pause",
+    HAS_ETCD: "yes",
   } as const;
 
   it("is installed on a control plane from kubeadm's etcd image", () => {

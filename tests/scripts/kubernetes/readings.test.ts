@@ -157,6 +157,7 @@ it("leases, the last starts of kubelets and their answers are read; no key is an
 
 it("a control plane writes metrics about these pods", () => {
   list("kube-proxy", pod("a", ownedBy("DaemonSet", "kube-proxy"), crashing));
+  machine.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp1\nrole=control-plane\n");
   expect(machine.step("write-metrics", host, "control-plane")).toEqual(succeeded);
   expect(
     machine.read("/run/kubeadm-ha-metrics/kubeadm-ha.prom")?.match(/^kubeadm_ha_pod.*/gm),

@@ -8,7 +8,7 @@ RELEASES=/opt/etcd
 main() {
   prepare_base
   # shellcheck disable=SC2086 # a list of names
-  packages_without_start "$SERVICES" $PACKAGES
+  install_without_start "$SERVICES" $PACKAGES
   system_user
   rm -rf "$RELEASES"/.new.*
   # A release's folder is renamed last: if it exists, it is complete.

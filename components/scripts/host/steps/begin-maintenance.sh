@@ -15,11 +15,8 @@ main() {
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then drain_this_node; fi
   if [[ -n $VIRTUAL_IP ]]; then release_virtual_ip; fi
-  # Without it, a new kernel may be unable to boot.
-  if dpkg_interrupted; then
-    finish_packages
-    reinstall_half_unpacked retry_apt host_apt install
-  fi
+  # A kernel whose installation is unfinished may be unable to boot.
+  finish_interrupted_updates
   if [[ $PACKAGES == yes ]]; then install_updates; fi
   if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; fi
 }
@@ -43,13 +40,6 @@ release_virtual_ip() {
   run_logged systemctl stop keepalived
   wait_until 20 "another load balancer to take over the virtual IP" tcp_open "$VIRTUAL_IP" "$PORT" ||
     die "no other load balancer takes over the virtual IP $VIRTUAL_IP" "journalctl -u keepalived on the others; then $RUN_AGAIN"
-}
-
-install_updates() {
-  # Each new kernel is another package: a small /boot would be full one day. apt keeps the running one and the newest.
-  attempt host_apt purge '?and(?garbage,?name(^linux-))'
-  run_or_die "the operating system's updates cannot be installed" "try \`apt-get upgrade\` on this host, then $RUN_AGAIN" \
-    retry_apt host_apt upgrade
 }
 
 reboot_host() {

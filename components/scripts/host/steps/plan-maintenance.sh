@@ -10,9 +10,8 @@ main() {
   local begun=false asked=false reboot=false updates=0
   [[ $REBOOT != ask ]] || : >"$REBOOT_ASKED"
   if [[ $PACKAGES == yes ]]; then
-    run_or_die "the package lists cannot be updated" "correct the package sources of this host (/etc/apt)" \
-      retry_apt host_apt update --error-on=any
-    updates=$({ host_apt upgrade --simulate 2>>"$LOG" | awk '$1 == "Inst"' && unfinished_packages; } | wc -l)
+    refresh_package_lists
+    updates=$(pending_updates | wc -l)
   fi
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
   # Reboots that were interrupted long ago are not continued: the next call is for other updates.

@@ -56,10 +56,7 @@ check_system() {
     . /etc/os-release 2>/dev/null || true
     printf '%s' "${ID:-an unknown system}${VERSION_ID:+ $VERSION_ID}"
   )
-  case $system in
-    "debian 12" | "debian 13" | "ubuntu 22.04" | "ubuntu 24.04" | "ubuntu 26.04") ;;
-    *) finding "runs $system; supported are Debian 12 and 13, Ubuntu 22.04, 24.04 and 26.04" ;;
-  esac
+  is_supported_system "$system" || finding "runs $system; supported are $(supported_systems)"
   architecture=$(uname -m)
   case $architecture in
     x86_64 | aarch64) ;;
@@ -211,7 +208,7 @@ check_kubelet() {
   fi
 }
 
-# The distribution's containerd and Docker's conflict: apt would remove one for the other, and Docker with it.
+# The distribution's containerd and Docker's conflict: the package manager would remove one for the other, and Docker with it.
 check_containerd() {
   local other
   case $CONTAINERD_PACKAGE in
@@ -219,6 +216,6 @@ check_containerd() {
     containerd.io) other=containerd ;;
     *) return 0 ;;
   esac
-  [[ $(dpkg-query -W -f '${db:Status-Status}' "$other" 2>/dev/null) != installed ]] ||
-    finding "has the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other, or remove it with Docker, if this host is not a node yet: apt-get purge $other"
+  ! is_installed "$other" ||
+    finding "has the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other, or remove it with Docker, if this host is not a node yet: $(removal_command "$other")"
 }

@@ -21,7 +21,8 @@ metrics() {
     newest=${newest%% *}
     gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"
   fi
-  if declare -F read_system_pods >/dev/null; then read_system_pods | pod_metrics; fi
+  # The role is not a parameter, because the timer may still have the parameters that an earlier release has stored.
+  if [[ $(owner) == *" control-plane" ]]; then read_system_pods | pod_metrics; fi
 }
 
 pod_metrics() {

@@ -4,5 +4,5 @@
 main() {
   prepare_base
   # shellcheck disable=SC2086 # a list of names
-  packages_without_start "$SERVICES" $PACKAGES
+  install_without_start "$SERVICES" $PACKAGES
 }

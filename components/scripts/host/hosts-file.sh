@@ -1,0 +1,18 @@
+# The stack's names in /etc/hosts.
+
+# write_hosts_entries TEXT: keeps the lines in one marked block. An empty text removes the block.
+write_hosts_entries() {
+  write_block /etc/hosts "$1"
+  # With this setting cloud-init writes /etc/hosts at each boot, from a template.
+  if grep -q manage_etc_hosts /etc/hosts; then write_block "$HOSTS_TEMPLATE" "$1"; fi
+}
+
+# write_block FILE TEXT: does nothing if the file does not exist.
+write_block() {
+  local text
+  [[ -f $1 ]] || return 0
+  text=$(sed '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/d' "$1")
+  [[ -z $2 ]] || text+=$'\n# begin kubeadm-ha\n'"${2%$'\n'}"$'\n# end kubeadm-ha'
+  # The file is written in place: in a container /etc/hosts is a mount point, which a rename cannot replace.
+  [[ $text == "$(cat "$1")" ]] || printf '%s\n' "$text" >"$1"
+}

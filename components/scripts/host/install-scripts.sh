@@ -1,0 +1,19 @@
+# Installing the scripts that a preparation has brought (launch/install.sh).
+
+# install_scripts: replaces the whole folder, so that an interruption leaves no mixture, and no file of an earlier release stays.
+install_scripts() {
+  local new=$SCRIPTS.new old=$SCRIPTS.old
+  rm -rf "$new" "$old"
+  mkdir -p "$LIBRARY"
+  cp -r "$NEW_SCRIPTS" "$new"
+  chmod 0755 "$new/run"
+  if diff -rq "$new" "$SCRIPTS" >>"$LOG" 2>&1; then
+    rm -rf "$new"
+    return
+  fi
+  sync -f "$new"
+  # The old scripts are moved away before they are deleted, because an interrupted deletion would leave some of them in use.
+  [[ ! -e $SCRIPTS ]] || mv -T "$SCRIPTS" "$old"
+  mv -T "$new" "$SCRIPTS"
+  rm -rf "$old"
+}

@@ -1,0 +1,43 @@
+# What Kubernetes needs of a node's kernel: modules, settings, and no swap.
+
+MODULES=(overlay br_netfilter)
+
+# A feature that is built into the kernel is as good as a loaded module.
+load_modules() {
+  write_if_changed /etc/modules-load.d/kubeadm-ha.conf 0644 "$(printf '%s\n' "${MODULES[@]}")"
+  local module
+  for module in "${MODULES[@]}"; do
+    feature_present "$module" || modprobe "$module" 2>>"$LOG" || feature_present "$module" ||
+      die "the kernel has no $module" "install the kernel's modules package"
+  done
+}
+
+feature_present() {
+  [[ -d /sys/module/$1 ]] && return
+  case $1 in
+    overlay) grep -qw overlay /proc/filesystems ;;
+    br_netfilter) [[ -e /proc/sys/net/bridge/bridge-nf-call-iptables ]] ;;
+  esac
+}
+
+# The kubelet sets the vm and kernel values itself, except with protectKernelDefaults: then it demands them at each boot.
+set_sysctls() {
+  local network=(net.bridge.bridge-nf-call-{iptables=1,ip6tables=1} net.ipv4.ip_forward=1)
+  write_if_changed "$SYSCTLS" 0644 "$(printf '%s\n' "${network[@]}" vm.{overcommit_memory=1,panic_on_oom=0} \
+    kernel.{panic=10,panic_on_oops=1} kernel.keys.root_{maxkeys=1000000,maxbytes=25000000})"
+  run_logged sysctl -w "${network[@]}"
+  # In a container, the others may be read-only.
+  attempt sysctl -p "$SYSCTLS"
+  attempt raise_inotify_limits
+}
+
+# turn_swap_off: also for later boots. Removing lines from /etc/fstab would not be enough, because systemd finds swap partitions by
+# itself. All swap is turned on by swap.target, so that is masked.
+turn_swap_off() {
+  if [[ $(systemctl is-enabled swap.target 2>>"$LOG") != masked ]]; then
+    # The teardown unmasks the target only if this file says that we have masked it.
+    write_if_changed "$STATE/swap-masked" 0600 yes
+    run_logged systemctl mask swap.target
+  fi
+  [[ $(wc -l </proc/swaps) -le 1 ]] || run_or_die "" "free some memory: the contents of the swap must fit into it" swapoff -a
+}

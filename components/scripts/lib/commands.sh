@@ -1,0 +1,46 @@
+# Running commands with their output in the step's log, and reporting their errors.
+
+# Most fixes end with these words. A step that Pulumi does not run sets them to its own command.
+RUN_AGAIN="run \`pulumi up\` again"
+ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in docs/etcd.md (delete what fills it,\
+ compact, defragment every member, disarm the alarm), then $RUN_AGAIN"
+
+# run_logged COMMAND...: if the command fails, the step ends with the errors in its output.
+run_logged() {
+  run_or_die "" "" "$@"
+}
+
+# attempt COMMAND...: if the command fails, the step continues.
+attempt() {
+  "$@" >>"$LOG" 2>&1 || note "\`${*:1:3}\` failed; continuing"
+}
+
+# run_or_die WHAT FIX COMMAND...: works like run_logged, with a message that explains the failure.
+run_or_die() {
+  local what=$1 advice=$2 lines said
+  shift 2
+  lines=$(wc -l <"$LOG")
+  if "$@" >>"$LOG" 2>&1; then return; fi
+  what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
+  said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
+  if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
+  die "$what:
+$said" "${advice:+$advice; }the whole output is in $LOG on the host"
+}
+
+# error_lines < OUTPUT: prints at most 15 lines. It prefers the last lines that are marked as errors, then the end of the output, then
+# the lines around the errors. It leaves out kubeadm's table of the system's features, and the package manager's noise.
+error_lines() {
+  sed -E 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$|^(OS|KERNEL_VERSION|(CGROUPS|CONFIG)_\w+): /d' | sed -E "/$PACKAGE_NOISE/d" |
+    awk -v package_error="^[ \t]*($PACKAGE_ERROR)" '
+    function take(i) { if (i in line && !(i in taken) && count++ < 15) taken[i] }
+    { line[NR] = $0 }
+    /^[ \t]*(\[(ERROR|ALERT)|[Ee]rror[: ]|[Ff]atal|panic:)/ || $0 ~ package_error { errors[++n] = NR }
+    END {
+      take(NR)
+      for (e = n; e; e--) take(errors[e])
+      for (i = 1; i < (n ? 3 : 15); i++) take(NR - i)
+      for (i = 1; i < 5; i++) for (e = n; e; e--) { take(errors[e] + i); take(errors[e] - i) }
+      for (i = 1; i <= NR; i++) if (i in taken) print line[i]
+    }'
+}

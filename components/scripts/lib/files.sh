@@ -1,0 +1,52 @@
+# Writing files so that an interruption leaves no half of one, and keeping the files that the host had before.
+
+# write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. Returns 1 if the file
+# already had this text. The command runs just before the old text is replaced.
+write_file() {
+  local path=$1 mode=$2 temporary
+  mkdir -p "${path%/*}"
+  # Callers test the return status, which disables `set -e` here: failures are handled explicitly.
+  if ! { temporary=$(mktemp "$path.XXXXXX") && cat >"$temporary" && chmod "$mode" "$temporary"; }; then
+    [[ -z $temporary ]] || rm -f "$temporary"
+    die "cannot write $path"
+  fi
+  if cmp -s "$temporary" "$path"; then
+    chmod "$mode" "$path"
+    rm -f "$temporary"
+    return 1
+  fi
+  if ! { sync -d "$temporary" && "${@:3}" && mv -f "$temporary" "$path"; }; then
+    rm -f "$temporary"
+    die "cannot write $path"
+  fi
+}
+
+# write_if_changed PATH MODE TEXT
+write_if_changed() {
+  write_file "$1" "$2" <<<"${3%$'\n'}" || true
+}
+
+# contains FILE TEXT: succeeds if the file has exactly this text.
+contains() {
+  cmp -s - "$1" <<<"${2%$'\n'}"
+}
+
+# is_ours FILE: succeeds if the file exists and kubeadm-ha has written it.
+is_ours() {
+  grep -qs 'Written by kubeadm-ha' "$1"
+}
+
+# keep_original FILE: keeps a copy of the host's own file for the teardown. An existing copy is never replaced.
+keep_original() {
+  if [[ ! -f $1 || -f $1.before-kubeadm-ha ]] || is_ours "$1"; then return; fi
+  cp -p "$1" "$1.before-kubeadm-ha"
+}
+
+# return_original FILE: puts the host's own file back, or deletes ours if the host had none.
+return_original() {
+  if [[ -f $1.before-kubeadm-ha ]]; then
+    mv -f "$1.before-kubeadm-ha" "$1"
+  elif is_ours "$1"; then
+    rm -f "$1"
+  fi
+}

@@ -1,0 +1,28 @@
+# The host's lock, which lets only one step at a time work on a host, even after a connection was lost.
+
+LOCK=/run/kubeadm-ha/lock
+
+# take_lock: waits for the lock, or with TAKE_OVER=yes ends the step that holds it. The step's log is opened only afterwards, because
+# an earlier run of the same step may still be writing to it.
+take_lock() {
+  install -d -m 0700 "$LOG_DIRECTORY" "${LOCK%/*}"
+  exec 9<>"$LOCK"
+  if [[ ${TAKE_OVER:-no} == yes ]]; then end_lock_holder; fi
+  flock -w 600 9 || die "another step has been running on this host for ten minutes" \
+    "wait until it ends (journalctl -t kubeadm-ha shows it), then $RUN_AGAIN"
+  printf '%s\n' "$$" >"$LOCK"
+  LOG=$LOG_DIRECTORY/$STEP.log
+  : >"$LOG"
+}
+
+# end_lock_holder: ends the step that holds the lock. Its children end with it, because `timeout`, which runs each step, leads a
+# process group of its own.
+end_lock_holder() {
+  local holder group
+  flock -n 9 && return
+  holder=$(<"$LOCK")
+  group=$(ps -o pgid= -p "${holder:-0}" | tr -d ' ') || return 0
+  note "ending the step of process $holder, which still runs"
+  kill -TERM -- "-$group" 2>>"$LOG" || return 0
+  wait_until 20 "the old step to end" flock -n 9 || kill -KILL -- "-$group" 2>>"$LOG" || true
+}

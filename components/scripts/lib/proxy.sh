@@ -1,0 +1,14 @@
+# The host's HTTP proxy, which only downloads may use.
+
+# Steps talk to the cluster, which an HTTP proxy cannot reach. On some systems sudo passes on the proxy of /etc/environment.
+unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
+
+# use_proxy: lets the package manager, curl and containerd use the proxy of /etc/environment, except for PROXY_EXCEPTIONS. The
+# variables are set in lowercase, because some programs know no others.
+use_proxy() {
+  local name value
+  while IFS='=' read -r name value; do
+    export "${name,,}=${value//[\"\']/}"
+  done < <(sed -nE 's/^(export +)?((https?|no)_proxy=)/\2/Ip' /etc/environment 2>/dev/null || true)
+  export no_proxy="${no_proxy:+$no_proxy,}$PROXY_EXCEPTIONS"
+}

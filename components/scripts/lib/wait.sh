@@ -1,0 +1,17 @@
+# Waiting with a time limit.
+
+# wait_until SECONDS WHAT COMMAND...: repeats the command until it succeeds, and fails when the time is up.
+wait_until() {
+  local limit=$1 what=$2 begin=$SECONDS
+  shift 2
+  until "$@" >>"$LOG" 2>&1; do
+    ((SECONDS - begin < limit)) || return 1
+    sleep 0.3
+  done
+  waited "$begin" "$what"
+}
+
+# waited BEGIN WHAT: notes in the log how long a wait took, if that was two seconds or more.
+waited() {
+  ((SECONDS - $1 < 2)) || note "waited $((SECONDS - $1)) s for $2"
+}
