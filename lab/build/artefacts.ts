@@ -10,7 +10,6 @@ import { baseImage, hostImage } from "./recipes/debian";
 import { images } from "./recipes/images";
 import { kubernetesPackages } from "./recipes/kubernetesPackages";
 import { objectStore } from "./recipes/objectStore";
-import { prebuiltKubernetes } from "./recipes/prebuiltKubernetes";
 import { mirrorServer, writer } from "./recipes/programs";
 import { releasePrograms } from "./recipes/releasePrograms";
 import { sites } from "./recipes/sites";
@@ -100,13 +99,6 @@ export async function ensureHostImages(
     images.set(system, await importImage("kha-host", entry, report));
   }
   return images;
-}
-
-/** kubeadm 1.30, which validates configuration files of API version v1beta3; downloaded at first use. @returns its path. */
-export async function ensureOldKubeadm(report: Progress): Promise<string> {
-  const recipe = prebuiltKubernetes("1.30.3");
-  const directories = await ensure([recipe], report);
-  return path.join(directories.get(recipe.name) ?? "", "bin/kubeadm");
 }
 
 /** The program that writes to the Kubernetes API at a steady rate; built at first use. @returns its path. */

@@ -3,33 +3,26 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { ensure } from "../../lab/build/recipe";
 import { etcd } from "../../lab/build/recipes/programs";
-import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
 import { versions } from "../../lab/build/versions";
-import { lines } from "../../lab/output";
+import { buildFirst } from "../support/builtPrograms";
 import { golden } from "../support/golden";
 import { Sandbox, type Outcome } from "../support/sandbox";
 
 const settings = golden("etcd", `member-${versions.etcd}.env`);
-let programs: string;
+const folderOf = buildFirst([etcd]);
 let keys: string;
 let machine: Sandbox;
 
-// An hour: a build with an empty cache depends on the machine.
-beforeAll(async () => {
-  const report = lines();
-  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
-  await requireGo();
-  programs = (await ensure([etcd], report)).get(etcd.name) ?? "";
+beforeAll(() => {
   keys = mkdtempSync(join(tmpdir(), "kubeadm-ha-etcd-keys-"));
   makeCertificates(keys);
-}, 3600 * 1000);
+});
 afterAll(() => rmSync(keys, { recursive: true, force: true }));
 
 beforeEach(() => {
   machine = new Sandbox();
-  machine.mount(programs, `/opt/etcd/v${versions.etcd}`);
+  machine.mount(folderOf(etcd), `/opt/etcd/v${versions.etcd}`);
   for (const file of readdirSync(keys)) {
     machine.write(`/etc/etcd/pki/${file}`, readFileSync(join(keys, file), "utf8"));
   }
@@ -52,12 +45,16 @@ function makeCertificates(folder: string): void {
   }
 }
 
-/** Starts etcd for three seconds. @param once settings for this start only. */
+/** Starts etcd until it serves or ends. @param once settings for this start only. */
 function start(environment: string, once = ""): Outcome {
   machine.write("/etc/etcd/etcd.env", environment);
   machine.write("/etcd-start.env", once);
-  const etcdItself = `exec timeout 3 /opt/etcd/v${versions.etcd}/etcd 2>&1`;
-  const script = `set -a; . /etc/etcd/etcd.env; . /etcd-start.env; ${etcdItself}`;
+  machine.write("/tmp/log", "");
+  const script = `set -a; . /etc/etcd/etcd.env; . /etcd-start.env
+    timeout 50 /opt/etcd/v${versions.etcd}/etcd &>/tmp/log &
+    while kill -0 $! && ! grep -q 'serving client traffic' /tmp/log; do /usr/bin/sleep 0.05; done
+    kill $!; wait $!; code=$?
+    cat /tmp/log; exit $code`;
   return machine.run(["bash", "-c", script], "");
 }
 

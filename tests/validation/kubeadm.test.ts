@@ -1,33 +1,17 @@
-import path from "node:path";
-
-import { ensureOldKubeadm } from "../../lab/build/artefacts";
-import { ensure } from "../../lab/build/recipe";
-import { kubernetes } from "../../lab/build/recipes/kubernetes";
-import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
-import { kubernetesReleases } from "../../lab/build/versions";
-import { lines } from "../../lab/output";
+import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { buildReleasesFirst } from "../support/builtPrograms";
 import { golden, goldenNames } from "../support/golden";
 import { Sandbox, type Outcome } from "../support/sandbox";
 
 const releases = kubernetesReleases.map(({ version }) => version);
 /** The version in the goldens of API version v1beta3. Any kubeadm of its minor version can judge them. */
 const oldRelease = "1.30.14";
-const folders = new Map<string, string>();
+const oldKubeadm = "1.30.3";
+const programsOf = buildReleasesFirst([
+  ...kubernetesReleases,
+  ...olderReleases.filter(({ version }) => version === oldKubeadm),
+]);
 let machine: Sandbox;
-
-// Hours: a build with an empty cache depends on the machine.
-const buildTime = 2 * 3600 * 1000;
-
-beforeAll(async () => {
-  const report = lines();
-  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
-  await requireGo();
-  const built = await ensure(releases.map(kubernetes), report);
-  for (const version of releases) {
-    folders.set(version, path.join(built.get(kubernetes(version).name) ?? "", "bin"));
-  }
-  folders.set(oldRelease, path.dirname(await ensureOldKubeadm(report)));
-}, buildTime);
 
 beforeEach(() => {
   machine = new Sandbox();
@@ -38,9 +22,7 @@ afterEach(() => machine.remove());
 
 /** Validates a configuration file with the real kubeadm of a version. */
 function validate(version: string, text: string): Outcome {
-  const folder = folders.get(version);
-  if (folder === undefined) throw new Error(`there is no kubeadm ${version}`);
-  machine.mount(folder, "/programs");
+  machine.mount(programsOf(version === oldRelease ? oldKubeadm : version), "/programs");
   machine.write("/kubeadm.yaml", text);
   const command = ["/programs/kubeadm", "config", "validate", "--config", "/kubeadm.yaml"];
   const outcome = machine.run(command, "");

@@ -1,15 +1,10 @@
-import path from "node:path";
-
 import { minor } from "semver";
 
 import { scriptsPath } from "../../components/steps/bundle";
 import { drainRbac } from "../../components/kubernetes/render/drainRbac";
 import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
-import { ensure } from "../../lab/build/recipe";
-import { releasePrograms } from "../../lab/build/recipes/releasePrograms";
-import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
 import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
-import { lines } from "../../lab/output";
+import { buildReleasesFirst } from "../support/builtPrograms";
 import { kubeadmCluster } from "../support/kubeadmCluster";
 import { RunningControlPlane } from "../support/runningControlPlane";
 import { addressOf } from "../support/runningNode";
@@ -17,21 +12,8 @@ import { Sandbox, succeeded } from "../support/sandbox";
 
 const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
 const versions = releases.map(({ version }) => version);
-const folders = new Map<string, string>();
+const programsOf = buildReleasesFirst(releases);
 let machine: Sandbox;
-
-// Hours: a build with an empty cache depends on the machine.
-const buildTime = 2 * 3600 * 1000;
-
-beforeAll(async () => {
-  const report = lines();
-  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
-  await requireGo();
-  const built = await ensure(releases.map(releasePrograms), report);
-  for (const release of releases) {
-    folders.set(release.version, path.join(built.get(releasePrograms(release).name) ?? "", "bin"));
-  }
-}, buildTime);
 
 beforeEach(() => (machine = new Sandbox()));
 afterEach(() => machine.remove());
@@ -43,7 +25,7 @@ function configuration(version: string): string {
 
 /** Runs bash text with the real kubeadm of a version, and with what the steps of control planes share. @returns its output. */
 function withKubeadm(version: string, text: string): string {
-  machine.mount(folders.get(version) ?? "", "/programs");
+  machine.mount(programsOf(version), "/programs");
   machine.write("/kubeadm.yaml", configuration(version));
   const { code, stdout, stderr } = machine.bash(`PATH=/programs:$PATH; ${text}`);
   expect(code === 0 ? "" : `${stdout}${stderr}failed`).toBe("");

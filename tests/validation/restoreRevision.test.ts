@@ -1,17 +1,12 @@
-import { ensure } from "../../lab/build/recipe";
 import { etcd } from "../../lab/build/recipes/programs";
-import { ensureSystemPackages, requireGo } from "../../lab/build/systemPackages";
-import { lines } from "../../lab/output";
+import { buildFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
 
 const machine = new Sandbox();
+const folderOf = buildFirst([etcd]);
 
-// An hour: a build with an empty cache depends on the machine.
-beforeAll(async () => {
-  const report = lines();
-  await ensureSystemPackages(report, ["gcc", "libc6-dev"]);
-  await requireGo();
-  machine.mount((await ensure([etcd], report)).get(etcd.name) ?? "", "/opt/etcd");
+beforeAll(() => {
+  machine.mount(folderOf(etcd), "/opt/etcd");
   machine.write("/var/lib/kubeadm-ha/backup.env", "SNAPSHOTS_KEPT=9\nSNAPSHOTS_MIB=99\n");
   // One certificate is the CA's, the server's and the client's.
   onHost(`ln -s /opt/etcd/* $LIBRARY/
@@ -19,7 +14,7 @@ beforeAll(async () => {
     openssl req -config /dev/null -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout client.key -out client.crt \\
       -subj /CN=etcd -addext subjectAltName=IP:127.0.0.1 2>>$LOG
     cp client.crt ca.crt; cp client.crt /etc/etcd/pki/server.crt; cp client.key /etc/etcd/pki/server.key`);
-}, 3600 * 1000);
+});
 afterAll(() => machine.remove());
 
 /** Runs bash text with the shared scripts. `start` starts etcd, which ends with the text. @returns its last line. */
