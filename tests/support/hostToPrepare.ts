@@ -99,7 +99,10 @@ export class HostToPrepare extends Sandbox {
         sed 's/^/ii |/; s/ [^ ]*$//' /tmp/installed
         cat /tmp/unfinished 2>/dev/null || true
       else
-        sed -n "s/^\${*: -1} /installed /p" /tmp/installed | grep .
+        while read -r name version; do
+          [[ $name != "\${*: -1}" ]] || { echo "installed $version"; exit; }
+        done </tmp/installed
+        exit 1
       fi`,
     );
     this.write("/tmp/installed", "");

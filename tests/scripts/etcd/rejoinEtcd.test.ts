@@ -82,8 +82,8 @@ describe("a member", () => {
     host.running(...names);
     host.etcd.holds("etcd2", "c1");
     host.join("etcd2");
-    // It was started long before anything that changes now.
-    host.write("/etcd/started", `${Math.floor(Date.now() / 1000) + 5}\n`);
+    // Its start is later than every file that a test writes, however slow the test is. `old` makes it earlier.
+    host.write("/etcd/started", `${Math.floor(Date.now() / 1000) + 3600}\n`);
     host.forget();
   });
   const old = (): void => host.write("/etcd/started", "1000000000\n");

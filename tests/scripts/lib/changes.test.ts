@@ -91,7 +91,7 @@ describe("wait_until", () => {
   it("fails after its time limit", () => {
     expect(
       machine.bash(`${begin}wait_until 60 something false || echo "no after $SECONDS"`).stdout,
-    ).toMatch(/^no after (6\d|7\d)\n$/);
+    ).toBe("no after 60\n");
   });
 });
 

@@ -24,7 +24,7 @@ broken() {
 }
 
 start() {
-  echo "$EPOCHSECONDS" >/etcd/started
+  echo "${EPOCHREALTIME%.*}" >/etcd/started
   ! broken || {
     rm -f "/etcd/up/$address"
     return 0
