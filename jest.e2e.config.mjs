@@ -7,7 +7,7 @@ export default {
   maxWorkers: 1,
   testSequencer: "<rootDir>/tests/e2e/support/suite/sequence.mjs",
   globalTeardown: "<rootDir>/tests/e2e/support/suite/removeHosts.ts",
-  setupFilesAfterEnv: ["<rootDir>/tests/e2e/support/suite/beginBefore.ts"],
+  reporters: ["default", "<rootDir>/tests/e2e/support/suite/markFailure.mjs"],
   // Scenarios have their own time limits; this one applies to everything else.
   testTimeout: 30 * 60 * 1000,
   verbose: true,

@@ -8,9 +8,9 @@ import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 /** The commands of docs/disaster-recovery.md, and the scenario that runs each of them. */
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^npm run backup -- (list )?--stack prod$/, "stacked/lostControlPlanes"],
-  [/^npm run backup -- rehearse --stack prod$/, "stacked/restore"],
-  [/^pulumi up$/, "stacked/restore"],
-  [/^pulumi stack import --file state.json$/, "stacked/oldState"],
+  [/^npm run backup -- rehearse --stack prod$/, "guards/secondRestore"],
+  [/^pulumi up$/, "faults/restore"],
+  [/^pulumi stack import --file state.json$/, "faults/oldState"],
   [/^pulumi config set --secret backupCredentials < backup.env$/, "stacked/lostControlPlanes"],
   [/^restic dump latest \/NAME-\S+ --path \/NAME-\S+ > \S+$/, "stacked/lostControlPlanes"],
 ];

@@ -3,8 +3,8 @@ import { describe, expect, test } from "@jest/globals";
 import {
   differences,
   iptablesEntries,
-  DifferenceCheck,
   nftEntries,
+  notAllowed,
   snapshotOf,
 } from "../e2e/support/hosts/hostDifferences";
 
@@ -121,25 +121,15 @@ describe("the check of differences", () => {
   const user = { line: /user haproxy appeared/, why: "the package's" };
 
   test("accepts what the list allows, on any host, if the complete line matches", () => {
-    const check = new DifferenceCheck([logs, user]);
     const others = [
       "lb user haproxy2 appeared",
       "lb file /var/log/apt/x appeared, with 1 below it",
     ];
     expect(
-      check.notAllowed([
-        "cp1 file /var/log/apt/history.log appeared",
-        "lb user haproxy appeared",
-        ...others,
-      ]),
+      notAllowed(
+        ["cp1 file /var/log/apt/history.log appeared", "lb user haproxy appeared", ...others],
+        [logs, user],
+      ),
     ).toEqual(others);
-    expect(check.unused()).toEqual([]);
-  });
-
-  test("reports the entries that were not used", () => {
-    const check = new DifferenceCheck([logs, user]);
-    expect(check.unused()).toHaveLength(2);
-    check.notAllowed(["lb user haproxy appeared"]);
-    expect(check.unused()).toEqual([logs.line.source]);
   });
 });

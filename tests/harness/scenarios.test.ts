@@ -4,11 +4,24 @@ import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
 
 import { hostEntry, moved, type Origin } from "../e2e/support/suite/stackFile";
-import { chosenScenarios, patternsOf, scenarios } from "../runner/scenarios";
+import { fitting, slowness, type Budget } from "../runner/budget";
+import {
+  chosenGroups,
+  patternsOf,
+  scenarios,
+  shardList,
+  shards,
+  type Group,
+  type Wanted,
+} from "../runner/scenarios";
 
 const folder = path.join(__dirname, "..", "e2e");
-const names = (wanted: { names?: string[]; part?: "ci" | "all" }): string[] =>
-  chosenScenarios({ names: [], part: "core", ...wanted }).map(({ scenario }) => scenario);
+const chosen = (wanted: Partial<Wanted>, turn = 0): readonly Group[] =>
+  chosenGroups({ names: [], part: "core", ...wanted }, turn);
+const groupsOf = (wanted: Partial<Wanted>, turn = 0): string[] =>
+  chosen(wanted, turn).map(({ name }) => name);
+const names = (wanted: Partial<Wanted>): string[] =>
+  chosen(wanted).flatMap((group) => group.scenarios.map(({ scenario }) => scenario));
 
 describe("the list of scenarios", () => {
   test("has every scenario once", () => {
@@ -18,42 +31,89 @@ describe("the list of scenarios", () => {
     expect(scenarios.map(({ scenario }) => scenario).sort()).toEqual(files.sort());
   });
 
-  test("keeps the scenarios of a stack together", () => {
-    const folders = scenarios.map(({ scenario }) => path.dirname(scenario));
-    const changes = folders.filter((name, i) => name !== folders[i - 1]);
-    expect(changes).toEqual([...new Set(folders)]);
-  });
-
-  test("without names selects the core; CI's scenarios, which include the core; or all", () => {
+  test("without names selects the journey, or all", () => {
+    expect(names({})).toEqual(["journey/stacked"]);
     expect(names({ part: "all" })).toHaveLength(scenarios.length);
-    const [core, ci] = [names({}), names({ part: "ci" })];
-    expect(core).toContain("external/create");
-    expect(core).not.toContain("external/faults");
-    expect(ci).toEqual(expect.arrayContaining([...core]));
-    expect(ci).not.toContain("matrix/combinations");
   });
 
-  test("describes those that are in no part", () => {
-    for (const { part, about } of scenarios) expect(part === undefined).toBe(about !== undefined);
+  test("gives CI the journeys, the guards, and each shard in turn", () => {
+    for (let turn = 0; turn <= shards.length; turn++) {
+      expect(groupsOf({ part: "ci" }, turn)).toEqual([
+        "journey",
+        "guards",
+        "externalJourney",
+        shards[turn % shards.length]?.name,
+      ]);
+    }
+    expect(groupsOf({ part: "ci", shard: "restore" }).at(-1)).toBe("restore");
+  });
+
+  test("selects a shard by the name or the number that the list shows", () => {
+    const number = /^ ?(\d+) {2}restore \(\d+ min\): /m.exec(shardList())?.[1] ?? "";
+    expect(groupsOf({ shard: number })).toEqual(["restore"]);
+    expect(groupsOf({ shard: "restore" })).toEqual(["restore"]);
+    expect(() => groupsOf({ shard: "0" })).toThrow("there is no shard 0");
   });
 
   test("selects a scenario by its name, with or without its folder, and all of a folder", () => {
-    expect(names({ names: ["noChange"] })).toEqual(["stacked/noChange"]);
-    expect(names({ names: ["external/create"] })).toEqual(["external/create"]);
-    expect(names({ names: ["create"] })).toHaveLength(3);
-    expect(names({ names: ["matrix"] })).toEqual([
-      "matrix/combinations",
-      "matrix/existingLoadBalancer",
-    ]);
+    expect(names({ names: ["lastRelease"] })).toEqual(["upgrade/lastRelease"]);
+    expect(names({ names: ["faults/restore"] })).toEqual(["faults/restore"]);
+    expect(names({ names: ["journey"] })).toEqual(["journey/stacked", "journey/external"]);
     expect(() => names({ names: ["nothing"] })).toThrow("there is no scenario nothing");
   });
 
   test("gives patterns that match one file each", () => {
-    const [pattern = ""] = patternsOf(
-      chosenScenarios({ names: ["stacked/requirements"], part: "core" }),
+    const [pattern = ""] = patternsOf([{ scenario: "guards/replace", minutes: 1 }]);
+    expect("/a/tests/e2e/guards/replace.e2e.ts").toMatch(new RegExp(pattern));
+    expect("/a/tests/e2e/guards/replace2.e2e.ts").not.toMatch(new RegExp(pattern));
+  });
+});
+
+describe("the choice of what fits into the time", () => {
+  const groups: Group[] = [
+    {
+      name: "a",
+      about: "",
+      scenarios: [
+        { scenario: "a1", minutes: 8 },
+        { scenario: "a2", minutes: 20 },
+        { scenario: "a3", minutes: 1 },
+      ],
+    },
+    { name: "b", about: "", scenarios: [{ scenario: "b1", minutes: 4, kubernetes: ["1.36.7"] }] },
+  ];
+  const within = (minutesLeft: number, more: Partial<Budget> = {}): string[] =>
+    fitting(groups, { minutesLeft, slowness: 1, buildMinutes: () => 0, ...more }).map(
+      ({ scenario }) => scenario,
     );
-    expect("/a/tests/e2e/stacked/requirements.e2e.ts").toMatch(new RegExp(pattern));
-    expect("/a/tests/e2e/stacked/requirements2.e2e.ts").not.toMatch(new RegExp(pattern));
+
+  test("is everything if there is enough, and keeps a margin", () => {
+    expect(within(46)).toEqual(["a1", "a2", "a3", "b1"]);
+    expect(within(34)).not.toContain("a2");
+    expect(within(8)).toEqual([]);
+  });
+
+  test("ends a group at its first scenario that does not fit, and tries the next group", () => {
+    expect(within(20)).toEqual(["a1", "b1"]);
+  });
+
+  test("counts a slow machine, and the builds that are missing", () => {
+    expect(within(46, { slowness: 2 })).toEqual(["a1", "b1"]);
+    expect(within(46, { buildMinutes: ({ length }) => length * 7 })).toEqual(["a1", "a2", "a3"]);
+  });
+
+  test("takes the machine's speed from the layers before, and never counts on a fast one", () => {
+    const after = (seconds: number): number =>
+      slowness(
+        new Map([
+          ["units", seconds],
+          ["scripts", seconds],
+          ["go", 9999],
+        ]),
+      );
+    expect(after(1)).toBe(1);
+    expect(after(4000)).toBeCloseTo(2 * after(2000));
+    expect(slowness(new Map())).toBe(1);
   });
 });
 

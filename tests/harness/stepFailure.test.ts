@@ -6,7 +6,6 @@ import { afterEach, describe, expect, test } from "@jest/globals";
 import { eventually } from "../e2e/support/eventually";
 import { changedBetween } from "../e2e/support/hosts/footprint";
 import { forwardTo, greeting, holdUnauthenticated } from "../e2e/support/faults/loopback";
-import { overlaps } from "../e2e/support/cluster/stepSpans";
 import { failureOf } from "../e2e/support/messages/stepFailure";
 
 describe("the failure of a step in Pulumi's output", () => {
@@ -35,14 +34,6 @@ describe("the failure of a step in Pulumi's output", () => {
   test.each(["w3", "w2", "p1"])("must name the host and have a fix: %s", (host) => {
     expect(() => failureOf(output, host)).toThrow(`no failure with a fix was reported for ${host}`);
   });
-});
-
-test("steps overlap if one begins before another has ended", () => {
-  const span = (host: string, begin: number, end: number) => ({ host, step: "join", begin, end });
-  expect(overlaps([span("a", 0, 10), span("b", 10, 20), span("c", 15, 16)])).toEqual([
-    "b join, c join",
-  ]);
-  expect(overlaps([span("a", 0, 10), span("b", 10, 20)])).toEqual([]);
 });
 
 test("changed is what is new, missing or different", () => {

@@ -2,13 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { ensureArtefacts } from "../../lab/build/artefacts";
-import { lines } from "../../lab/output";
 import { attached } from "../../lab/process";
-import { toolchainRecipes } from "../../lab/toolchain/environment";
 import { goTests } from "./go";
+import { prepareScenarios } from "./prepareScenarios";
 import { jestOutcome, type Outcome } from "./recap";
-import { chosenScenarios, patternsOf, scenarios, type Wanted } from "./scenarios";
+import { patternsOf, type Wanted } from "./scenarios";
 import { staticChecks } from "./staticChecks";
 
 /** A kind of test, with the program that runs it. */
@@ -18,8 +16,11 @@ export interface Layer {
   readonly slow?: true;
   /** It runs at the same time as the other such layers. So it prints nothing itself, and returns its output. */
   readonly concurrent?: true;
-  /** @param wanted which end-to-end scenarios to run. */
-  run(wanted: Wanted): Promise<Outcome>;
+  /**
+   * @param wanted which end-to-end scenarios to run.
+   * @param taken the seconds of the layers before, by name.
+   */
+  run(wanted: Wanted, taken: ReadonlyMap<string, number>): Promise<Outcome>;
 }
 
 const root = path.join(__dirname, "..", "..");
@@ -48,16 +49,8 @@ async function jest(args: readonly string[]): Promise<Outcome> {
   }
 }
 
-/** The scenarios on the lab's hosts. Prints which ones are left out. */
-async function testScenarios(wanted: Wanted): Promise<Outcome> {
-  const chosen = chosenScenarios(wanted);
-  const others = scenarios.filter((one) => !chosen.includes(one)).map(({ scenario }) => scenario);
-  if (wanted.names.length === 0 && others.length > 0) {
-    process.stdout.write(`not selected (npm run test:e2e:all runs them): ${others.join(", ")}\n`);
-  }
-  // First, because a scenario would exceed its time limit on a machine that has built nothing yet.
-  const report = lines((text) => process.stdout.write(text));
-  const kubernetes = chosen.flatMap((scenario) => scenario.kubernetes ?? []);
-  await ensureArtefacts(report, { further: toolchainRecipes(), kubernetes });
-  return jest(["--config", "jest.e2e.config.mjs", ...patternsOf(chosen)]);
+/** The scenarios on the lab's hosts. */
+async function testScenarios(wanted: Wanted, taken: ReadonlyMap<string, number>): Promise<Outcome> {
+  const { chosen, notRun } = await prepareScenarios(wanted, taken);
+  return { ...(await jest(["--config", "jest.e2e.config.mjs", ...patternsOf(chosen)])), notRun };
 }

@@ -5,51 +5,99 @@ import { Failure } from "../../lab/failure";
 
 /** One file of end-to-end scenarios. */
 export interface Scenario {
-  /** Folder and name, such as "stacked/create". */
+  /** Folder and name, such as "guards/replace". */
   readonly scenario: string;
-  /**
-   * The smallest selection that includes it. `core`, run by `npm test`: what every user does with a cluster, on both topologies:
-   * create it, change it, lose a control plane, destroy it. `ci`, run by CI as well: what would affect every user if a change broke
-   * it. All others run with `npm run test:e2e:all` only.
-   */
-  readonly part?: "core" | "ci";
-  /** What it tests; for scenarios without a part. */
-  readonly about?: string;
-  /** Older versions of Kubernetes that it installs, such as "1.36.7": the lab builds them before the first scenario. */
+  /** How long it is expected to take on two cores, after those before it in its group: the first one creates their cluster. */
+  readonly minutes: number;
+  /** Older versions of Kubernetes whose programs it needs, such as "1.36.7": the lab builds them before the first scenario. */
   readonly kubernetes?: readonly string[];
 }
 
-/** What is selected when no scenario is named. */
+/** Scenarios that run one after the other, and share clusters. */
+export interface Group {
+  readonly name: string;
+  /** The smallest selection that includes it: `npm test` runs `core`, and CI runs `ci` as well. A group without a part is a shard. */
+  readonly part?: "core" | "ci";
+  readonly about: string;
+  readonly scenarios: readonly Scenario[];
+}
+
+/** What is selected when no scenario and no shard is named. */
 export const parts = ["core", "ci", "all"] as const;
 
-/** All scenarios, in the order in which they run. */
-export const scenarios = JSON.parse(
+/** All groups, in the order in which they run: the most important first. */
+export const groups = JSON.parse(
   readFileSync(path.join(__dirname, "..", "e2e", "scenarios.json"), "utf8"),
-) as readonly Scenario[];
+) as readonly Group[];
+
+/** The groups of which CI runs one for each commit. Their numbers begin with 1. */
+export const shards = groups.filter(({ part }) => part === undefined);
+
+/** All scenarios, in the order in which they run. */
+export const scenarios = groups.flatMap((group) => group.scenarios);
 
 /** Which scenarios to run. */
 export interface Wanted {
-  /** Names of scenarios ("create"), with or without their folder, or of folders; empty for those of the part. */
+  /** Names of scenarios ("replace"), with or without their folder, or of folders; empty for those of the part. */
   readonly names: readonly string[];
   readonly part: (typeof parts)[number];
+  /** The name or number of a shard. Part `ci` runs it in place of the one whose turn it is; otherwise it runs alone. */
+  readonly shard?: string | undefined;
 }
 
-/** The selected scenarios. @throws Failure for an unknown name. */
-export function chosenScenarios({ names, part: wanted }: Wanted): readonly Scenario[] {
-  const isWanted = ({ part }: Scenario): boolean =>
-    wanted === "all" || part === "core" || part === wanted;
-  if (names.length === 0) return scenarios.filter(isWanted);
+/**
+ * The selected groups, each with its selected scenarios.
+ *
+ * @param turn a number that differs from commit to commit, which chooses CI's shard.
+ * @throws Failure for an unknown name.
+ */
+export function chosenGroups({ names, part, shard }: Wanted, turn: number): readonly Group[] {
+  if (names.length > 0) return namedScenarios(names);
+  if (part === "ci") {
+    const one = shardNamed(shard ?? String((turn % shards.length) + 1));
+    return groups.filter((group) => group.part !== undefined || group === one);
+  }
+  if (shard !== undefined) return [shardNamed(shard)];
+  return groups.filter((group) => part === "all" || group.part === "core");
+}
+
+function shardNamed(wanted: string): Group {
+  const found = shards.find(({ name }, i) => name === wanted || String(i + 1) === wanted);
+  if (found === undefined)
+    throw new Failure(`there is no shard ${wanted}; there are:\n${shardList()}`);
+  return found;
+}
+
+function namedScenarios(names: readonly string[]): readonly Group[] {
   for (const name of names) {
     if (!scenarios.some((one) => isNamed(one, name))) {
       const known = scenarios.map(({ scenario }) => scenario).join(", ");
       throw new Failure(`there is no scenario ${name}; there are ${known}`);
     }
   }
-  return scenarios.filter((one) => names.some((name) => isNamed(one, name)));
+  const isWanted = (one: Scenario): boolean => names.some((name) => isNamed(one, name));
+  return groups
+    .map((group) => ({ ...group, scenarios: group.scenarios.filter(isWanted) }))
+    .filter((group) => group.scenarios.length > 0);
 }
 
 function isNamed({ scenario }: Scenario, name: string): boolean {
   return scenario === name || scenario.endsWith(`/${name}`) || scenario.startsWith(`${name}/`);
+}
+
+/** The expected minutes of scenarios, in all. */
+export function minutesOf(some: readonly Scenario[]): number {
+  return some.reduce((sum, { minutes }) => sum + minutes, 0);
+}
+
+/** The shards as text: number, name, expected minutes, subject and scenarios. */
+export function shardList(): string {
+  return shards
+    .map(({ name, about, scenarios: own }, i) => {
+      const head = `${String(i + 1).padStart(2)}  ${name} (${Math.round(minutesOf(own))} min): ${about}`;
+      return `${head}\n    ${own.map(({ scenario }) => scenario).join(", ")}`;
+    })
+    .join("\n");
 }
 
 /** The regular expressions by which Jest finds the scenarios. */

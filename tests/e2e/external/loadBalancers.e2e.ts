@@ -1,6 +1,6 @@
-import { external, holder, holders, healthy } from "../support/suite/external";
-import type { Edit } from "../support/suite/stackFile";
 import { eventually } from "../support/eventually";
+import { external, healthy, holder, holders, virtualIp } from "../support/suite/external";
+import type { Edit } from "../support/suite/stackFile";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
 const useNginx: Edit = (stack) => {
@@ -13,11 +13,6 @@ const withoutSecond: Edit = (stack) => {
 };
 
 beforeAll(async () => {
-  await external.ensureCluster();
-  await healthy();
-});
-
-afterAll(async () => {
   await external.ensureCluster();
   await healthy();
 });
@@ -54,6 +49,18 @@ describe("load balancers, changed while a client writes", () => {
     await eventually(30, holder);
     const log = await external.outputOf(await holder(), "cat /var/log/nginx/kubernetes.log");
     for (const name of ["cp1", "cp2"]) expect(log).toContain(external.addressOf(name));
+  });
+
+  it("the API answers without the nginx that has the virtual IP", async () => {
+    const hit = await holder();
+    await external.outputOf(hit, "systemctl stop nginx");
+    try {
+      await eventually(20, () =>
+        external.outputOf("w1", `curl -ksfm 2 https://${virtualIp}:6443/readyz`),
+      );
+    } finally {
+      await external.outputOf(hit, "systemctl start nginx");
+    }
   });
 
   it("HAProxy replaces nginx", async () => {

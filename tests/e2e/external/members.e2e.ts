@@ -1,6 +1,7 @@
 import { memberNames, members } from "../support/cluster/etcd";
+import { killDuringUp } from "../support/faults/interruption";
+import { expectClean } from "../support/hosts/leftovers";
 import {
-  controlPlanes,
   etcdHosts,
   etcdHostsIn,
   expectEtcdServers,
@@ -9,7 +10,6 @@ import {
   healthy,
   withFiveMembers,
 } from "../support/suite/external";
-import { stepTimes } from "../support/cluster/journal";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
 beforeAll(async () => {
@@ -17,47 +17,35 @@ beforeAll(async () => {
   await healthy();
 });
 
-/** The control planes were updated one after the other: the second update began after the first had ended. */
-async function oneAfterTheOther(since: number): Promise<void> {
-  const times = await Promise.all(
-    controlPlanes.map((name) => stepTimes(external, name, "update-control-plane", since)),
-  );
-  const [first, second] = times.sort((a, b) => a.begin - b.begin);
-  expect(first?.end).toBeLessThanOrEqual(second?.begin ?? 0);
-}
-
-describe("etcd's members, added and removed while a client writes", () => {
-  it("three become five, and the API servers are updated one after the other", async () => {
+describe("etcd's members", () => {
+  it("three become five in a run that is killed when it updates the API servers", async () => {
     const before = await members(external, "etcd1");
     external.writeStackFile(withFiveMembers);
     await external.addHosts();
-    const begin = Date.now();
-    const run = await upWhileWriting(external, "etcd: 3 to 5 members");
+    await killDuringUp(external, {
+      on: "cp1",
+      line: "update-control-plane: begin",
+      resource: "cp1-update",
+    });
     const after = await members(external, "etcd1");
-    expect(after.map(({ name }) => name)).toEqual(fiveEtcdHosts);
-    for (const member of after) expect(member).toMatchObject({ started: true, learner: false });
+    expect(after).toMatchObject(
+      fiveEtcdHosts.map((name) => ({ name, started: true, learner: false })),
+    );
     // The old members have not changed.
     for (const member of before) expect(after).toContainEqual(member);
-    await expectEtcdServers(external, fiveEtcdHosts);
-    await oneAfterTheOther(begin);
-    expect(
-      run.changed.filter((line) => / (w1|cp1|cp2)-(join|prepare|certificates)$/.test(line)),
-    ).toEqual([]);
-    await healthy({ balancers: ["lb1", "lb2"], etcdHosts: fiveEtcdHosts });
   });
 
-  it("five become three again", async () => {
+  it("five become three again while a client writes, and the hosts of the others are cleaned", async () => {
+    const added = ["etcd4", "etcd5"];
+    await healthy();
     external.writeStackFile();
-    const begin = Date.now();
-    await upWhileWriting(external, "etcd: 5 to 3 members");
+    const run = await upWhileWriting(external, "etcd: 5 to 3 members");
+    expect(run.changed).toEqual(
+      expect.arrayContaining(added.map((name) => `deleted ${name}-teardown`)),
+    );
     expect(await memberNames(external, "etcd1")).toEqual(etcdHosts);
     await expectEtcdServers(external, etcdHosts);
-    await oneAfterTheOther(begin);
-    for (const host of ["etcd4", "etcd5"]) {
-      expect(
-        await external.outputOf(host, "find /var/lib/etcd -mindepth 1; ps -o pid= -C etcd || true"),
-      ).toBe("");
-    }
+    await expectClean(external, added);
     await external.removeSurplus();
     await healthy();
   });

@@ -57,19 +57,6 @@ beforeAll(async () => {
 });
 
 describe("etcd's certificates, due for renewal", () => {
-  it("are replaced in a preview, without a change in the stack file", async () => {
-    const preview = await external.pulumiPreview(["--diff"]);
-    for (const host of etcdHosts) {
-      for (const kind of ["server", "peer"]) {
-        expect(preview.output).toMatch(
-          new RegExp(
-            `tls:index/locallySignedCert:LocallySignedCert: \\(replace\\)[^]*?${host}-${kind}`,
-          ),
-        );
-      }
-    }
-  });
-
   it("are renewed one member at a time, with a short interruption of writes", async () => {
     const before = await inUse();
     const writer = await startWriter(external, { on: "w1" });

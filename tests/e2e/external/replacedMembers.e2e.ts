@@ -1,15 +1,6 @@
-import { clusterIds, memberNames, members } from "../support/cluster/etcd";
-import { killDuringUp } from "../support/faults/interruption";
+import { clusterIds, members } from "../support/cluster/etcd";
 import { wipe } from "../support/faults/machines";
-import { expectClean } from "../support/hosts/leftovers";
-import {
-  etcdHosts,
-  expectEtcdServers,
-  external,
-  fiveEtcdHosts,
-  healthy,
-  withFiveMembers,
-} from "../support/suite/external";
+import { etcdHosts, external, healthy } from "../support/suite/external";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
 beforeAll(async () => {
@@ -17,33 +8,10 @@ beforeAll(async () => {
   await healthy();
 });
 
-describe("members that joined in an interrupted run", () => {
-  it("are removed and their hosts cleaned when the stack file no longer has them", async () => {
-    const added = ["etcd4", "etcd5"];
-    external.writeStackFile(withFiveMembers);
-    await external.addHosts();
-    await killDuringUp(external, {
-      on: "cp1",
-      line: "update-control-plane: begin",
-      resource: "cp1-update",
-    });
-    expect(await memberNames(external, "etcd1")).toEqual(fiveEtcdHosts);
-    external.writeStackFile();
-    const run = await external.pulumiUp();
-    expect(run.changed).toEqual(
-      expect.arrayContaining(added.map((name) => `deleted ${name}-teardown`)),
-    );
-    expect(await memberNames(external, "etcd1")).toEqual(etcdHosts);
-    await expectEtcdServers(external, etcdHosts);
-    await expectClean(external, added);
-    await external.removeSurplus();
-    await healthy();
-  });
-});
-
 describe("an etcd host that was reinstalled under its old name", () => {
-  it.each(["etcd2", "etcd1"])("%s joins again, and the others do not change", async (name) => {
-    const other = "etcd3";
+  it("joins again, and the others do not change", async () => {
+    // The first host runs the steps for the whole etcd cluster.
+    const [name, other] = ["etcd1", "etcd3"];
     const before = await members(external, other);
     const [cluster] = await clusterIds(external, other);
     await wipe(external, name);

@@ -1,40 +1,31 @@
-import { memberNames } from "../support/cluster/etcd";
 import { nodes } from "../support/cluster/nodes";
 import { wipe } from "../support/faults/machines";
 import { createSnapshot, restoring } from "../support/restore/backup";
 import { objectStore, type ObjectStore } from "../support/restore/objectStore";
-import { deploy, expectAvailable, write, written } from "../support/restore/workload";
+import {
+  deploy,
+  expectAvailable,
+  forgetWritten,
+  write,
+  written,
+} from "../support/restore/workload";
 import { controlPlanes, etcdHosts, external, healthy, nodeNames } from "../support/suite/external";
 
 let store: ObjectStore;
 
 beforeAll(async () => {
-  await external.ensureCluster();
+  await external.ensureAnyCluster();
+  await forgetWritten(external);
+  await deploy(external, "old");
   store = await objectStore(external, "w1");
   await store.writeStackFile();
   await external.pulumiUp();
   await healthy();
 });
 
-describe("an external etcd", () => {
-  it("is restored on the same machines; API servers, controllers and kubelets follow", async () => {
-    await deploy(external, "old");
-    await write(external, "before");
-    await createSnapshot(external);
-    await write(external, "after");
-    const before = await nodes(external);
-    await store.writeStackFile(restoring({ reason: "a mistake", evenIfHealthy: true }));
-    const { seconds } = await external.pulumiUp();
-    console.log(`external etcd restored on the same machines: ${seconds.toFixed(1)} s`);
-    expect(await written(external)).toEqual(["before"]);
-    expect(await memberNames(external, "etcd1")).toEqual(etcdHosts);
-    for (const { name, uid } of (await nodes(external)).values()) {
-      expect([name, uid]).toEqual([name, before.get(name)?.uid]);
-    }
-    await deploy(external, "new");
-    await healthy();
-  });
+afterAll(() => external.removeHosts());
 
+describe("an external etcd", () => {
   it("keeps its data when all control planes are new machines", async () => {
     await write(external, "kept");
     await Promise.all(controlPlanes.map((name) => wipe(external, name)));
@@ -43,7 +34,7 @@ describe("an external etcd", () => {
     );
     const { seconds } = await external.pulumiUp();
     console.log(`external etcd with new control planes: ${seconds.toFixed(1)} s`);
-    expect(await written(external)).toEqual(["before", "kept"]);
+    expect(await written(external)).toEqual(["kept"]);
     expect([...(await nodes(external)).keys()].sort()).toEqual([...nodeNames].sort());
     await healthy();
   });
@@ -55,7 +46,7 @@ describe("an external etcd", () => {
     await store.writeStackFile(restoring({ reason: "everything but the worker lost" }));
     const { seconds } = await external.pulumiUp();
     console.log(`external etcd and control planes on new machines: ${seconds.toFixed(1)} s`);
-    expect(await written(external)).toEqual(["before", "kept"]);
+    expect(await written(external)).toEqual(["kept"]);
     expect([...(await nodes(external)).keys()].sort()).toEqual([...nodeNames].sort());
     await expectAvailable(external, "old");
     await deploy(external, "newest");

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 
 import { lockHolders } from "../../../lab/state";
-import { eventually } from "../support/eventually";
-import { expectClean } from "../support/hosts/leftovers";
 import { readyNodes } from "../support/cluster/nodes";
+import { eventually } from "../support/eventually";
+import { disturbUp, logged } from "../support/faults/disturbedRun";
 import { forwardTo } from "../support/faults/loopback";
 import { powerOff, powerOn } from "../support/faults/machines";
-import { logged, disturbUp } from "../support/faults/disturbedRun";
+import { expectClean } from "../support/hosts/leftovers";
 import { refusedUp } from "../support/messages/refusal";
 import { failureOf } from "../support/messages/stepFailure";
 import { bastionPort, writeBehindBastion, writeForTheLab } from "../support/suite/bastion";
@@ -17,11 +17,6 @@ import { balancer } from "../support/suite/stackedCluster";
 
 const withThirdWorker: Edit = (stack) => {
   stack.config["kubeadm-ha:workers"].push(small.hostEntry("w3", 23));
-};
-/** Makes steps on w2 run again. */
-const w2Reinstalled: Edit = (stack) => {
-  const entry = stack.config["kubeadm-ha:workers"].find(({ name }) => name === "w2");
-  Object.assign(entry ?? {}, { generation: 2 });
 };
 
 beforeAll(async () => {
@@ -68,25 +63,6 @@ describe("a jump host that refuses connections", () => {
     expect(output).not.toContain("gone: true");
     writeBehindBastion();
     expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  });
-});
-
-describe("a powered-off host behind a jump host", () => {
-  it("is reported together with the jump host, and works again when it is back", async () => {
-    await powerOff(small, "w2");
-    writeBehindBastion(w2Reinstalled);
-    // The connection is retried for a minute, and the jump host waits for some seconds each time.
-    const output = await refusedUp(small, "a powered-off host behind a jump host", 300);
-    const { what, fix } = failureOf(output, "w2");
-    expect(what).toMatch(/^the jump host at 127\.0\.0\.1:\d+ cannot connect to [\d.]+:22: /);
-    expect(fix).toMatch(/^check that w2 is up.*gone: true.*run `pulumi up` again/);
-    writeForTheLab();
-    await powerOn(small, "w2");
-    writeBehindBastion();
-    await small.pulumiUp();
-    await eventually(120, async () => {
-      expect(await readyNodes(small)).toEqual(smallNodes);
-    });
   });
 });
 

@@ -1,8 +1,8 @@
-import { eventually } from "../support/eventually";
 import { journal } from "../support/cluster/journal";
-import { powerOff, powerOn } from "../support/faults/machines";
 import { readyNodes } from "../support/cluster/nodes";
-import { oneControlPlane, small, smallNodes, smallWith } from "../support/suite/smallCluster";
+import { eventually } from "../support/eventually";
+import { disturbUp, logged, type DisturbedRun } from "../support/faults/disturbedRun";
+import { powerOff, powerOn } from "../support/faults/machines";
 import {
   cutSessionOfStep,
   limitStartups,
@@ -10,8 +10,9 @@ import {
   rejectedConnections,
   unlimitStartups,
 } from "../support/faults/sshServer";
-import { logged, disturbUp, type DisturbedRun } from "../support/faults/disturbedRun";
 import { failureOf } from "../support/messages/stepFailure";
+import { small, smallNodes } from "../support/suite/smallCluster";
+import type { Edit } from "../support/suite/stackFile";
 
 /** The product's messages about such connections. */
 const messages = {
@@ -25,13 +26,14 @@ const messages = {
 /** Seconds until a lost host is noticed: the kernel sends nine keepalives, one every 15 s. */
 const silence = 9 * 15 + 15;
 
-const further = (...names: ("w3" | "w4")[]) =>
-  smallWith((stack) => {
+const further =
+  (...names: ("w3" | "w4")[]): Edit =>
+  (stack) => {
     const entries = names.map((name) => small.hostEntry(name, name === "w3" ? 23 : 24));
     stack.config["kubeadm-ha:workers"].push(...entries);
-  });
+  };
 
-beforeAll(() => small.ensureCluster(oneControlPlane));
+beforeAll(() => small.ensureCluster());
 
 describe("a new worker that is powered off while packages are installed", () => {
   let run: DisturbedRun;
@@ -135,7 +137,7 @@ describe("a connection that is lost while its step runs", () => {
 
 describe("an SSH server that rejects connections (MaxStartups)", () => {
   beforeAll(async () => {
-    small.writeStackFile(oneControlPlane);
+    small.writeStackFile();
     await limitStartups(small, "cp1");
   });
   afterAll(() => unlimitStartups(small, "cp1"));

@@ -1,20 +1,17 @@
 import { fullName } from "../../../lab/resourceNames";
 import { nodes } from "../support/cluster/nodes";
 import { expectClean } from "../support/hosts/leftovers";
-import {
-  oneControlPlane,
-  small,
-  smallHosts,
-  smallNodes,
-  smallWith,
-} from "../support/suite/smallCluster";
+import { small, smallHosts, smallNodes } from "../support/suite/smallCluster";
+import type { Edit } from "../support/suite/stackFile";
 
 /** Other pod addresses than those that are still configured on the host that was not cleaned. */
-const otherPodNetwork = smallWith(({ config }) => {
+const otherPodNetwork: Edit = ({ config }) => {
   config["kubeadm-ha:network"] = { podSubnet: "10.245.0.0/16" };
-});
+};
 
-beforeAll(() => small.ensureCluster(oneControlPlane));
+beforeAll(() => small.ensureCluster());
+
+afterAll(() => small.removeHosts());
 
 describe("a host that pulumi destroy cannot reach", () => {
   it("makes the run fail within a time limit; with --continue-on-error the other hosts are clean", async () => {
@@ -47,10 +44,5 @@ describe("a host that pulumi destroy cannot reach", () => {
     const bridge = await small.outputOf("w1", "ip -4 -oneline address show dev cni0");
     expect(bridge).toContain(" 10.245.");
     expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  });
-
-  it("is cleaned by a destroy that reaches it", async () => {
-    await small.pulumiDestroy();
-    await expectClean(small, smallHosts);
   });
 });

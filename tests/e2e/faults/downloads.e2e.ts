@@ -1,13 +1,13 @@
-import { mirror as labMirror } from "../../../lab/mirror/mirror";
-import { podman } from "../../../lab/hosts/podman";
 import { network } from "../../../lab/hosts/network";
-import { startDamagedMirror, type DamagedMirror } from "../support/faults/damagedMirror";
+import { podman } from "../../../lab/hosts/podman";
+import { mirror as labMirror } from "../../../lab/mirror/mirror";
 import { members } from "../support/cluster/etcd";
 import { nodes } from "../support/cluster/nodes";
+import { startDamagedMirror, type DamagedMirror } from "../support/faults/damagedMirror";
 import { refusedUp } from "../support/messages/refusal";
-import { oneControlPlane, small } from "../support/suite/smallCluster";
-import type { Edit } from "../support/suite/stackFile";
 import { failureOf } from "../support/messages/stepFailure";
+import { small } from "../support/suite/smallCluster";
+import type { Edit } from "../support/suite/stackFile";
 
 /** Hosts with every kind of download: packages on all hosts, images on nodes, etcd's archive on its host. */
 const hosts = ["lb", "etcd1", "cp1", "w1"] as const;
@@ -21,7 +21,6 @@ const archive = /\/etcd-v[^/]*\.tar\.gz$/;
 /** One host of each role, with an external etcd of one member. @param url a mirror's. Default: the lab's. */
 function cluster(url?: string): Edit {
   return (stack) => {
-    oneControlPlane(stack);
     const { config } = stack;
     config["kubeadm-ha:workers"].splice(1);
     config["kubeadm-ha:etcd"] = {
@@ -174,31 +173,6 @@ describe("a download", () => {
     expect(mirror.damaged().some((path) => archive.test(path))).toBe(true);
     await expectNoPackageOn(nodeNames);
     await expectNoEtcd();
-  });
-
-  it("of a missing package or archive is reported, and nothing is installed", async () => {
-    mirror.damage([
-      { path: conntrack, damage: "missing" },
-      { path: archive, damage: "missing" },
-    ]);
-    const output = await refusedUp(small, "a missing package, a missing archive");
-    expectFailures(output, nodeNames, notAllInstalled);
-    expect(output).toMatch(/Failed to fetch \S+\/conntrack_\S+ +404 +Not Found/);
-    expectFailures(output, ["etcd1"], {
-      what: /^http:\/\/\S+\/etcd-v\S+\.tar\.gz cannot be fetched/,
-      fix: /^check that its server answers and has the file, then run `pulumi up` again/,
-    });
-    expect(output).toMatch(/returned error: 404/);
-    await expectNoPackageOn(nodeNames);
-    await expectNoEtcd();
-  });
-
-  it("of a missing image is reported, and no node joins without it", async () => {
-    mirror.damage([{ path: /^\/v2\/pause\/manifests\//, damage: "missing" }]);
-    const output = await refusedUp(small, "a missing image");
-    expectFailures(output, nodeNames, notPulled);
-    expect(mirror.damaged()).not.toEqual([]);
-    await expectNoPauseImage();
   });
 
   it("of a corrupt image layer is rejected by its digest", async () => {

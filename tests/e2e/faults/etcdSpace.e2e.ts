@@ -1,68 +1,61 @@
-import { rmSync } from "node:fs";
-
-import { etcdPki } from "../support/cluster/etcd";
-import { etcdHosts, etcdHostsIn, externalCluster } from "../support/suite/external";
+import { etcdctl, etcdPki } from "../support/cluster/etcd";
 import { stepTimes } from "../support/cluster/journal";
-import { etcdSpace, label, withLabel } from "../support/faults/etcdSpace";
-import type { Forwarder } from "../support/faults/loopback";
-import { openOtherPorts } from "../support/faults/otherPorts";
 import { nodes } from "../support/cluster/nodes";
 import { refusedUp } from "../support/messages/refusal";
-import type { Edit } from "../support/suite/stackFile";
-import { suite } from "../support/suite/suites";
-import { home } from "../support/runbooks/testRunbooks";
 import { failureOf } from "../support/messages/stepFailure";
+import { etcdHosts, external, healthy } from "../support/suite/external";
+import { changedSteps } from "../support/suite/pulumiRun";
+import type { Edit } from "../support/suite/stackFile";
 
-const faults = suite("externalFaults");
-const { healthy } = externalCluster(faults, "198.18.28.9");
+/** etcd's error for writes while it is out of space. */
+const full = "etcdserver: mvcc: database space exceeded";
 
-const space = etcdSpace(faults, {
-  on: "etcd1",
-  etcdctl: `/usr/local/bin/etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${etcdPki}/ca.crt --cert=${etcdPki}/client.crt --key=${etcdPki}/client.key`,
-});
+/** The keys that fill etcd: among those of Kubernetes, but where no API server watches. */
+const filling = "/registry/e2e-filling/";
 
-/** The smallest quota that the stack file accepts. */
-const smallQuota: Edit = (stack) => {
-  stack.config["kubeadm-ha:etcd"]["quotaMib"] = 256;
-};
-/** The same with a label, which must be written to etcd. */
-const smallWithLabel: Edit = (stack) => {
-  smallQuota(stack);
-  withLabel(stack);
-};
-/** Another SSH port for the host that runs the steps for the whole etcd cluster: they run again without a change. */
-const throughOtherPort: Edit = (stack) => {
-  smallQuota(stack);
-  for (const { name, ssh } of etcdHostsIn(stack)) {
-    ssh.port = forwarders.get(name)?.port ?? ssh.port;
-  }
-};
+const label = "example.com/written";
 
-let forwarders: ReadonlyMap<string, Forwarder> = new Map();
+/** @param labels those of the worker, which a run must write to etcd. */
+const withQuota =
+  (mib: number, labels?: object): Edit =>
+  ({ config }) => {
+    config["kubeadm-ha:etcd"]["quotaMib"] = mib;
+    if (labels !== undefined) Object.assign(config["kubeadm-ha:workers"][0] ?? {}, { labels });
+  };
+
+const member = (args: string): Promise<string> => etcdctl(external, "etcd1", args);
+
+/** Writes values of a megabyte until etcd has no space for the next one. */
+async function fill(): Promise<void> {
+  const put = `/usr/local/bin/etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${etcdPki}/ca.crt --cert=${etcdPki}/client.crt --key=${etcdPki}/client.key put`;
+  const script = `head -c 786000 /dev/urandom | base64 -w0 > /run/filling
+    for i in {1..400}; do timeout 60 ${put} ${filling}$i < /run/filling > /run/filled 2>&1 || break; done
+    cat /run/filled; rm /run/filling /run/filled`;
+  expect((await external.onHost("etcd1", script, { timeout: 600 })).stdout).toContain(full);
+}
+
+async function expectWritable(): Promise<void> {
+  await external.kubectl("create configmap with-room");
+  await external.kubectl("delete configmap with-room");
+}
+
+const expectRefused = (): Promise<void> =>
+  expect(external.kubectl("create configmap refused")).rejects.toThrow(full);
 
 beforeAll(async () => {
-  await faults.ensureCluster();
-  await healthy();
-});
-
-afterAll(async () => {
-  faults.writeStackFile(smallQuota);
-  await space.makeSpace();
-  await faults.ensureCluster();
-  await Promise.all([...forwarders.values()].map((forwarder) => forwarder.close()));
-  rmSync(home, { recursive: true, force: true });
+  await external.ensureCluster();
   await healthy();
 });
 
 describe("an etcd without space", () => {
   it("gets its quota from the stack file, and the members restart one after the other", async () => {
     const begin = Date.now();
-    faults.writeStackFile(smallQuota);
-    const run = await faults.pulumiUp();
-    console.log(`new quota for etcd: ${run.seconds.toFixed(1)} s`);
-    expect([...run.changed].sort()).toEqual(etcdHosts.map((name) => `updated ${name}-join`));
+    // The smallest quota that the stack file accepts.
+    external.writeStackFile(withQuota(256));
+    const run = await external.pulumiUp();
+    expect(changedSteps(run)).toEqual(etcdHosts.map((name) => `updated ${name}-join`));
     const times = await Promise.all(
-      etcdHosts.map((name) => stepTimes(faults, name, "join-etcd", begin)),
+      etcdHosts.map((name) => stepTimes(external, name, "join-etcd", begin)),
     );
     const inTurn = times.sort((a, b) => a.begin - b.begin);
     for (const [i, { begin: next }] of inTurn.entries()) {
@@ -72,64 +65,43 @@ describe("an etcd without space", () => {
   });
 
   it("raises an alarm and rejects writes, but not reads and deletions", async () => {
-    await space.expectFull(150);
+    await external.kubectl("create configmap before-the-alarm");
+    await fill();
+    expect(await member("alarm list")).toContain("alarm:NOSPACE");
+    await expectRefused();
+    expect(await external.kubectl("get configmaps -o name")).toContain("before-the-alarm");
+    await external.kubectl("delete configmap before-the-alarm");
   });
 
   it("makes a run that has to write fail, with a message that names the runbook", async () => {
-    faults.writeStackFile(smallWithLabel);
-    await space.expectRunRefused();
+    external.writeStackFile(withQuota(256, { [label]: "yes" }));
+    const output = await refusedUp(external, "a label, and no space in etcd");
+    expect(output).toContain(full);
+    const { step, fix } = failureOf(output, "cp1");
+    expect(step).toBe("reconcile-members");
+    expect(fix).toMatch(/alarm NOSPACE\): follow "No space left" in docs\/etcd\.md/);
   });
 
-  it("is reported by the step that verifies the members", async () => {
-    forwarders = await openOtherPorts(faults, ["etcd1"]);
-    faults.writeStackFile(throughOtherPort);
-    const output = await refusedUp(faults, "members verified without space in etcd");
-    const { step, what, fix } = failureOf(output, "etcd1");
-    expect(step).toBe("reconcile-etcd-members");
-    expect(what).toMatch(/^etcd refuses all writes: alarm NOSPACE on etcd\d/);
-    expect(fix).toMatch(/^etcd is out of space .*"No space left" in docs\/etcd\.md/);
-    expect(fix).toMatch(/delete .* compact, defragment every member, disarm the alarm/);
+  it("gets a higher quota during the alarm, and works again when that is disarmed", async () => {
+    external.writeStackFile(withQuota(1024));
+    await external.pulumiUp();
+    await expectRefused();
+    await member("alarm disarm");
+    await expectWritable();
   });
 
-  it("has space again after the runbook, and the next run continues", async () => {
-    faults.writeStackFile(smallQuota);
-    const seen = await space.expectFreed();
-    // The most frequent objects are listed last. After other scenarios a cluster may have more events.
-    const listed = seen
-      .trim()
-      .split("\n")
-      .filter((line) => !line.endsWith(" events"));
-    expect(listed.at(-1)).toMatch(/^ *\d+ e2e-filling$/);
-
-    faults.writeStackFile((stack) => {
-      smallWithLabel(stack);
-      throughOtherPort(stack);
-    });
-    const run = await faults.pulumiUp();
-    console.log(`up with space in etcd: ${run.seconds.toFixed(1)} s`);
-    expect(run.changed).toContain("updated etcd-reconcile-members");
-    expect((await nodes(faults)).get("w1")?.labels[label]).toBe("yes");
-    await space.expectWritable();
+  it("has its space back after a deletion, a compaction and a defragmentation, and the next run writes", async () => {
+    await member(`del --prefix ${filling}`);
+    const field = async (name: string): Promise<number> =>
+      Number(
+        new RegExp(`^"${name}" : (\\d+)`, "m").exec(await member("endpoint status -w fields"))?.[1],
+      );
+    await member(`compact --physical --command-timeout=30s ${await field("Revision")}`);
+    await member("defrag --cluster --command-timeout=30s");
+    expect(await field("DBSize")).toBeLessThan(128 * 1024 * 1024);
+    external.writeStackFile(withQuota(1024, { [label]: "yes" }));
+    await external.pulumiUp();
+    expect((await nodes(external)).get("w1")?.labels[label]).toBe("yes");
     await healthy();
-    expect((await faults.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  });
-
-  it("works again with a higher quota", async () => {
-    faults.writeStackFile(smallQuota);
-    await faults.pulumiUp();
-    await space.fill();
-    await space.expectRefused();
-    faults.writeStackFile((stack) => {
-      stack.config["kubeadm-ha:etcd"]["quotaMib"] = 1024;
-    });
-    const run = await faults.pulumiUp();
-    console.log(`higher quota for a full etcd: ${run.seconds.toFixed(1)} s`);
-    expect([...run.changed].sort()).toEqual(etcdHosts.map((name) => `updated ${name}-join`));
-    // The alarm remains until it is disarmed.
-    await space.expectRefused();
-    await space.etcdctl("alarm disarm");
-    await space.expectWritable();
-    await healthy();
-    expect((await faults.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
 });

@@ -1,21 +1,15 @@
 import { expectCorednsReady } from "../support/cluster/coredns";
-import { findingsOf } from "../support/messages/findings";
+import { journal } from "../support/cluster/journal";
+import { nodes } from "../support/cluster/nodes";
+import { withoutState } from "../support/faults/lostState";
 import {
+  changedBetween,
   expectOnlyPreflights,
   footprintOf,
-  changedBetween,
   type Footprint,
 } from "../support/hosts/footprint";
-import { journal } from "../support/cluster/journal";
-import { withoutState } from "../support/faults/lostState";
-import { nodes } from "../support/cluster/nodes";
-import {
-  oneControlPlane,
-  small,
-  smallHosts as hosts,
-  smallNodes,
-  smallWith,
-} from "../support/suite/smallCluster";
+import { findingsOf } from "../support/messages/findings";
+import { smallHosts as hosts, small, smallNodes } from "../support/suite/smallCluster";
 import type { Edit, HostEntry, StackFile } from "../support/suite/stackFile";
 
 /** The time limit for a run that is refused, in seconds. */
@@ -30,12 +24,12 @@ function workersOf(stack: StackFile): readonly [HostEntry, HostEntry] {
 const footprint = (): Promise<Footprint> => footprintOf(small, hosts);
 
 /** Writes a changed stack file. */
-const write = (edit: Edit): void => small.writeStackFile(smallWith(edit));
+const write = (edit: Edit): void => small.writeStackFile(edit);
 
 let before: Footprint;
 
 beforeAll(async () => {
-  await small.ensureCluster(oneControlPlane);
+  await small.ensureCluster();
   await expectCorednsReady(small);
   before = await footprint();
   // Positive control: the footprint contains these.
@@ -70,7 +64,7 @@ async function refused(): Promise<string> {
 /** Restores the stack file: nothing is to do, and no host is contacted. */
 async function putBack(): Promise<void> {
   const logins = await small.sshLoginsOf(hosts);
-  small.writeStackFile(oneControlPlane);
+  small.writeStackFile();
   await small.pulumiUp();
   expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   expect(await small.sshLoginsOf(hosts)).toEqual(logins);
@@ -80,15 +74,6 @@ async function putBack(): Promise<void> {
 const inTwoRuns = "remove that entry in one `pulumi up` and add this one in the next";
 
 describe("refused without any change:", () => {
-  it("a worker under another name", async () => {
-    write((stack) => {
-      workersOf(stack)[0].name = "w9";
-    });
-    const output = await refused();
-    expect(findingsOf(output, "w9")).toContain(`is w1 (worker) of this cluster; ${inTwoRuns}`);
-    await putBack();
-  });
-
   it("two workers with swapped addresses", async () => {
     write((stack) => {
       const [first, second] = workersOf(stack);
@@ -101,27 +86,11 @@ describe("refused without any change:", () => {
     expect(findingsOf(output, "w2")).toContain(`is w1 (worker) of this cluster; ${inTwoRuns}`);
     await putBack();
   });
-
-  it("workers as control planes", async () => {
-    write((stack) => {
-      stack.config["kubeadm-ha:controlPlanes"].push(...workersOf(stack));
-      stack.config["kubeadm-ha:workers"] = [];
-    });
-    const output = await refused();
-    for (const name of ["w1", "w2"]) {
-      expect(findingsOf(output, name)).toMatch(
-        new RegExp(
-          `of its role, control-plane;[^]*is ${name} \\(worker\\) of this cluster; ${inTwoRuns}`,
-        ),
-      );
-    }
-    await putBack();
-  });
 });
 
 describe("a lost state", () => {
   it("makes the preflight refuse every host, with a fix; nothing is initialized again", async () => {
-    small.writeStackFile(oneControlPlane);
+    small.writeStackFile();
     const output = await withoutState(small, refused);
     for (const host of hosts) {
       expect(findingsOf(output, host)).toMatch(

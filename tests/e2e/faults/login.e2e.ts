@@ -4,17 +4,13 @@ import { ensureKeyPair } from "../../../lab/hosts/ssh";
 import { readStack } from "../../../lab/stack";
 import { expectCorednsReady } from "../support/cluster/coredns";
 import { eventually } from "../support/eventually";
-import { commandsOf } from "../support/suite/exportedState";
-import { footprintOf, changedBetween, type Footprint } from "../support/hosts/footprint";
 import type { Forwarder } from "../support/faults/loopback";
 import { openOtherPorts } from "../support/faults/otherPorts";
-import {
-  entriesOf,
-  oneControlPlane,
-  small,
-  smallHosts,
-  smallWith,
-} from "../support/suite/smallCluster";
+import { changedBetween, footprintOf, type Footprint } from "../support/hosts/footprint";
+import { touchedHosts } from "../support/hosts/traces";
+import { commandsOf } from "../support/suite/exportedState";
+import { changedSteps } from "../support/suite/pulumiRun";
+import { entriesOf, small, smallHosts } from "../support/suite/smallCluster";
 import type { Edit } from "../support/suite/stackFile";
 
 /** Another login: the user and the file of the key. */
@@ -39,11 +35,11 @@ async function footprint(): Promise<Footprint> {
 
 /** Runs `pulumi up` with another login. Every Command must run, except the initialization, and nothing may change. */
 async function expectNoChange(what: string, edit: Edit): Promise<void> {
-  small.writeStackFile(smallWith(edit));
+  small.writeStackFile(edit);
   const run = await small.pulumiUp();
   console.log(`${what}: ${run.seconds.toFixed(1)} s`);
   const commands = (await commandsOf(small)).filter((name) => !/(^|-)init$/.test(name));
-  expect([...run.changed].sort()).toEqual(commands.map((name) => `updated ${name}`).sort());
+  expect(changedSteps(run)).toEqual(commands.map((name) => `updated ${name}`).sort());
   expect(changedBetween(before, await footprint())).toEqual([]);
 }
 
@@ -52,14 +48,16 @@ const withOtherLogin: Edit = (stack) => {
   for (const { name, ssh } of entriesOf(stack)) ssh.port = forwarders.get(name)?.port ?? ssh.port;
 };
 
+const withoutSecondWorker: Edit = ({ config }) => void config["kubeadm-ha:workers"].pop();
+
 beforeAll(async () => {
-  await small.ensureCluster(oneControlPlane);
+  await small.ensureCluster();
   await expectCorednsReady(small);
   before = await footprint();
 });
 
 afterAll(async () => {
-  await small.ensureCluster(oneControlPlane);
+  await small.ensureCluster(withoutSecondWorker);
   await Promise.all([...forwarders.values()].map((forwarder) => forwarder.close()));
   const away = `userdel --force --remove ${user}; rm -f /etc/sudoers.d/${user}`;
   await Promise.all(smallHosts.map((host) => small.onHost(host, away)));
@@ -95,8 +93,13 @@ describe("another login in the stack file", () => {
     await small.outputOf("cp1", `runuser -u ${user} -- kubectl get nodes`);
   });
 
-  it("the former login: all steps run again and change nothing", async () => {
-    await expectNoChange("the former login", () => undefined);
-    expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+  it("cleans a removed host that no longer accepts the login with which it was added", async () => {
+    await small.outputOf("w2", "rm ~admin/.ssh/authorized_keys");
+    small.writeStackFile((stack) => {
+      withOtherLogin(stack);
+      withoutSecondWorker(stack);
+    });
+    await small.pulumiUp();
+    expect(await touchedHosts(small, ["w1", "w2"])).toEqual(["w1"]);
   });
 });

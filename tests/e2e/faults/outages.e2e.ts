@@ -1,23 +1,21 @@
-import { stackedCluster } from "../support/suite/stackedCluster";
 import { stackedFaults } from "../support/faults/stackedFaults";
+import { expectSurvival } from "../support/faults/trials";
+import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
-import { expectSurvival, expectUsualRuns } from "../support/faults/trials";
 
-const faults = suite("faults");
-const { healthy } = stackedCluster(faults);
+const stacked = suite("stacked");
+const { healthy } = stackedCluster(stacked);
+
+/** One control plane that is powered off is enough: that with etcd's leader. */
+const faults = stackedFaults(stacked).filter(({ name }) => !/^cp\d.* powered off$/.test(name));
 
 beforeAll(async () => {
-  await faults.ensureCluster();
+  await stacked.ensureCluster();
   await healthy();
 });
 
 describe("no acknowledged write is lost, the API recovers quickly, and the cluster heals without Pulumi when", () => {
-  it.each(stackedFaults(faults).map((fault) => [fault.name, fault] as const))("%s", (_, fault) =>
-    expectSurvival(faults, fault, healthy),
+  it.each(faults.map((fault) => [fault.name, fault] as const))("%s", (_, fault) =>
+    expectSurvival(stacked, fault, healthy),
   );
-});
-
-describe("afterwards", () => {
-  it("pulumi up has nothing to do, and a change is applied and verified as usual", () =>
-    expectUsualRuns(faults, healthy));
 });

@@ -3,7 +3,7 @@ import { eventually } from "../support/eventually";
 import { expectSurvival } from "../support/faults/trials";
 import { suite } from "../support/suite/suites";
 
-const faults = suite("faults");
+const cluster = suite("special");
 const hosts = ["lb", "cp1", "cp2", "cp3"];
 
 /** A host's own address, which belongs to none of its network cards. */
@@ -11,25 +11,28 @@ const routed = (address: string): string => address.replace(/^198\.18\.\d+\./, "
 
 /** Gives a host its own address, and two routes to each of the others. The kernel leaves out those whose link is down. */
 async function configurePaths(name: string): Promise<void> {
-  const own = routed(faults.addressOf(name));
+  const own = routed(cluster.addressOf(name));
   const routes = hosts
     .filter((other) => other !== name)
-    .map((other) => faults.addressOf(other))
+    .map((other) => cluster.addressOf(other))
     .map(
       (address) =>
         `ip route add ${routed(address)} src ${own} nexthop via ${address} dev eth0 nexthop via ${outsideAddress(address)} dev eth1`,
     );
   const setting = "sysctl -qw net.ipv4.conf.all.ignore_routes_with_linkdown=1";
-  await faults.outputOf(name, [setting, `ip address add ${own}/32 dev lo`, ...routes].join(" && "));
+  await cluster.outputOf(
+    name,
+    [setting, `ip address add ${own}/32 dev lo`, ...routes].join(" && "),
+  );
 }
 
 beforeAll(async () => {
-  faults.writeMachines({ default: { secondCard: true } });
-  faults.writeStackFile(({ config }) => void (config["kubeadm-ha:workers"] = []));
-  await faults.freshHosts();
+  cluster.writeMachines({ default: { secondCard: true } });
+  cluster.writeStackFile(({ config }) => void (config["kubeadm-ha:workers"] = []));
+  await cluster.freshHosts();
   await connectSecondCards();
   await Promise.all(hosts.map(configurePaths));
-  faults.writeStackFile(({ config }) => {
+  cluster.writeStackFile(({ config }) => {
     config["kubeadm-ha:workers"] = [];
     // flannel does not send from such an address.
     config["kubeadm-ha:network"] = { cni: { plugin: "none" } };
@@ -40,25 +43,25 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await faults.removeHosts();
-  faults.writeMachines();
+  await cluster.removeHosts();
+  cluster.writeMachines();
 });
 
 it("a cluster uses the routed addresses of its hosts", async () => {
-  await faults.pulumiUp();
+  await cluster.pulumiUp();
   const address = '{.items[*].status.addresses[?(@.type=="InternalIP")].address}';
-  expect(await faults.kubectl(`get nodes -o 'jsonpath=${address}'`)).toBe(
+  expect(await cluster.kubectl(`get nodes -o 'jsonpath=${address}'`)).toBe(
     "10.77.0.11 10.77.0.12 10.77.0.13",
   );
 });
 
 it("one of two networks fails while a client writes", async () => {
   const ready = (): Promise<void> =>
-    eventually(60, async () => void (await faults.kubectl("get --raw /readyz")));
+    eventually(60, async () => void (await cluster.kubectl("get --raw /readyz")));
   const fault = {
     name: "one of two networks fails",
     inject: () => turnSecondNetwork("off"),
     repair: () => turnSecondNetwork("on"),
   };
-  await expectSurvival(faults, fault, ready, { writerOn: "cp3" });
+  await expectSurvival(cluster, fault, ready, { writerOn: "cp3" });
 });

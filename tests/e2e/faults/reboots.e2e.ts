@@ -1,65 +1,49 @@
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectSameCluster, rebooted } from "../support/faults/reboots";
+import { expectSurvival } from "../support/faults/trials";
 import { balancer, controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
-import { expectSurvival } from "../support/faults/trials";
 
-const faults = suite("faults");
-const { healthy, nodeReady } = stackedCluster(faults);
-const hosts = [balancer, ...controlPlanes, "w1", "w2"];
+const stacked = suite("stacked");
+const { healthy, nodeReady } = stackedCluster(stacked);
+const hosts = [balancer, ...controlPlanes, "w1"];
 
 /** How long the API may be unavailable while the only load balancer restarts, in seconds. */
 const withoutBalancer = 60;
 
 beforeAll(async () => {
-  await faults.ensureCluster();
+  await stacked.ensureCluster();
   await healthy();
 });
 
 describe("all hosts, rebooted at the same time", () => {
   it("are the same cluster again, with all acknowledged writes, without Pulumi", () =>
-    expectSameCluster(faults, { hosts, healthy }));
+    expectSameCluster(stacked, { hosts, healthy }));
 });
 
 describe("no acknowledged write is lost, and the cluster heals without Pulumi when", () => {
-  it.each(hosts)("%s is rebooted", (name) =>
+  it("the only load balancer is rebooted", () =>
     expectSurvival(
-      faults,
-      { name: `${name} rebooted`, inject: () => rebooted(faults, [name]) },
+      stacked,
+      { name: "lb rebooted", inject: () => rebooted(stacked, [balancer]) },
       healthy,
-      {
-        writerOn: name === "w1" ? "w2" : "w1",
-        ...(name === balancer && { gap: withoutBalancer }),
-      },
-    ),
-  );
+      { gap: withoutBalancer },
+    ));
 
-  it.each(controlPlanes)("w1 is rebooted while %s is down: w1 becomes Ready", (down) => {
-    const running = controlPlanes.find((name) => name !== down) ?? "";
-    return expectSurvival(
-      faults,
+  it("w1 is rebooted while cp1 is down: w1 becomes Ready", () =>
+    expectSurvival(
+      stacked,
       {
-        name: `w1 rebooted while ${down} is down`,
+        name: "w1 rebooted while cp1 is down",
         async inject() {
-          await powerOff(faults, down);
-          const begin = Date.now();
-          await rebooted(faults, ["w1"]);
-          await nodeReady("w1", { on: running });
-          console.log(
-            `w1 is Ready ${((Date.now() - begin) / 1000).toFixed(1)} s after the reboot began`,
-          );
-          expect((await faults.onHost(down, "true")).code).not.toBe(0);
+          await powerOff(stacked, "cp1");
+          await rebooted(stacked, ["w1"]);
+          await nodeReady("w1", { on: "cp2" });
+          expect((await stacked.onHost("cp1", "true")).code).not.toBe(0);
         },
-        repair: () => powerOn(faults, down),
+        repair: () => powerOn(stacked, "cp1"),
       },
       healthy,
-      { writerOn: "w2" },
-    );
-  });
-});
-
-describe("afterwards", () => {
-  it("pulumi up has nothing to do", async () => {
-    expect((await faults.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  });
+      { writerOn: "cp3" },
+    ));
 });

@@ -1,28 +1,43 @@
-import { failureOf } from "../support/messages/stepFailure";
-import { refusedUp } from "../support/messages/refusal";
+import { nodes } from "../support/cluster/nodes";
+import { killDuringUp } from "../support/faults/interruption";
 import { smallDisk } from "../support/faults/smallDisk";
+import { refusedUp } from "../support/messages/refusal";
+import { failureOf } from "../support/messages/stepFailure";
 import { createSnapshot, restoring } from "../support/restore/backup";
-import { write, written } from "../support/restore/workload";
+import {
+  deploy,
+  expectAvailable,
+  forgetWritten,
+  write,
+  written,
+} from "../support/restore/workload";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
-// A store that does not answer and a wrong password are in stacked/lostControlPlanes, a killed run in stacked/lostMajority.
-
-const faults = suite("faults");
-const { healthy } = stackedCluster(faults);
+const stacked = suite("stacked");
+const { healthy } = stackedCluster(stacked);
 
 /** The control plane that is restored first. */
 const host = "cp1";
 const data = "/var/lib/etcd";
 const state = "/var/lib/kubeadm-ha";
 const damaged = "20260101T000000Z-cp1-r1.db";
-const disk = smallDisk(faults, host);
+const disk = smallDisk(stacked, host);
 let snapshot: string;
+let before: unknown;
+
+/** The ids of the Nodes and of a Deployment's pods. */
+async function identities(): Promise<unknown> {
+  const pods = await stacked.kubectl(
+    "get pods -l app=running -o jsonpath='{.items[*].metadata.uid}'",
+  );
+  return [pods, ...[...(await nodes(stacked)).values()].map(({ uid }) => uid)];
+}
 
 /** Declares a restore. Its reason is the same for both snapshots, as when a user only changes `from`. */
 function restoreFrom(from: string): void {
   const reason = `back to ${snapshot}`;
-  faults.writeStackFile(restoring({ from, reason, evenIfHealthy: true }));
+  stacked.writeStackFile(restoring({ from, reason, evenIfHealthy: true }));
 }
 
 /**
@@ -30,22 +45,25 @@ function restoreFrom(from: string): void {
  * lost its etcd, before it starts etcd. It is killed: it may take minutes to end by itself.
  */
 async function withoutEtcd(change: () => Promise<void>): Promise<void> {
-  await faults.outputOf(
+  await stacked.outputOf(
     host,
     "systemctl stop kubelet; pkill -KILL -x kube-apiserver; pkill -x etcd; while pgrep -x 'etcd|kube-apiserver'; do sleep 0.2; done",
   );
   await change();
-  await faults.outputOf(host, "systemctl start kubelet");
+  await stacked.outputOf(host, "systemctl start kubelet");
 }
 
 beforeAll(async () => {
-  await faults.ensureCluster();
+  await stacked.ensureCluster();
   await healthy();
   // Another scenario may have left data there.
-  await faults.outputOf(host, `rm -rf ${state}/replaced-etcd-data`);
-  await write(faults, "before");
-  snapshot = await createSnapshot(faults);
-  await write(faults, "after");
+  await stacked.outputOf(host, `rm -rf ${state}/replaced-etcd-data`);
+  await forgetWritten(stacked);
+  await deploy(stacked, "running");
+  before = await identities();
+  await write(stacked, "before");
+  snapshot = await createSnapshot(stacked);
+  await write(stacked, "after");
   await withoutEtcd(() => disk.attach([data]));
   await healthy();
 });
@@ -56,30 +74,44 @@ afterAll(async () => {
 });
 
 describe("a restore", () => {
+  it("is refused while etcd works", async () => {
+    stacked.writeStackFile(restoring({ reason: "refused" }));
+    expect(await stacked.failingUp()).toContain("etcd works: a majority of its members is healthy");
+  });
+
   it("from a damaged snapshot is refused: the cluster works, and has all its data", async () => {
     const overwrite = `dd of=${damaged} bs=1 seek=$(($(stat -c %s ${damaged}) / 2)) conv=notrunc`;
-    await faults.outputOf(
+    await stacked.outputOf(
       host,
       `cd ${state}/snapshots && cp ${snapshot} ${damaged} && printf damaged | ${overwrite}`,
     );
     restoreFrom(damaged);
-    const output = await refusedUp(faults, "a damaged snapshot");
+    const output = await refusedUp(stacked, "a damaged snapshot");
     const { step, what, fix } = failureOf(output, host);
     expect([step, what]).toEqual([
       "fetch-snapshot",
       `the snapshot ${damaged} is damaged; nothing was changed`,
     ]);
     expect(fix).toMatch(/^choose another one for restore\.from/);
-    expect(await written(faults)).toEqual(["after", "before"]);
+    expect(await written(stacked)).toEqual(["after", "before"]);
     await healthy();
+  });
+
+  it("is interrupted by kill -9 while it stops etcd", async () => {
+    restoreFrom(snapshot);
+    await killDuringUp(stacked, {
+      on: "cp2",
+      line: "stop-etcd: stopping etcd",
+      resource: "cp2-stop-etcd",
+    });
   });
 
   it("fails if the disk becomes full: the message names the host and the disk", async () => {
     // Without these links, moving etcd's old data away would free enough space.
-    await faults.outputOf(host, `cp -al ${data}/member ${data}/others`);
+    await stacked.outputOf(host, `cp -al ${data}/member ${data}/others`);
     await disk.fillWhen("restore-control-plane: restoring etcd");
     restoreFrom(snapshot);
-    const output = await refusedUp(faults, "a disk that becomes full during a restore");
+    const output = await refusedUp(stacked, "a disk that becomes full during a restore");
     const { step, what, fix } = failureOf(output, host);
     expect([step, what]).toEqual(["restore-control-plane", "the snapshot cannot be restored:"]);
     expect(output).toMatch(/no space left on device: .*\/var\/lib\/etcd \(\d+ KiB free\)/);
@@ -87,15 +119,21 @@ describe("a restore", () => {
   });
 
   it("is completed by the next run when the disk has space again; the old data are kept", async () => {
-    await faults.outputOf(host, `rm -r ${data}/others`);
+    await stacked.outputOf(host, `rm -r ${data}/others`);
     await disk.makeRoom();
-    const { seconds } = await faults.pulumiUp();
+    const { seconds } = await stacked.pulumiUp();
     console.log(`restored after the disk was full: ${seconds.toFixed(1)} s`);
-    expect(await written(faults)).toEqual(["before"]);
-    expect(await faults.stackOutput("health")).toMatchObject({ nodes: 5, etcdMembers: 3 });
+    expect(await written(stacked)).toEqual(["before"]);
+    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     await healthy();
-    expect(await faults.outputOf(host, `ls ${data}`)).toBe("member");
-    const kept = await faults.outputOf(host, `ls ${state}/replaced-etcd-data/*/snap/db`);
+    expect(await stacked.outputOf(host, `ls ${data}`)).toBe("member");
+    const kept = await stacked.outputOf(host, `ls ${state}/replaced-etcd-data/*/snap/db`);
     expect(kept.split("\n")).toHaveLength(1);
+  });
+
+  it("has kept the Nodes and the running pods, and new pods start", async () => {
+    await expectAvailable(stacked, "running");
+    expect(await identities()).toEqual(before);
+    await deploy(stacked, "started");
   });
 });

@@ -1,60 +1,43 @@
-import { nodes } from "../support/cluster/nodes";
+import { readyNodes } from "../support/cluster/nodes";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
-import { killDuringUp } from "../support/faults/interruption";
-import { expectEndAfterCtrlC, moments, type Moment } from "../support/faults/moments";
+import { eventually } from "../support/eventually";
+import { ctrlCDuringUp, killDuringUp } from "../support/faults/interruption";
+import { moments } from "../support/faults/moments";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
-const faults = suite("faults");
-const { healthy } = stackedCluster(faults);
-const killed: readonly Moment[] = [
-  moments.packages("cp1"),
-  moments.init,
-  moments.checkMembers,
-  moments.controlPlaneJoins,
-  moments.labels,
-  moments.verification,
-];
-const interrupted: readonly Moment[] = [
-  moments.packages("w1"),
-  moments.init,
-  moments.controlPlaneJoins,
-];
+const stacked = suite("stacked");
 
-async function freshHosts(): Promise<void> {
-  faults.writeStackFile();
-  await faults.freshHosts();
-}
-
-async function convergesToOneCluster(): Promise<void> {
-  const run = await faults.pulumiUp();
-  console.log(`the last up: ${run.seconds.toFixed(1)} s`);
-  expect([...(await nodes(faults)).keys()].sort()).toEqual([...controlPlanes, "w1", "w2"]);
-  const members = await stackedMembers(faults, "cp1");
-  expect(members.map(({ name, learner }) => [name, learner]).sort()).toEqual(
-    controlPlanes.map((name) => [name, false]),
-  );
-  await healthy();
-  expect((await faults.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-}
-
-describe("kill -9 of Pulumi in several runs, each later in the creation", () => {
-  beforeAll(freshHosts);
-
-  it.each(killed)("while $when", (moment) => killDuringUp(faults, moment));
-
-  it("the next run completes one healthy cluster without manual work", () =>
-    convergesToOneCluster());
+beforeAll(async () => {
+  stacked.writeStackFile();
+  await stacked.freshHosts();
 });
 
-describe("Ctrl-C in several runs, each later in the creation", () => {
-  beforeAll(freshHosts);
+describe("a creation that is interrupted in several runs, each time later", () => {
+  // First, because the pending operations of a killed run stay in the state.
+  it("by Ctrl-C while packages are installed: running steps end, the run fails, and no lock remains", async () => {
+    expect(await ctrlCDuringUp(stacked, moments.packages("w1"))).toBeLessThan(300);
+  });
 
-  it.each(interrupted)(
-    "while $when: running steps end, the run fails, and no lock remains",
-    (moment) => expectEndAfterCtrlC(faults, moment),
+  it.each([moments.init, moments.controlPlaneJoins, moments.verification])(
+    "by kill -9 while $when",
+    (moment) => killDuringUp(stacked, moment),
   );
 
-  it("the next run completes one healthy cluster without manual work", () =>
-    convergesToOneCluster());
+  it("is completed by the next run without manual work", async () => {
+    const { output } = await stacked.pulumiUp();
+    // Pulumi reports the operations that the killed runs had started.
+    expect(output).toMatch(/pending operations/);
+    expect(await readyNodes(stacked)).toEqual([...controlPlanes, "w1"]);
+    expect(await stackedMembers(stacked, "cp1")).toMatchObject(
+      controlPlanes.map((name) => ({ name, learner: false })),
+    );
+    await stackedCluster(stacked).healthy();
+    // The pods of the interrupted verification are gone, too.
+    await eventually(30, async () => {
+      const daemons = await stacked.kubectl("-n kube-system get daemonsets -o name");
+      expect(daemons.split("\n")).toEqual(["daemonset.apps/kube-proxy"]);
+    });
+    expect((await stacked.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+  });
 });

@@ -5,27 +5,27 @@ import { Secrets } from "../support/secrets/secretScan";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
-const faults = suite("faults");
-const { healthy } = stackedCluster(faults);
+const stacked = suite("stacked");
+const { healthy } = stackedCluster(stacked);
 const controlPlanes = ["cp1", "cp2", "cp3"];
-const { learn, look, holders } = keySearch(faults, ["lb", ...controlPlanes, "w1", "w2"]);
+const { learn, look, holders } = keySearch(stacked, ["lb", ...controlPlanes, "w1"]);
 const secrets = new Secrets();
 const canary = "/tmp/canary";
 let finds: readonly Find[];
 
 beforeAll(async () => {
-  await faults.ensureCluster();
+  await stacked.ensureCluster();
   await healthy();
   await learn(secrets);
-  await plantFile(faults, "w2", canary, "644");
+  await plantFile(stacked, "w1", canary, "644");
   finds = await look(secrets);
 });
 
-afterAll(() => faults.outputOf("w2", `rm -f ${canary}`));
+afterAll(() => stacked.outputOf("w1", `rm -f ${canary}`));
 
 describe("on hosts with stacked etcd", () => {
   it("a canary is found", () => {
-    expect(places(findsOf(finds, ["the canary's key"]))).toContain(`w2 ${canary} 644 root`);
+    expect(places(findsOf(finds, ["the canary's key"]))).toContain(`w1 ${canary} 644 root`);
   });
 
   it("keys are only in the expected files, readable only by their owners", () => {

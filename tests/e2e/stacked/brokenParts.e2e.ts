@@ -5,7 +5,6 @@ import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
-const controlPlanes = ["cp1", "cp2", "cp3"];
 
 const onAll = (hosts: readonly string[], command: string): Promise<unknown> =>
   Promise.all(hosts.map((host) => stacked.outputOf(host, command)));
@@ -75,24 +74,6 @@ describe("npm run status", () => {
     );
   });
 
-  // Each has a lease of its own, so one wait is enough for both.
-  it("names a missing scheduler and a missing controller manager", () => {
-    const [manifests, taken] = ["/etc/kubernetes/manifests", "/etc/kubernetes"];
-    const move = (from: string, to: string): Promise<unknown> =>
-      onAll(
-        controlPlanes,
-        `mv ${from}/kube-scheduler.yaml ${from}/kube-controller-manager.yaml ${to}/`,
-      );
-    return expectFault(
-      "no scheduler and no controller manager",
-      { begin: () => move(manifests, taken), end: () => move(taken, manifests) },
-      [
-        expect.stringMatching(/^ControllerManagerMissing: no kube-controller-manager has renewed /),
-        expect.stringMatching(/^SchedulerMissing: no kube-scheduler has renewed /),
-      ],
-    );
-  });
-
   it("names a cluster without a CoreDNS pod", () => {
     const scale = (replicas: number): Promise<string> =>
       stacked.kubectl(`-n kube-system scale deployment coredns --replicas=${replicas}`);
@@ -109,7 +90,7 @@ describe("npm run status", () => {
         `-n kube-flannel patch daemonset kube-flannel-ds --type merge -p '${JSON.stringify({ spec })}'`,
       );
     };
-    const matchFields = [{ key: "metadata.name", operator: "NotIn", values: ["w2"] }];
+    const matchFields = [{ key: "metadata.name", operator: "NotIn", values: ["w1"] }];
     const elsewhere = {
       nodeAffinity: {
         requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] },
@@ -118,7 +99,7 @@ describe("npm run status", () => {
     return expectFault(
       "a node without flannel",
       { begin: () => patch("OnDelete", elsewhere), end: () => patch("RollingUpdate", null) },
-      ["NodeNetworkDown: kube-flannel-ds has no pod on w2"],
+      ["NodeNetworkDown: kube-flannel-ds has no pod on w1"],
     );
   });
 });

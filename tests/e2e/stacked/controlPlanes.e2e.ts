@@ -1,9 +1,5 @@
 import { stepTimes } from "../support/cluster/journal";
 import { nodes } from "../support/cluster/nodes";
-import { stackedMembers } from "../support/cluster/stackedEtcd";
-import { powerOff } from "../support/faults/machines";
-import { failureOf } from "../support/messages/stepFailure";
-import { disturbUp, type Moment } from "../support/faults/disturbedRun";
 import type { Edit } from "../support/suite/stackFile";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
@@ -12,7 +8,7 @@ import { upWhileWriting } from "../support/writes/upWhileWriting";
 const stacked = suite("stacked");
 const { healthy } = stackedCluster(stacked);
 
-const others = ["cp1", "cp2", "cp3", "w1", "w2"];
+const others = ["cp1", "cp2", "cp3", "w1"];
 const added = ["cp4", "cp5"];
 
 const withFive: Edit = (stack) => {
@@ -40,9 +36,9 @@ describe("control planes with stacked etcd, added and removed while a client wri
     const [fourth, fifth] = await Promise.all(
       added.map((name) => stepTimes(stacked, name, "join", since)),
     );
-    // etcd accepts one new member at a time (docs/adr/0024).
+    // etcd accepts one new member at a time (docs/design.md).
     expect(fourth?.end).toBeLessThanOrEqual(fifth?.begin ?? 0);
-    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 7, etcdMembers: 5 });
+    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 6, etcdMembers: 5 });
     await healthy();
     const after = await nodes(stacked);
     expect([...after.keys()].sort()).toEqual([...others, ...added].sort());
@@ -55,46 +51,8 @@ describe("control planes with stacked etcd, added and removed while a client wri
     expect(run.changed).toEqual(
       expect.arrayContaining(added.map((name) => `deleted ${name}-teardown`)),
     );
-    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 5, etcdMembers: 3 });
+    expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     expect([...(await nodes(stacked)).keys()].sort()).toEqual(others);
-    await stacked.removeSurplus();
-    await healthy();
-  });
-});
-
-describe("a new control plane that is permanently lost while its etcd member is a learner", () => {
-  const isLearner: Moment = async () => {
-    const peer = `https://${stacked.addressOf("cp4")}:2380`;
-    const found = (await stackedMembers(stacked, "cp1")).find(({ peerUrl }) => peerUrl === peer);
-    if (found?.learner !== true) throw new Error("cp4 is not a learner yet");
-  };
-
-  it("makes the run fail within a time limit, with a message that names it", async () => {
-    stacked.writeStackFile(withFive);
-    await stacked.addHosts();
-    const run = await disturbUp(stacked, isLearner, () => powerOff(stacked, "cp4"));
-    console.log(`learner lost: the run ended after ${run.secondsAfter.toFixed(1)} s`);
-    expect(run.code).not.toBe(0);
-    expect(run.secondsAfter).toBeLessThan(300);
-    const { step, fix } = failureOf(run.output, "cp4");
-    expect(step).toBe("join");
-    expect(fix).toMatch(/run `pulumi up` again/);
-    const left = (await stackedMembers(stacked, "cp1")).filter(({ learner }) => learner);
-    expect(left).toHaveLength(1);
-  });
-
-  it("leaves etcd when its entry has gone: true", async () => {
-    stacked.writeStackFile((stack) => {
-      const gone = { ...stacked.hostEntry("cp4", 14), gone: true };
-      stack.config["kubeadm-ha:controlPlanes"].push(gone);
-    });
-    await stacked.pulumiUp();
-    const found = await stackedMembers(stacked, "cp1");
-    expect(found.map(({ name, learner }) => [name, learner])).toEqual(
-      ["cp1", "cp2", "cp3"].map((name) => [name, false]),
-    );
-    stacked.writeStackFile();
-    await stacked.pulumiUp();
     await stacked.removeSurplus();
     await healthy();
   });

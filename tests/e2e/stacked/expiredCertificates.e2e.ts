@@ -46,9 +46,9 @@ it("a cluster that was off for months starts by itself, and lets a worker join a
       "! openssl x509 -noout -checkend 0 -in /etc/kubernetes/pki/apiserver.crt",
     ),
   );
-  await reboot(stacked, ["lb", ...controlPlanes, "w1", "w2"]);
+  await reboot(stacked, ["lb", ...controlPlanes, "w1"]);
   const begin = Date.now();
-  for (const name of [...controlPlanes, "w2"]) await nodeReady(name, { seconds: 300 });
+  for (const name of controlPlanes) await nodeReady(name, { seconds: 300 });
   console.log(`Ready after ${((Date.now() - begin) / 1000).toFixed(1)} s`);
   await eventually(120, async () => {
     const status = await stacked.kubectl("get node w1 --no-headers");

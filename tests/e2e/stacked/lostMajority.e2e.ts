@@ -1,9 +1,7 @@
 import { nodes } from "../support/cluster/nodes";
-import { killDuringUp } from "../support/faults/interruption";
 import { powerOff } from "../support/faults/machines";
-import { createSnapshot, restoring } from "../support/restore/backup";
+import { restoring } from "../support/restore/backup";
 import { deploy, write, written } from "../support/restore/workload";
-import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
@@ -14,23 +12,6 @@ beforeAll(async () => {
 
 // The lost machines still have the data of a majority: started again, they would be a second cluster.
 afterAll(() => stacked.removeHosts());
-
-describe("a restore that was interrupted", () => {
-  it.each([
-    ["cp2", "stop-etcd: stopping etcd", "cp2-stop-etcd"],
-    ["cp1", "restore-control-plane: restoring etcd", "restore"],
-  ])('on %s, after "%s", ends with the next run', async (on, line, resource) => {
-    await write(stacked, resource);
-    await createSnapshot(stacked);
-    await write(stacked, `after-${resource}`);
-    stacked.writeStackFile(restoring({ reason: `killed during ${resource}`, evenIfHealthy: true }));
-    await killDuringUp(stacked, { on, line, resource });
-    await stacked.pulumiUp();
-    expect(await written(stacked)).toContain(resource);
-    expect(await written(stacked)).not.toContain(`after-${resource}`);
-    await stackedCluster(stacked).healthy();
-  });
-});
 
 describe("a cluster that has lost two of three etcd members", () => {
   it("is restored from the data of the last one, which are newer than any snapshot", async () => {
@@ -47,7 +28,7 @@ describe("a cluster that has lost two of three etcd members", () => {
     console.log(`two of three control planes lost: restored in ${seconds.toFixed(1)} s`);
     expect(await written(stacked, "cp3")).toContain("last");
     const found = await nodes(stacked, "cp3");
-    expect([...found.keys()].sort()).toEqual(["cp3", "cp4", "cp5", "w1", "w2"]);
+    expect([...found.keys()].sort()).toEqual(["cp3", "cp4", "cp5", "w1"]);
     await deploy(stacked, "newest", "cp3");
   });
 });

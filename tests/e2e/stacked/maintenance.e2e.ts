@@ -1,76 +1,64 @@
 import { nodes } from "../support/cluster/nodes";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectClean } from "../support/hosts/leftovers";
-import type { HostEntry, StackFile } from "../support/suite/stackFile";
+import type { Edit, StackFile } from "../support/suite/stackFile";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
 const cluster = stackedCluster(stacked);
 
-const third = stacked.hostEntry("w3", 23);
-const fourth = stacked.hostEntry("w4", 24);
-const add =
-  (...workers: HostEntry[]) =>
-  (stack: StackFile): void => {
-    stack.config["kubeadm-ha:workers"].push(...workers);
-  };
+const withSecondWorker: Edit = ({ config }) =>
+  void config["kubeadm-ha:workers"].push(stacked.hostEntry("w2", 22));
 
-beforeAll(() => stacked.ensureCluster(add(third)));
+beforeAll(() => stacked.ensureCluster());
 
 /** The hosts that the last verification skipped. */
 const unavailable = async (): Promise<unknown> =>
   (await stacked.stackOutput<{ unavailable: unknown }>("health")).unavailable;
 
 describe("a worker that is down, without `maintenance: true`", () => {
-  it("does not prevent another worker from joining, nor another one from being removed", async () => {
-    // The lab starts all hosts of the stack file, so the new host is created before w2 is powered off.
-    stacked.writeStackFile(add(third, fourth));
+  it("does not prevent another worker from joining", async () => {
+    // The lab starts all hosts of the stack file, so the new host is created before w1 is powered off.
+    stacked.writeStackFile(withSecondWorker);
     await stacked.addHosts();
-    await powerOff(stacked, "w2");
-    stacked.writeStackFile(add(fourth));
+    await powerOff(stacked, "w1");
     const run = await stacked.pulumiUp();
-    console.log(
-      `worker added and worker removed while another one is down: ${run.seconds.toFixed(1)} s`,
-    );
-    expect(run.output).toMatch(/cp1: verify: down, and so not verified: w2\n/);
-    expect(run.changed).toContain("deleted w3-teardown");
-    expect(await unavailable()).toEqual(["w2"]);
-    const found = await nodes(stacked);
-    expect([...found.keys()].sort()).toEqual(["cp1", "cp2", "cp3", "w1", "w2", "w4"]);
-    expect(found.get("w4")?.ready).toBe(true);
-    await expectClean(stacked, ["w3"]);
+    expect(run.output).toMatch(/cp1: verify: down, and so not verified: w1\n/);
+    expect(await unavailable()).toEqual(["w1"]);
+    expect((await nodes(stacked)).get("w2")?.ready).toBe(true);
   });
 });
 
 describe("the first control plane, down and in maintenance", () => {
-  /** Changes a label, adds a worker, and changes a setting of every control plane. */
+  /** Changes a label, removes the second worker, and changes a setting of every control plane. */
   const meanwhile = (maintenance: boolean) => (stack: StackFile) => {
     const [first] = stack.config["kubeadm-ha:controlPlanes"];
     const [worker] = stack.config["kubeadm-ha:workers"];
     if (maintenance) Object.assign(first ?? {}, { maintenance });
     Object.assign(worker ?? {}, { labels: { "example.com/disk": "ssd" } });
     stack.config["kubeadm-ha:loginUserKubeconfig"] = false;
-    add(third, fourth)(stack);
   };
 
   it("does not prevent other changes", async () => {
-    await powerOn(stacked, "w2");
+    await powerOn(stacked, "w1");
     await cluster.healthy();
     await powerOff(stacked, "cp1");
     stacked.writeStackFile(meanwhile(true));
     const preview = await stacked.pulumiPreview();
     expect(preview.output).toContain("in maintenance: cp1.");
     const run = await stacked.pulumiUp();
-    console.log(`label and worker without the first control plane: ${run.seconds.toFixed(1)} s`);
+    console.log(`changes without the first control plane: ${run.seconds.toFixed(1)} s`);
     expect(run.output).toContain("in maintenance: cp1.");
     expect(run.changed.filter((line) => / cp1-/.test(line))).toEqual([]);
     expect(run.changed).toContain("updated cp2-join");
     expect(await unavailable()).toEqual(["cp1"]);
     const found = await nodes(stacked, "cp2");
-    expect([...found.keys()].sort()).toEqual(["cp1", "cp2", "cp3", "w1", "w2", "w3", "w4"]);
+    expect([...found.keys()].sort()).toEqual(["cp1", "cp2", "cp3", "w1"]);
     expect(found.get("w1")?.labels).toMatchObject({ "example.com/disk": "ssd" });
-    expect(found.get("w3")?.ready).toBe(true);
+    expect(run.changed).toContain("deleted w2-teardown");
+    await expectClean(stacked, ["w2"]);
+    await stacked.removeSurplus();
   });
 
   it("receives the missed changes when it is back", async () => {
@@ -83,7 +71,7 @@ describe("the first control plane, down and in maintenance", () => {
     const missed = run.changed.filter((line) => / cp1-/.test(line)).sort();
     expect(missed).toEqual(["updated cp1-join", "updated cp1-update"]);
     expect(await stacked.stackOutput("health")).toMatchObject({
-      nodes: 7,
+      nodes: 4,
       etcdMembers: 3,
       unavailable: [],
     });

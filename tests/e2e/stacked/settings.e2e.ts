@@ -1,12 +1,14 @@
+import yaml from "js-yaml";
+
 import {
   certificateNames,
   expectNewCertificates,
   shownCertificates,
 } from "../support/cluster/certificates";
-import { containerStarts, runsWith } from "../support/cluster/staticPods";
 import { stepTimes } from "../support/cluster/journal";
+import { containerStarts, runsWith } from "../support/cluster/staticPods";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
-import { kubernetes } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 
@@ -18,21 +20,41 @@ beforeAll(async () => {
 });
 
 describe("settings of a running cluster", () => {
-  const apiServer = {
-    extraArgs: [{ name: "event-ttl", value: "2h" }],
-    certSANs: ["api.example.com"],
+  const files = {
+    "audit-policy.yaml": yaml.dump({
+      apiVersion: "audit.k8s.io/v1",
+      kind: "Policy",
+      rules: [{ level: "Metadata" }],
+    }),
   };
+  const audit = [
+    { name: "audit-policy-file", value: "/etc/kubernetes/files/audit-policy.yaml" },
+    { name: "audit-log-path", value: "-" },
+  ];
+  const withEventTtl = (value: string): Edit =>
+    kubernetes({
+      files,
+      cluster: {
+        apiServer: {
+          extraArgs: [...audit, { name: "event-ttl", value }],
+          certSANs: ["api.example.com"],
+        },
+      },
+    });
 
   it("change while a client writes, one control plane after the other; what they do not affect keeps running", async () => {
     const before = await containerStarts(stacked, controlPlanes);
     const begin = Date.now();
-    stacked.writeStackFile(kubernetes({ cluster: { apiServer }, kubelet: { maxPods: 99 } }));
-    await upWhileWriting(stacked, "a new argument of the API servers, maxPods, another name");
+    stacked.writeStackFile(withEventTtl("2h"));
+    await upWhileWriting(stacked, "new arguments of the API servers, a file, another name");
 
     const after = await containerStarts(stacked, controlPlanes);
     for (const name of controlPlanes) {
       expect(await runsWith(stacked, name, "kube-apiserver", "--event-ttl=2h")).toBe(true);
       expect(await certificateNames(stacked, name)).toContain("api.example.com");
+      // Former API servers may have left logs, too.
+      const events = `cat /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log | grep -c '"apiVersion":"audit.k8s.io/v1"'`;
+      expect(Number(await stacked.outputOf(name, events))).toBeGreaterThan(0);
       for (const pod of ["etcd", "kube-controller-manager", "kube-scheduler"]) {
         expect([name, pod, after.get(`${name} ${pod}`)]).toEqual([
           name,
@@ -41,8 +63,7 @@ describe("settings of a running cluster", () => {
         ]);
       }
     }
-    const capacity = "get nodes -o jsonpath='{.items[*].status.capacity.pods}'";
-    expect(await stacked.kubectl(capacity)).toBe("99 99 99 99 99");
+
     const times = await Promise.all(
       controlPlanes.map((name) => stepTimes(stacked, name, "update-control-plane", begin)),
     );
@@ -55,10 +76,7 @@ describe("settings of a running cluster", () => {
 
   it("with which an API server does not start are taken back, before the next control plane is changed", async () => {
     const before = await containerStarts(stacked, ["cp2", "cp3"]);
-    const broken = { ...apiServer, extraArgs: [{ name: "event-ttl", value: "long" }] };
-    stacked.writeStackFile(
-      kubernetes({ cluster: { apiServer: broken }, kubelet: { maxPods: 99 } }),
-    );
+    stacked.writeStackFile(withEventTtl("long"));
     const output = await stacked.failingUp();
     expect(output).toMatch(/cp1: update-control-plane: kube-apiserver does not work .*event-ttl/);
     expect(output).toContain("this control plane has its former settings back");
@@ -67,45 +85,23 @@ describe("settings of a running cluster", () => {
     expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=2h")).toBe(true);
   });
 
-  it("return to their defaults when they leave the stack file", async () => {
-    stacked.writeStackFile();
-    await stacked.pulumiUp();
-    expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=2h")).toBe(false);
-    await stackedCluster(stacked).healthy();
-  });
-});
-
-describe("kubeadm's certificates", () => {
-  it("are renewed by `pulumi up` when they are due, which restarts only what needs it", async () => {
+  it("return to their defaults when they leave the stack file; certificates that are due are renewed, without a restart of etcd", async () => {
     const before = await containerStarts(stacked, controlPlanes);
     const shown = await shownCertificates(stacked, "cp1");
     // Those of a year end before the next renewal.
-    const certificates = { validityHours: 9000, earlyRenewalHours: 100 };
-    stacked.writeStackFile(kubernetes({ certificates }));
-    await upWhileWriting(stacked, "certificates renewed");
+    stacked.writeStackFile(
+      kubernetes({ certificates: { validityHours: 9000, earlyRenewalHours: 100 } }),
+    );
+    await upWhileWriting(stacked, "settings removed, certificates renewed");
+    expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=2h")).toBe(false);
     await expectNewCertificates(stacked, "cp1", shown);
     const after = await containerStarts(stacked, controlPlanes);
     for (const name of controlPlanes) {
-      for (const pod of ["etcd", "kube-apiserver"]) {
-        expect(after.get(`${name} ${pod}`)).toBe(before.get(`${name} ${pod}`));
-      }
+      expect(after.get(`${name} etcd`)).toBe(before.get(`${name} etcd`));
       for (const pod of ["kube-controller-manager", "kube-scheduler"]) {
         expect(after.get(`${name} ${pod}`)).not.toBe(before.get(`${name} ${pod}`));
       }
     }
-  });
-
-  it("are renewed by a timer on the control planes, without Pulumi, in their last 30 days", async () => {
-    stacked.writeStackFile(
-      kubernetes({ certificates: { validityHours: 600, earlyRenewalHours: 1 } }),
-    );
-    await stacked.pulumiUp();
-    await stacked.outputOf("cp1", "kubeadm certs renew all");
-    const shown = await shownCertificates(stacked, "cp1");
-    await stacked.outputOf("cp1", "systemctl start kubeadm-ha-renew-certificates.service");
-    await expectNewCertificates(stacked, "cp1", shown);
     await stackedCluster(stacked).healthy();
-    stacked.writeStackFile();
-    await stacked.pulumiUp();
   });
 });

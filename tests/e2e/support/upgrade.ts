@@ -1,11 +1,10 @@
 import { minor } from "semver";
 
 import { nodes } from "./cluster/nodes";
-import { stepTimes } from "./cluster/journal";
+import { powerOff, powerOn } from "./faults/machines";
 import { deploy, expectAvailable } from "./restore/workload";
 import type { Edit } from "./suite/stackFile";
 import type { Suite } from "./suite/suite";
-import { upWhileWriting } from "./writes/upWhileWriting";
 
 /** Sets the Kubernetes version, and kubeadm's ClusterConfiguration. */
 export function kubernetesVersion(version: string, cluster: object = {}): Edit {
@@ -19,43 +18,33 @@ export function kubernetesVersion(version: string, cluster: object = {}): Edit {
   };
 }
 
-/** Creates a new cluster with a Deployment whose PodDisruptionBudget allows one eviction at a time. */
+/** Creates a new cluster with the Deployment `web`. */
 export async function createCluster(suite: Suite, edit: Edit): Promise<void> {
   suite.writeStackFile(edit);
   await suite.freshHosts();
   await suite.pulumiUp();
   await deploy(suite, "web");
-  await suite.kubectl("create poddisruptionbudget web --selector=app=web --min-available=1");
 }
 
-/**
- * Applies the new version in the stack file while a client writes, checks every node, and prints how long each of them took.
- *
- * @param healthy waits until the cluster is healthy.
- */
-export async function upgrade(
-  suite: Suite,
-  version: string,
-  healthy: () => Promise<void>,
-): Promise<void> {
-  const begin = Date.now();
-  await upWhileWriting(suite, `an upgrade to ${version}`);
-  for (const name of (await nodes(suite)).keys()) {
-    const step = name.startsWith("w") ? "update-worker" : "update-control-plane";
-    const times = await stepTimes(suite, name, step, begin);
-    console.log(`${name}: ${((times.end - times.begin) / 1000).toFixed(1)} s`);
-  }
+/** Expects that all nodes have a version and accept pods, and that the Deployment `web` runs. */
+export async function expectUpgraded(suite: Suite, version: string): Promise<void> {
   for (const [name, node] of await nodes(suite)) {
     expect([name, node.version]).toEqual([name, `v${version}`]);
   }
   const schedulable = "get nodes -o jsonpath='{.items[*].spec.unschedulable}'";
   expect(await suite.kubectl(schedulable)).toBe("");
   await expectAvailable(suite, "web");
-  await healthy();
+  await expectKubeadmContent(suite, version);
+}
+
+/** Switches a host off without a shutdown, and on again. */
+export async function cutPower(suite: Suite, host: string): Promise<void> {
+  await powerOff(suite, host);
+  await powerOn(suite, host);
 }
 
 /** kubeadm itself finds the cluster in order, so that somebody could go on with it alone. */
-export async function expectKubeadmContent(suite: Suite, version: string): Promise<void> {
+async function expectKubeadmContent(suite: Suite, version: string): Promise<void> {
   const plan = await suite.outputOf(
     "cp1",
     `kubeadm upgrade plan v${version} --allow-experimental-upgrades 2>&1 || true`,

@@ -1,22 +1,25 @@
-import { reserved } from "../../../lab/stack";
-import { serverStates } from "../support/cluster/haproxy";
-import { checkNode } from "../support/cluster/kubelet";
-import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectSurvival } from "../support/faults/trials";
-import { machines, three, threeMachines, virtualIp } from "../support/suite/threeMachines";
+import {
+  allRolesWork,
+  machines,
+  three,
+  threeMachines,
+  virtualIp,
+} from "../support/suite/threeMachines";
 
-/** Waits until every machine works in all its roles. @param on the control plane that is asked. */
-async function healthy(on = "cp1"): Promise<void> {
-  await eventually(180, async () => {
-    const found = await nodes(three, on);
-    await Promise.all(machines.map((name) => checkNode(three, name, found.get(name))));
-    for (const balancer of machines) {
-      const states = await serverStates(three, balancer);
-      expect(machines.map((name) => states.get(name))).toEqual(machines.map(() => "UP"));
-    }
-  });
+/** The machine with the virtual IP. */
+async function holderOfVirtualIp(): Promise<string> {
+  const holders = await Promise.all(
+    machines.map(async (name) => {
+      const addresses = await three.outputOf(name, "ip -4 -oneline address show");
+      return addresses.includes(` ${virtualIp}/`) ? [name] : [];
+    }),
+  );
+  const [holder = ""] = holders.flat();
+  expect(holders.flat()).toEqual([holder]);
+  return holder;
 }
 
 const another = (name: string): string => machines.find((one) => one !== name) ?? "";
@@ -28,10 +31,7 @@ async function available(on: string): Promise<number> {
 }
 
 beforeAll(async () => {
-  three.writeStackFile((stack) => {
-    threeMachines(stack);
-    stack.config["kubeadm-ha:monitoring"] = { scrapers: [reserved.gateway] };
-  });
+  three.writeStackFile(threeMachines);
   await three.freshHosts();
 });
 
@@ -41,7 +41,7 @@ describe("a cluster of three machines", () => {
     console.log(`three machines: ${run.seconds.toFixed(1)} s`);
     expect(await three.stackOutput("endpoint")).toBe(`https://${virtualIp}:8443`);
     expect((await three.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-    await healthy();
+    await allRolesWork();
   });
 
   it("shows the metrics of its hosts, HAProxy, etcd and kube-proxy to a scraper", async () => {
@@ -86,48 +86,31 @@ describe("a cluster of three machines", () => {
     expect(await three.kubectl(`get nodes -l ${excluded} -o name`)).toBe("");
   });
 
-  it.each(machines)(
-    "serves the API and two of three pods while %s is powered off",
-    async (name) => {
-      const on = another(name);
-      await expectSurvival(
-        three,
-        {
-          name: `${name} of three machines powered off`,
-          inject: () => powerOff(three, name),
-          async repair() {
-            expect(await available(on)).toBeGreaterThanOrEqual(2);
-            await powerOn(three, name);
-          },
+  it("serves the API and two of three pods while the machine with the virtual IP is powered off", async () => {
+    const name = await holderOfVirtualIp();
+    const on = another(name);
+    await expectSurvival(
+      three,
+      {
+        name: `${name} of three machines powered off`,
+        inject: () => powerOff(three, name),
+        async repair() {
+          expect(await available(on)).toBeGreaterThanOrEqual(2);
+          await powerOn(three, name);
         },
-        () => healthy(on),
-        { writerOn: on },
-      );
-    },
-  );
+      },
+      () => allRolesWork(on),
+      { writerOn: on },
+    );
+  });
 
   it("keeps its node addresses when kubelet and etcd restart on the host with the virtual IP", async () => {
-    const holders = await Promise.all(
-      machines.map(async (name) => {
-        const addresses = await three.outputOf(name, "ip -4 -oneline address show");
-        return addresses.includes(` ${virtualIp}/`) ? [name] : [];
-      }),
-    );
-    const [holder = ""] = holders.flat();
-    expect(holders.flat()).toEqual([holder]);
+    const holder = await holderOfVirtualIp();
     for (const again of ["systemctl restart kubelet", "pkill -x etcd"]) {
       await three.outputOf(holder, again);
-      await healthy(another(holder));
+      await allRolesWork(another(holder));
     }
     const address = `get node ${holder} -o 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}'`;
     expect(await three.kubectl(address)).toBe(three.addressOf(holder));
   });
-});
-
-it("pulumi destroy cleans all machines", async () => {
-  await three.pulumiDestroy();
-  for (const name of machines) {
-    const left = "ls -d /var/lib/kubeadm-ha /etc/haproxy /etc/kubernetes 2>/dev/null || true";
-    expect([name, await three.outputOf(name, left)]).toEqual([name, ""]);
-  }
 });

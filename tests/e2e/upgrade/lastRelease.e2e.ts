@@ -9,7 +9,7 @@ import { succeed } from "../support/suite/pulumiRun";
 import { moved, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
-const cluster = suite("upgrade");
+const cluster = suite("pair");
 const release = path.join(checkout, ".lab", "last-release");
 
 /** Unpacks the release's code. Through the links it has this checkout's packages, and the lab's state and keys. */

@@ -1,43 +1,54 @@
+import { nodes } from "../support/cluster/nodes";
+import { disturbUp, logged } from "../support/faults/disturbedRun";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
-import {
-  createCluster,
-  expectKubeadmContent,
-  kubernetesVersion,
-  upgrade,
-} from "../support/upgrade";
+import { createCluster, cutPower, expectUpgraded, kubernetesVersion } from "../support/upgrade";
+import { upWhileWriting } from "../support/writes/upWhileWriting";
 
-const cluster = suite("upgrade");
+const cluster = suite("stacked");
 
-beforeAll(() => createCluster(cluster, kubernetesVersion("1.35.12")));
+/** etcd's upgrade guide requires this release before 3.7. */
+const safeEtcd = { etcd: { local: { imageTag: "3.6.11-0" } } };
 
-it("the next minor version reaches all nodes while a client writes", async () => {
-  cluster.writeStackFile(kubernetesVersion("1.36.7"));
-  await upgrade(cluster, "1.36.7", stackedCluster(cluster).healthy);
-  await expectKubeadmContent(cluster, "1.36.7");
-});
+/** Kills a running step with all its processes. The pattern does not match the command that searches for it. */
+const killStep = (): Promise<unknown> =>
+  cluster.outputOf("cp1", "pkill -KILL -f '[/]usr/local/lib/kubeadm-ha/scripts/run update-'");
 
-it("an upgrade is refused while something stands against it, before any node is changed", async () => {
-  await cluster.kubectl("scale deployment web --replicas=1");
+beforeAll(async () => {
+  await createCluster(cluster, kubernetesVersion("1.36.7", safeEtcd));
   cluster.writeStackFile(kubernetesVersion("1.37.2"));
-  const output = await cluster.failingUp();
-  expect(output).toContain("these prevent the upgrade from Kubernetes 1.36.7 to 1.37.2:");
-  expect(output).toContain("the PodDisruptionBudget default/web allows no eviction now");
-  expect(output).toMatch(/etcd has 3\.6\.8, and upgrades to 3\.7 are safe from 3\.6\.11 on/);
-  await cluster.kubectl("scale deployment web --replicas=2");
 });
 
-it("etcd gets the release that its upgrade guide requires, by a change of the settings", async () => {
-  const imageTag = "3.6.11-0";
-  cluster.writeStackFile(kubernetesVersion("1.36.7", { etcd: { local: { imageTag } } }));
-  await cluster.pulumiUp();
-  const images =
-    "-n kube-system get pods -l component=etcd -o jsonpath='{.items[*].spec.containers[*].image}'";
-  expect((await cluster.kubectl(images)).match(/etcd:3\.6\.11-0/g)).toHaveLength(3);
-});
+afterAll(() => cluster.removeHosts());
 
-it("so does the one after it, with a new minor version of etcd", async () => {
-  cluster.writeStackFile(kubernetesVersion("1.37.2"));
-  await upgrade(cluster, "1.37.2", stackedCluster(cluster).healthy);
-  await expectKubeadmContent(cluster, "1.37.2");
+describe("an upgrade to the next minor versions of Kubernetes and etcd", () => {
+  it("is refused while something stands against it, before any node is changed", async () => {
+    await cluster.kubectl("create poddisruptionbudget web --selector=app=web --min-available=2");
+    const output = await cluster
+      .failingUp()
+      .finally(() => cluster.kubectl("delete poddisruptionbudget web"));
+    expect(output).toContain("these prevent the upgrade from Kubernetes 1.36.7 to 1.37.2:");
+    expect(output).toContain("the PodDisruptionBudget default/web allows no eviction now");
+    for (const { version } of (await nodes(cluster)).values()) expect(version).toBe("v1.36.7");
+  });
+
+  // A step logs these lines before it changes the state of its host.
+  it.each([
+    ["restarting with new settings", "its host loses its power", () => cutPower(cluster, "cp1")],
+    ["upgrading the kubelet", "the step is killed", killStep],
+  ])("fails when cp1 logs “%s” and %s", async (line, _, inject) => {
+    const { code } = await disturbUp(
+      cluster,
+      logged(cluster, "cp1", `update-control-plane: ${line}`),
+      inject,
+    );
+    expect(code).not.toBe(0);
+  });
+
+  it("is completed by the next run while a client writes", async () => {
+    await upWhileWriting(cluster, "an upgrade to 1.37.2");
+    await expectUpgraded(cluster, "1.37.2");
+    await stackedCluster(cluster).healthy();
+    expect((await cluster.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+  });
 });

@@ -1,21 +1,44 @@
-import { stackedCluster } from "../support/suite/stackedCluster";
+import { etcdctl } from "../support/cluster/etcd";
+import { disturbUp, logged } from "../support/faults/disturbedRun";
+import { etcdHosts } from "../support/suite/external";
+import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
-import {
-  createCluster,
-  expectKubeadmContent,
-  kubernetesVersion,
-  upgrade,
-} from "../support/upgrade";
+import { createCluster, cutPower, expectUpgraded, kubernetesVersion } from "../support/upgrade";
 
-const cluster = suite("upgrade");
+const cluster = suite("specialExternal");
 
-it("a newer patch release reaches all nodes while a client writes", async () => {
-  await createCluster(cluster, kubernetesVersion("1.37.1"));
-  cluster.writeStackFile(kubernetesVersion("1.37.2"));
-  await upgrade(cluster, "1.37.2", stackedCluster(cluster).healthy);
-  await expectKubeadmContent(cluster, "1.37.2");
+/** Three external etcd members, one load balancer, one control plane and a worker. @param etcd Default: the product's. */
+function withVersions(kubernetes: string, etcd?: string): Edit {
+  return (stack) => {
+    const { config } = stack;
+    kubernetesVersion(kubernetes)(stack);
+    config["kubeadm-ha:loadBalancer"].hosts?.splice(1);
+    delete config["kubeadm-ha:loadBalancer"]["virtualIp"];
+    config["kubeadm-ha:controlPlanes"].splice(1);
+    if (etcd !== undefined) config["kubeadm-ha:etcd"]["version"] = etcd;
+  };
+}
+
+beforeAll(async () => {
+  await createCluster(cluster, withVersions("1.37.1", "3.6.11"));
+  cluster.writeStackFile(withVersions("1.37.2"));
 });
 
-it("the next run changes nothing", async () => {
-  expect((await cluster.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+afterAll(() => cluster.removeHosts());
+
+describe("a patch release of Kubernetes, and the next minor version of an external etcd", () => {
+  it("fail when the worker loses its power during its upgrade", async () => {
+    const moment = logged(cluster, "w1", "update-worker: upgrading the kubelet");
+    const { code } = await disturbUp(cluster, moment, () => cutPower(cluster, "w1"));
+    expect(code).not.toBe(0);
+  });
+
+  it("have reached all members and nodes after the next run", async () => {
+    await cluster.pulumiUp();
+    await expectUpgraded(cluster, "1.37.2");
+    for (const name of etcdHosts) {
+      expect(await etcdctl(cluster, name, "endpoint status")).toContain(", 3.7.3, ");
+    }
+    expect((await cluster.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+  });
 });

@@ -1,20 +1,16 @@
 import { expectLogs } from "../support/cluster/logs";
 import { nodes } from "../support/cluster/nodes";
 import { createSnapshot, runBackup } from "../support/restore/backup";
-import { smallWith } from "../support/suite/smallCluster";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
 
-const cluster = suite("versions");
+const cluster = suite("pair");
 
-describe.each(["1.32.3", "1.33.4", "1.34.3"])("Kubernetes %s", (version) => {
+afterAll(() => cluster.removeHosts());
+
+describe.each(["1.32.3", "1.33.4", "1.34.3", "1.35.12"])("Kubernetes %s", (version) => {
   beforeAll(async () => {
-    cluster.writeStackFile(
-      smallWith((stack) => {
-        stack.config["kubeadm-ha:workers"].splice(1);
-        kubernetesVersion(version)(stack);
-      }),
-    );
+    cluster.writeStackFile(kubernetesVersion(version));
     await cluster.freshHosts();
     await cluster.pulumiUp();
   });

@@ -11,12 +11,12 @@ import { moved, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
 
-const cluster = suite("versions");
+const cluster = suite("special");
 const on = "control-plane-1";
-const names = [on, "control-plane-2", "control-plane-3", "worker-1", "worker-2"];
+const names = [on, "worker-1"];
 
 /**
- * The example on the lab's hosts: with their addresses and login, and with the settings that containers need.
+ * The example's first control plane and worker on the lab's hosts: with their addresses and login, and with the settings that containers need.
  *
  * @param version Default: the example's.
  */
@@ -25,6 +25,8 @@ function example(version?: string): Edit {
     const text = readFileSync(path.join(checkout, "examples/Pulumi.kubeadm-guide.yaml"), "utf8");
     const { origin } = cluster;
     const file = moved(text, { ...origin, network: ["192.168.1", origin.network[1]] });
+    file.config["kubeadm-ha:controlPlanes"].splice(1);
+    file.config["kubeadm-ha:workers"].splice(1);
     for (const host of entriesOf(file)) {
       host.ssh = cluster.hostEntry(host.name, Number(host.address.split(".")[3])).ssh;
     }
@@ -51,7 +53,7 @@ beforeAll(async () => {
   await cluster.pulumiUp();
 });
 
-it("the example creates five Ready nodes with Kubernetes 1.30, which run pods and show their logs", async () => {
+it("the example creates Ready nodes with Kubernetes 1.30, which run pods and show their logs", async () => {
   await expectReadyNodes("1.30.3");
   await deploy(cluster, "web", on);
   await expectLogs(cluster, "1.30.3");
@@ -65,8 +67,8 @@ it("a new version in the stack file upgrades them to 1.31", async () => {
   await eventually(60, async () => {
     const images = (await cluster.kubectl(`-n kube-system ${list}`, { on })).split(" ");
     expect(images.map((image) => image.split(":").at(-1)).sort()).toEqual([
-      ...Array<string>(3).fill("3.5.15-0"),
-      ...Array<string>(9).fill("v1.31.4"),
+      "3.5.15-0",
+      ...Array<string>(3).fill("v1.31.4"),
     ]);
   });
   await expectAvailable(cluster, "web", on);

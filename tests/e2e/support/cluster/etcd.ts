@@ -17,7 +17,7 @@ export function etcdctl(
   const tls = `--cacert=${etcdPki}/ca.crt --cert=${etcdPki}/client.crt --key=${etcdPki}/client.key`;
   return suite.outputOf(
     on,
-    `timeout 30 /opt/etcd/v*/etcdctl --endpoints=${endpoints} ${tls} ${args}`,
+    `timeout 30 /usr/local/bin/etcdctl --endpoints=${endpoints} ${tls} ${args}`,
   );
 }
 

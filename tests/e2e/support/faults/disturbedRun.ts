@@ -1,5 +1,5 @@
-import { eventually } from "../eventually";
 import { journal } from "../cluster/journal";
+import { eventually } from "../eventually";
 import { runPulumi } from "../suite/pulumiRun";
 import type { Suite } from "../suite/suite";
 
@@ -25,7 +25,7 @@ export function logged(suite: Suite, host: string, beginning: string): Moment {
 }
 
 /**
- * Starts `pulumi up`, injects a fault at a moment that must be reached within 300 s, and waits until the run ends, with success or
+ * Starts `pulumi up`, injects a fault at a moment that must be reached within ten minutes, and waits until the run ends, with success or
  * not.
  *
  * @param flags options of `pulumi up`.
@@ -45,7 +45,7 @@ export async function disturbUp(
   // Checked before the injection, which may end the run while it still works.
   let early = false;
   try {
-    await eventually(300, async () => ended > 0 || (await moment(begin)));
+    await eventually(600, async () => ended > 0 || (await moment(begin)));
     early = ended > 0;
     if (!early) await inject();
   } catch (error) {

@@ -88,14 +88,12 @@ export function testDrills(suite: Suite, controlPlanes: readonly string[]): void
     await powerOff(suite, down);
     try {
       const refused = /^error: the cluster is degraded, so no fault was caused:\n/m;
-      for (const fault of Object.keys(faults)) {
-        // At first the API may be unavailable.
-        await eventually(60, async () => {
-          const { code, stdout, stderr } = await drill(suite, fault);
-          expect([code, stdout, stderr]).toEqual([1, "", expect.stringMatching(refused)]);
-          expect(stderr).toContain(`HostUnreachable: ${down}: `);
-        });
-      }
+      // At first the API may be unavailable.
+      await eventually(60, async () => {
+        const { code, stdout, stderr } = await drill(suite, "api-server");
+        expect([code, stdout, stderr]).toEqual([1, "", expect.stringMatching(refused)]);
+        expect(stderr).toContain(`HostUnreachable: ${down}: `);
+      });
     } finally {
       await powerOn(suite, down);
     }

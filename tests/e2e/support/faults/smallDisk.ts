@@ -18,10 +18,7 @@ export interface SmallDisk {
   attach(folders: readonly string[]): Promise<void>;
   /** Makes it full as soon as a step logs a line with this beginning. */
   fillWhen(beginning: string): Promise<void>;
-  /** Makes it full once, when kubeadm has configured the kubelet and starts it. */
-  fillWhenKubeletStarts(): Promise<void>;
-  /** Its free space in KiB. */
-  free(): Promise<number>;
+
   /** Restores its size. */
   makeRoom(): Promise<void>;
   /** Moves folders back to the host's disk, with their contents, if they are not there. What the disk had in them is deleted. */
@@ -52,19 +49,6 @@ export function smallDisk(suite: Suite, host: string): SmallDisk {
         "cat > /run/kha-fill && systemd-run --quiet --collect --unit kha-fill bash /run/kha-fill",
         watch,
       );
-    },
-    async fillWhenKubeletStarts() {
-      const once = "[[ -e /var/lib/kubelet/config.yaml ]] && mkdir /run/kha-filled || exit 0";
-      await suite.outputOf(host, "cat > /run/kha-fill", `${once}\n${fill}`);
-      const dropIns = "/run/systemd/system/kubelet.service.d";
-      await suite.outputOf(
-        host,
-        `mkdir -p ${dropIns} && cat > ${dropIns}/kha-fill.conf && systemctl daemon-reload`,
-        "[Service]\nExecStartPre=bash /run/kha-fill\n",
-      );
-    },
-    async free() {
-      return Number(await suite.outputOf(host, `df -k --output=avail ${root} | tail -n 1`));
     },
     async makeRoom() {
       await suite.outputOf(host, `mount -o remount,size=${size} ${root}`);

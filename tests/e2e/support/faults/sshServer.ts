@@ -1,12 +1,12 @@
-import { readStack, hostNamed } from "../../../../lab/stack";
+import { hostNamed, readStack } from "../../../../lab/stack";
 import { eventually } from "../eventually";
-import { greeting, holdUnauthenticated, type Held } from "./loopback";
 import type { Suite } from "../suite/suite";
+import { greeting, holdUnauthenticated, type Held } from "./loopback";
 
 const dropIn = "/etc/ssh/sshd_config.d/kha-e2e.conf";
 
 /** The port on the loopback address where a host's SSH is published. */
-export function sshPortOf({ lab }: Suite, host: string): number {
+function sshPortOf({ lab }: Suite, host: string): number {
   return hostNamed(readStack(lab), host, lab).port;
 }
 
@@ -61,4 +61,12 @@ export async function rejectedConnections(
   const from = `@${(since / 1000).toFixed(3)}`;
   const count = `journalctl -t sshd --since ${from} --no-pager | grep -c 'past MaxStartups' || true`;
   return Number(await suite.outputOf(host, count));
+}
+
+/** Takes the SFTP subsystem away from a host's SSH server, as some hardening guides do. */
+export async function removeSftp(suite: Suite, host: string): Promise<void> {
+  await suite.outputOf(
+    host,
+    "sed -i '/^Subsystem/d' /etc/ssh/sshd_config && systemctl reload ssh && ! sshd -T | grep -i ^subsystem",
+  );
 }

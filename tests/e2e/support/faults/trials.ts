@@ -1,5 +1,3 @@
-import { fullName } from "../../../../lab/resourceNames";
-import { nodes } from "../cluster/nodes";
 import type { Suite } from "../suite/suite";
 import { startWriter, type Writer } from "../writes/writer";
 import { gapIn, summary, type Trial } from "../writes/writes";
@@ -94,23 +92,4 @@ export async function expectSurvival(
     expect(gap).toBeLessThan(most);
     expect(gapAtReturn ?? 0).toBeLessThan(most);
   }
-}
-
-/**
- * For the end of a scenario with faults: `pulumi up` has nothing to do, and a change is applied and verified as usual.
- */
-export async function expectUsualRuns(suite: Suite, healthy: () => Promise<void>): Promise<void> {
-  const labels = { "example.com/outages": "over" };
-  expect((await suite.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  // Without a change no host would be contacted.
-  suite.writeStackFile(({ config }) => {
-    Object.assign(config["kubeadm-ha:workers"][0] ?? {}, { labels });
-  });
-  const { changed } = await suite.pulumiUp(["--replace", `**::${fullName("verify")}`]);
-  expect(changed).toContain("updated reconcile-members");
-  expect(changed.join("\n")).toMatch(/ verify$/m);
-  expect((await nodes(suite)).get("w1")?.labels).toMatchObject(labels);
-  suite.writeStackFile();
-  await suite.pulumiUp();
-  await healthy();
 }

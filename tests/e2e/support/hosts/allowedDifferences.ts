@@ -1,8 +1,7 @@
 import type { Allowed } from "./hostDifferences";
 
 /**
- * How a host may differ after `pulumi destroy` from its state before the first `pulumi up`. Any other difference fails the scenario,
- * and so does an entry that is not needed.
+ * How a host may differ after `pulumi destroy` from its state before the first `pulumi up`. Any other difference fails the scenario.
  */
 export const allowedDifferences: readonly Allowed[] = [
   {
@@ -51,6 +50,6 @@ export const allowedDifferences: readonly Allowed[] = [
   },
   {
     line: /sysctl net\.ipv4\.ip_forward changed: 0 -> 1/,
-    why: "another program may need it now; the original value returns at the next boot (docs/operations.md)",
+    why: "another program may need it now; the original value returns at the next boot (docs/deleting.md)",
   },
 ];

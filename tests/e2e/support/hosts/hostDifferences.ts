@@ -101,26 +101,15 @@ function ancestors(key: string): readonly string[] {
   return parts.slice(1).map((_, i) => `file /${parts.slice(0, i + 1).join("/")}`);
 }
 
-/** Compares differences with a list of allowed ones, and records which entries of the list were used. */
-export class DifferenceCheck {
-  private readonly matched = new Set<Allowed>();
-
-  constructor(private readonly allowed: readonly Allowed[]) {}
-
-  /** The lines that no entry of the list allows. */
-  notAllowed(lines: readonly string[]): readonly string[] {
-    return lines.filter((line) => {
-      const difference = line.slice(line.indexOf(" ") + 1);
-      const fitting = this.allowed.filter(({ line: pattern }) => fits(pattern, difference));
-      for (const one of fitting) this.matched.add(one);
-      return fitting.length === 0;
-    });
-  }
-
-  /** The entries of the list that have matched no line so far, as text. */
-  unused(): readonly string[] {
-    return this.allowed.filter((one) => !this.matched.has(one)).map(({ line }) => line.source);
-  }
+/** The lines of {@link differences} that no entry of the list allows. */
+export function notAllowed(
+  lines: readonly string[],
+  allowed: readonly Allowed[],
+): readonly string[] {
+  return lines.filter((line) => {
+    const difference = line.slice(line.indexOf(" ") + 1);
+    return !allowed.some(({ line: pattern }) => fits(pattern, difference));
+  });
 }
 
 function fits(pattern: RegExp, line: string): boolean {

@@ -1,7 +1,7 @@
 import { ensureObjectStore } from "../../../../lab/build/artefacts";
 import { containerName } from "../../../../lab/hosts/containers";
-import { lines } from "../../../../lab/output";
 import { podman } from "../../../../lab/hosts/podman";
+import { lines } from "../../../../lab/output";
 import { pulumi } from "../../../../lab/pulumi";
 import { eventually } from "../eventually";
 import type { Edit } from "../suite/stackFile";
@@ -17,9 +17,9 @@ export interface ObjectStore {
    * Writes the suite's stack file with the store as the backup repository.
    *
    * @param edit a further edit. Default: none.
-   * @param password the repository's.
+   
    */
-  writeStackFile(edit?: Edit, password?: string): Promise<void>;
+  writeStackFile(edit?: Edit): Promise<void>;
   stop(): Promise<unknown>;
   start(): Promise<unknown>;
 }
@@ -38,13 +38,13 @@ export async function objectStore(suite: Suite, on: string): Promise<ObjectStore
   };
   await start();
   return {
-    async writeStackFile(edit = () => undefined, password = "test-password") {
+    async writeStackFile(edit = () => undefined) {
       const repository = `s3:http://${suite.addressOf(on)}:${port}/etcd`;
       suite.writeStackFile((stack) => {
         stack.config["kubeadm-ha:backup"] = { repository };
         edit(stack);
       });
-      await setCredentials(suite, password);
+      await setCredentials(suite);
     },
     stop: () => suite.outputOf(on, `systemctl stop ${unit}`),
     start,
@@ -52,8 +52,8 @@ export async function objectStore(suite: Suite, on: string): Promise<ObjectStore
 }
 
 /** Sets the stack's secret with the repository's password and keys. It is in the stack file, so it must be set after each edit. */
-async function setCredentials(suite: Suite, password: string): Promise<void> {
-  const text = Object.entries({ RESTIC_PASSWORD: password, ...keys })
+async function setCredentials(suite: Suite): Promise<void> {
+  const text = Object.entries({ RESTIC_PASSWORD: "test-password", ...keys })
     .map(([name, value]) => `${name}=${value}\n`)
     .join("");
   const set = await pulumi(suite.lab, ["config", "set", "--secret", "backupCredentials", text]);

@@ -30,3 +30,8 @@ export async function write(suite: Suite, name: string, on = "cp1"): Promise<voi
   await suite.kubectl(`create configmap ${name}`, { on });
   await suite.kubectl(`label configmap ${name} written=yes`, { on });
 }
+
+/** Deletes the ConfigMaps that earlier scenarios have created with {@link write}. */
+export async function forgetWritten(suite: Suite): Promise<void> {
+  await suite.kubectl("delete configmaps -l written=yes");
+}

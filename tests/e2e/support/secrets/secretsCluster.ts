@@ -1,10 +1,10 @@
-import { canaryWord } from "./canary";
-import { keySearch } from "./keySearch";
 import type { Edit } from "../suite/stackFile";
 import { suite } from "../suite/suites";
+import { canaryWord } from "./canary";
+import { keySearch } from "./keySearch";
 
 /** A stack with one host of each role, and so with every kind of key. */
-export const small = suite("secrets");
+export const small = suite("specialExternal");
 export const hosts = ["lb1", "etcd1", "cp1", "w1"];
 
 /** Reduces the committed stack file with external etcd to one host of each role. */

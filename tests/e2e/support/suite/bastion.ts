@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { findHostKey } from "../../../../config/sources/knownHosts";
 import { updateKnownHosts } from "../../../../lab/hosts/knownHosts";
 import { readStack } from "../../../../lab/stack";
-import { balancer } from "./stackedCluster";
-import { entriesOf, small, smallWith } from "./smallCluster";
+import { entriesOf, small } from "./smallCluster";
 import type { Edit } from "./stackFile";
+import { balancer } from "./stackedCluster";
 
 /** Writes the small cluster's stack file without a jump host, which the lab needs to manage the hosts. */
-export function writeForTheLab(edit: Edit = () => undefined): void {
-  small.writeStackFile(smallWith(edit));
+export function writeForTheLab(edit?: Edit): void {
+  small.writeStackFile(edit);
 }
 
 /**
@@ -34,15 +34,13 @@ export function writeBehindBastion(edit: Edit = () => undefined, port?: number):
   if (port !== undefined) {
     updateKnownHosts(knownHosts, [{ port, key: keyOf(balancer) }], { only: false });
   }
-  small.writeStackFile(
-    smallWith((stack) => {
-      edit(stack);
-      for (const entry of entriesOf(stack)) {
-        Object.assign(entry, { ssh: { hostKey: keyOf(entry.name) } });
-      }
-      Object.assign(stack.config["kubeadm-ha:ssh"] as object, { bastion: jump });
-    }),
-  );
+  small.writeStackFile((stack) => {
+    edit(stack);
+    for (const entry of entriesOf(stack)) {
+      Object.assign(entry, { ssh: { hostKey: keyOf(entry.name) } });
+    }
+    Object.assign(stack.config["kubeadm-ha:ssh"] as object, { bastion: jump });
+  });
 }
 
 /** The port on which the lab publishes the jump host's SSH. */

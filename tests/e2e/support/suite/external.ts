@@ -1,8 +1,8 @@
 import { clientUrlOf, etcdctl, etcdServersOf } from "../cluster/etcd";
-import { eventually } from "../eventually";
 import { serverStates } from "../cluster/haproxy";
 import { checkNode } from "../cluster/kubelet";
 import { nodes } from "../cluster/nodes";
+import { eventually } from "../eventually";
 import type { StackFile } from "./stackFile";
 import type { Suite } from "./suite";
 import { suite } from "./suites";
@@ -25,7 +25,7 @@ export interface Shape {
 }
 
 /** Checks for a cluster with external etcd and two load balancers. */
-export interface ExternalCluster {
+interface ExternalCluster {
   /** The load balancers that have the virtual IP: one in a healthy cluster. */
   readonly holders: (of?: readonly string[]) => Promise<string[]>;
   /** The load balancer that has it. @throws if there is none, or more than one. */
@@ -40,7 +40,7 @@ export interface ExternalCluster {
 }
 
 /** The checks for a suite that uses the committed stack file with external etcd. */
-export function externalCluster(suite: Suite, virtualIp: string): ExternalCluster {
+function externalCluster(suite: Suite, virtualIp: string): ExternalCluster {
   async function holders(of: readonly string[] = balancers): Promise<string[]> {
     const found = await Promise.all(
       of.map(async (name) => {

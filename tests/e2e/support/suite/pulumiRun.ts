@@ -43,3 +43,8 @@ export async function fail(lab: Lab, args: readonly string[]): Promise<string> {
   if (code === 0) throw new Error(`pulumi ${args.join(" ")} succeeded:\n${output}`);
   return output;
 }
+
+/** A run's changes without the uploads of the scripts, which only hosts with SFTP have; sorted. */
+export function changedSteps({ changed }: PulumiRun): readonly string[] {
+  return changed.filter((line) => !line.endsWith("-upload")).sort();
+}

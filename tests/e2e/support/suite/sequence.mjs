@@ -4,11 +4,10 @@ import TestSequencer from "@jest/test-sequencer";
 
 const scenarios = JSON.parse(
   readFileSync(new URL("../../scenarios.json", import.meta.url), "utf8"),
-);
+).flatMap((group) => group.scenarios);
 
 /**
- * Scenarios run in the order of scenarios.json, which creates the fewest clusters: those of a stack run together, first the one
- * that creates its cluster, last the one that destroys it.
+ * Scenarios run in the order of scenarios.json, in which those that share a cluster follow each other.
  */
 export default class extends TestSequencer {
   sort(tests) {

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import yaml from "js-yaml";
@@ -6,7 +6,7 @@ import yaml from "js-yaml";
 import { containerName, listHosts } from "../../../../lab/hosts/containers";
 import { removeHosts, surplusHosts } from "../../../../lab/hosts/fleet";
 import { removeHost } from "../../../../lab/hosts/machine";
-import { openLab, type Lab } from "../../../../lab/lab";
+import { checkout, openLab, type Lab } from "../../../../lab/lab";
 import { machinesFile, type Machines } from "../../../../lab/machines";
 import { lines } from "../../../../lab/output";
 import { attempt, type Result, type RunOptions } from "../../../../lab/process";
@@ -25,8 +25,11 @@ import {
   type Origin,
 } from "./stackFile";
 
-/** All stacks of scenarios have one of these names, or begin with one and a hyphen. */
-const prefixes = ["e2e", "faults"];
+/** All stacks of scenarios have this name, or begin with it and a hyphen. */
+const prefix = "e2e";
+
+/** Written by markFailure.mjs after a scenario with a failure, which may have left its cluster in any state. */
+const failureMark = path.join(checkout, ".lab", "scenario-failed");
 
 /** Suites whose hosts remain when another suite creates its own. Default: none. */
 interface Beside {
@@ -38,14 +41,19 @@ export class Suite {
   /** The lab of this stack, with its stack file under `.lab`. */
   readonly lab: Lab;
 
-  constructor(readonly origin: Origin) {
+  /** @param shape how the committed stack file is reduced for all scenarios of this stack. Default: not at all. */
+  constructor(
+    readonly origin: Origin,
+    private readonly shape: Edit = () => undefined,
+  ) {
     const { stack } = origin;
     this.lab = openLab(stack, path.join(".lab", stack, `Pulumi.${stack}.yaml`));
   }
 
-  /** Writes the stack file: the committed one with an edit. */
+  /** Writes the stack file: the committed one in this stack's shape, with an edit. */
   writeStackFile(edit: Edit = () => undefined): void {
     const stack = committed(this.origin);
+    this.shape(stack);
     edit(stack);
     save(this.lab.stackFile, stack);
   }
@@ -92,6 +100,7 @@ export class Suite {
   async removeHosts(): Promise<void> {
     await removeHosts(this.lab, true, () => undefined);
     dropState(this.lab);
+    rmSync(failureMark, { force: true });
   }
 
   private async removeOthers(beside: readonly Suite[]): Promise<void> {
@@ -99,7 +108,7 @@ export class Suite {
     const kept = [this, ...beside].map(({ lab }) => lab.stack);
     const stacks = new Set((await listHosts()).map(({ stack }) => stack));
     for (const stack of stacks) {
-      const ofScenarios = prefixes.some((name) => stack === name || stack.startsWith(`${name}-`));
+      const ofScenarios = stack === prefix || stack.startsWith(`${prefix}-`);
       if (!ofScenarios || kept.includes(stack)) continue;
       const other = openLab(stack);
       await removeHosts(other, true, () => undefined);
@@ -109,6 +118,7 @@ export class Suite {
 
   /** Creates or updates the cluster of the committed stack file, so that each scenario can also run alone. */
   async ensureCluster(edit?: Edit): Promise<void> {
+    if (existsSync(failureMark)) await this.removeHosts();
     this.writeStackFile(edit);
     await this.addHosts();
     await this.pulumiUp();
@@ -116,10 +126,10 @@ export class Suite {
   }
 
   /** Makes sure that there is a cluster: the one of an earlier scenario, else that of the committed stack file. */
-  async ensureAnyCluster(): Promise<void> {
+  async ensureAnyCluster(edit?: Edit): Promise<void> {
     const isThere = (await listHosts()).some(({ stack }) => stack === this.lab.stack);
-    if (isThere) await this.pulumiUp();
-    else await this.ensureCluster();
+    if (isThere && !existsSync(failureMark)) await this.pulumiUp();
+    else await this.ensureCluster(edit);
   }
 
   /** `pulumi up` without prompts. @throws with Pulumi's output if it fails. */

@@ -1,123 +1,65 @@
+import type { Edit } from "./stackFile";
 import { Suite } from "./suite";
+
+/** Keeps the first control planes and workers of a stack file. */
+function withNodes(controlPlanes: number, workers: number): Edit {
+  return ({ config }) => {
+    config["kubeadm-ha:controlPlanes"].splice(controlPlanes);
+    config["kubeadm-ha:workers"].splice(workers);
+  };
+}
+
+/** A stack with the lab's stacked etcd. @param network the third part of its addresses. @param ports the first digits of its SSH ports. */
+function fromDev(stack: string, network: number, ports: number, shape?: Edit): Suite {
+  return new Suite(
+    {
+      stack,
+      from: "dev",
+      network: ["198.18.0", `198.18.${network}`],
+      ports: ["22", String(ports)],
+    },
+    shape,
+  );
+}
+
+/** The same with the lab's external etcd. */
+function fromExternal(stack: string, network: number, ports: number): Suite {
+  return new Suite({
+    stack,
+    from: "external",
+    network: ["198.18.2", `198.18.${network}`],
+    ports: ["24", String(ports)],
+  });
+}
 
 /**
  * The stacks of the scenarios. Each has separate hosts, ports and Pulumi state, so it does not affect other stacks of the lab. Its hosts
  * exist only while its scenarios run: see {@link Suite.addHosts}.
  */
 const suites = {
-  /** Three stacked control planes behind HAProxy, and two workers. */
-  stacked: new Suite({
-    stack: "e2e",
-    from: "dev",
-    network: ["198.18.0", "198.18.1"],
-    ports: ["22", "23"],
-  }),
-  /** Three external etcd members, two control planes, two HAProxy with a virtual IP, and a worker. */
-  external: new Suite({
-    stack: "e2e-external",
-    from: "external",
-    network: ["198.18.2", "198.18.12"],
-    ports: ["24", "34"],
-  }),
-  /** Three stacked control planes behind nginx, and a worker. */
-  nginx: new Suite({
-    stack: "e2e-nginx",
-    from: "nginx",
-    network: ["198.18.3", "198.18.13"],
-    ports: ["25", "35"],
-  }),
-  /** Three machines that are control planes, load balancers and workers. */
-  three: new Suite({
-    stack: "e2e-three",
-    from: "dev",
-    network: ["198.18.0", "198.18.16"],
-    ports: ["22", "39"],
-  }),
-  /** Small clusters of every combination, one after the other. */
-  matrix: new Suite({
-    stack: "e2e-matrix",
-    from: "external",
-    network: ["198.18.2", "198.18.14"],
-    ports: ["24", "36"],
-  }),
+  /** Three stacked control planes behind HAProxy, and a worker. */
+  stacked: fromDev("e2e", 1, 23, withNodes(3, 1)),
   /** One control plane behind HAProxy, and two workers: for problems with hosts. */
-  preflight: new Suite({
-    stack: "e2e-preflight",
-    from: "dev",
-    network: ["198.18.0", "198.18.23"],
-    ports: ["22", "29"],
-  }),
-  /** Three stacked control planes behind HAProxy, and two workers: for faults of clusters and runs. */
-  faults: new Suite({
-    stack: "faults",
-    from: "dev",
-    network: ["198.18.0", "198.18.26"],
-    ports: ["22", "26"],
-  }),
-  /** The same hosts as `external`: for faults of clusters and runs. */
-  externalFaults: new Suite({
-    stack: "faults-external",
-    from: "external",
-    network: ["198.18.2", "198.18.28"],
-    ports: ["24", "28"],
-  }),
-  /** Three control planes that are load balancers with a virtual IP, and three workers: for the maintenance of hosts. */
-  maintenance: new Suite({
-    stack: "faults-maintenance",
-    from: "dev",
-    network: ["198.18.0", "198.18.32"],
-    ports: ["22", "32"],
-  }),
-  /** One external etcd member, one control plane behind HAProxy, and a worker: for the search for secrets. */
-  secrets: new Suite({
-    stack: "faults-secrets",
-    from: "external",
-    network: ["198.18.2", "198.18.29"],
-    ports: ["24", "38"],
-  }),
-  /** The same hosts as `stacked`, with older versions of Kubernetes at first. */
-  upgrade: new Suite({
-    stack: "e2e-upgrade",
-    from: "dev",
-    network: ["198.18.0", "198.18.33"],
-    ports: ["22", "33"],
-  }),
-  /** The same hosts as `external` and a second worker, with older versions of Kubernetes and etcd at first. */
-  upgradeExternal: new Suite({
-    stack: "e2e-upgrade-external",
-    from: "external",
-    network: ["198.18.2", "198.18.34"],
-    ports: ["24", "40"],
-  }),
-  /** Clusters with the oldest versions of Kubernetes, one after the other. */
-  versions: new Suite({
-    stack: "e2e-versions",
-    from: "dev",
-    network: ["198.18.0", "198.18.45"],
-    ports: ["22", "45"],
-  }),
+  small: fromDev("e2e-small", 23, 29, withNodes(1, 2)),
+  /** One control plane behind HAProxy, and a worker. */
+  pair: fromDev("e2e-pair", 33, 33, withNodes(1, 1)),
+  /** Three machines that are control planes, load balancers and workers: see threeMachines.ts. */
+  three: fromDev("e2e-three", 16, 39),
+  /** Clusters with unusual machines, networks or versions, one after the other. None is shared. */
+  special: fromDev("e2e-special", 26, 26),
   /** One control plane, which is a virtual machine. */
-  boot: new Suite({
-    stack: "e2e-boot",
-    from: "dev",
-    network: ["198.18.0", "198.18.31"],
-    ports: ["22", "31"],
-  }),
+  boot: fromDev("e2e-boot", 31, 31),
+  /** Three external etcd members, two control planes, two HAProxy with a virtual IP, and a worker. */
+  external: fromExternal("e2e-external", 12, 34),
+  /** Smaller clusters with external etcd, one after the other. None is shared. */
+  specialExternal: fromExternal("e2e-special-external", 29, 38),
 } as const;
 
 /** A host that no stack of the product manages: for an existing load balancer. */
-export const unmanaged = new Suite({
-  stack: "e2e-unmanaged",
-  from: "external",
-  network: ["198.18.2", "198.18.15"],
-  ports: ["24", "37"],
-});
-
-/** The names of {@link suites}. */
-export type SuiteName = keyof typeof suites;
+export const unmanaged = fromExternal("e2e-unmanaged", 15, 37);
 
 /** The suite with this name. */
-export function suite(name: SuiteName): Suite {
+export function suite(name: keyof typeof suites): Suite {
   return suites[name];
 }
 
