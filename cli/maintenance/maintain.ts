@@ -193,7 +193,7 @@ export async function maintain(
   async function verifyLoadBalancers({ role }: MaintainedHost): Promise<void> {
     const balancer = managedLoadBalancerOf(spec);
     if (balancer === undefined || (role !== "control-plane" && role !== "load-balancer")) return;
-    const parameters = loadBalancerVerification(balancer, spec.controlPlanes);
+    const parameters = loadBalancerVerification(balancer, spec);
     await Promise.all(
       availableLoadBalancersOf(spec).map((name) =>
         hosts.run(name, "verify-load-balancer", { HOST_NAME: name, ...parameters }),

@@ -13,7 +13,7 @@ import type { JoinedNode } from "../kubernetes/join";
 import type { ClusterPki } from "../pki/clusterPki";
 import { isInState } from "../engine/existingResources";
 import { runStep } from "../engine/command";
-import { loadBalancerVerification } from "../steps/loadBalancerSteps";
+import { loadBalancerVerification, virtualIpParameters } from "../steps/loadBalancerSteps";
 import { loadBalancerCheck } from "./render/loadBalancerCheck";
 import { haproxyConfig } from "./render/haproxy";
 import { keepalivedConfig } from "./render/keepalived";
@@ -74,7 +74,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
         `${host.resourceName}-verify`,
         "verify-load-balancer",
         host.target,
-        loadBalancerVerification(this.balancer, this.args.spec.controlPlanes),
+        loadBalancerVerification(this.balancer, this.args.spec),
         {
           parent: this,
           runsAgainFor: {
@@ -112,7 +112,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
               })
             : nginxConfig(balancer, controlPlanes),
         BALANCER_CHECK: loadBalancerCheck(balancer),
-        VIRTUAL_IP: balancer.virtualIp ?? "",
+        ...virtualIpParameters(balancer, spec),
         KEEPALIVED_CONFIG: this.keepalived(balancer, host),
       },
       { parent: this, dependsOn: [host.prepared, previous] },

@@ -50,7 +50,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   images: nodes,
 
   // load-balancer/
-  "load-balancer": loadBalancers,
+  backends: loadBalancers,
+  "virtual-ip": loadBalancers,
   // A control plane may have been a load balancer in a first run that failed.
   "teardown-load-balancer": [...loadBalancers, ...controlPlanes],
 

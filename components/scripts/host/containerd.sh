@@ -3,9 +3,9 @@
 CERTS_D=/etc/containerd/certs.d
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 FORMER_CONFIG=$STATE/containerd-former.toml
-# What a member gets in its turn (update-node.sh).
+# A member's new configuration waits here until it is this node's turn to be updated (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
-# The settings that we have written, which may go when they leave the stack file.
+# This file lists the settings that we have written. Only these may be dropped when the stack file no longer has them.
 OUR_KEYS=$STATE/containerd-keys
 
 write_registry_mirror() {
@@ -20,7 +20,7 @@ write_registry_mirror() {
 configure_containerd() {
   local config=$CONTAINERD_TOML restart=$STATE/containerd-restart sandbox text said changed=no
   sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
-  # The host's images and containers are in its own `root`, if it has one.
+  # If the host's configuration sets `root`, that is kept, because its images and containers are there.
   text=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$config" 2>>"$LOG" || true && echo "${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}")
   said=$(check_drop_ins "$text") || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
   keep_original "$config"
@@ -29,7 +29,7 @@ configure_containerd() {
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
     text=$(<"$config")
   fi
-  # Left by an interrupted run.
+  # An interrupted run may have changed the configuration without restarting containerd.
   if [[ -f $restart ]]; then changed=yes; fi
   run_logged touch "$restart"
   has_settings "$text" || changed=yes
@@ -53,12 +53,13 @@ configure_containerd() {
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
 }
 
-# has_settings TEXT: would containerd need no restart for it? `root` stays as it is, and whoever adds a drop-in restarts containerd.
+# has_settings TEXT: succeeds if containerd needs no restart for this configuration. `root` and `imports` are not compared: the first
+# never changes, and whoever adds a drop-in restarts containerd.
 has_settings() {
   cmp -s <(grep -svE '^(imports|root) *=|^$' "$CONTAINERD_TOML") <(grep -vE '^(imports|root) *=|^$' <<<"$1")
 }
 
-# refuse_lost_settings: what somebody has added to our file. Of the file that a new host brings, the preflight warns.
+# refuse_lost_settings: ends the step if somebody has added settings to our file. The preflight warns of a new host's own file.
 refuse_lost_settings() {
   local lost
   [[ -f $CONTAINERD_TOML ]] && { is_ours "$CONTAINERD_TOML" || joined_before; } || return 0
@@ -76,27 +77,28 @@ RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']
 ExecStartPre=/bin/bash -c '! source $SCRIPTS/shared/containerd-drop-ins.sh || check_drop_ins'"
 }
 
-# keep_former_config FILE: the last one that worked. After an interrupted run it is there already.
+# keep_former_config FILE: keeps the last configuration that worked. After an interrupted run the copy exists, and is not replaced.
 keep_former_config() {
   if [[ ! -f $FORMER_CONFIG ]]; then cat "$1" >"$FORMER_CONFIG" 2>/dev/null || true; fi
 }
 
-# The caller checks whether it runs.
+# restart_containerd: never fails. The caller checks whether containerd runs.
 restart_containerd() {
   systemctl restart containerd >>"$LOG" 2>&1 || true
 }
 
-# has_cri: has containerd loaded the plugin that the kubelet uses? With a mistake in its settings containerd runs without it.
+# has_cri: succeeds if containerd has loaded the plugin that the kubelet uses. With a mistake in its settings containerd runs without it.
 has_cri() {
   ctr --connect-timeout 2s plugins ls 2>>"$LOG" |
     awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
 }
 
-# configure_containerd_service: succeeds if something changed. A service does not read /etc/environment. The variables are in a file that only
-# root can read: a proxy's address may contain a password, and systemd shows a unit's own variables to everybody.
+# configure_containerd_service: passes the HTTP proxy on, because a service does not read /etc/environment, and succeeds if something
+# changed. The variables are in a file that only root can read: a proxy's address may contain a password, and systemd shows a unit's
+# own variables to everybody.
 configure_containerd_service() {
   local settings changed=no
-  # As for the kubelet: see wait_for_disks.
+  # Where /etc/fstab has `nofail`, a boot would not wait for the disk.
   settings="[Unit]
 RequiresMountsFor=/var/lib/containerd"
   if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then

@@ -4,10 +4,10 @@ EXPORTER=kubeadm-ha-exporter
 EXPORTER_UNIT_FILE=/etc/systemd/system/$EXPORTER.service
 METRICS_RULES_FILE=/etc/kubeadm-ha-metrics.nft
 NFTABLES_SETTINGS=/etc/systemd/system/nftables.service.d/kubeadm-ha-metrics.conf
-# In memory; the exporter's user reads it.
+# This folder is in memory, and the exporter's user can read it.
 OWN_METRICS=/run/kubeadm-ha-metrics
 
-# remove_monitoring: everything but the packages, which stay until the teardown.
+# remove_monitoring: removes everything but the packages, which stay until the teardown.
 remove_monitoring() {
   unschedule write-metrics
   if [[ -f $EXPORTER_UNIT_FILE ]]; then
@@ -24,8 +24,9 @@ remove_monitoring() {
   rm -rf "$OWN_METRICS"
 }
 
-# first_expiry: when the first certificate of Kubernetes or etcd on this host expires, in seconds since 1970. Nothing without one. Those in
-# kubeadm's kubeconfigs are issued and renewed together with these. One openssl for each file would be too slow for `npm run status`.
+# first_expiry: prints when the first certificate of Kubernetes or etcd on this host expires, in seconds since 1970, or nothing if there
+# is none. kubeadm's kubeconfigs are not read, because their certificates are issued and renewed together with these. One openssl reads
+# all files, because one for each would be too slow for `npm run status`.
 first_expiry() {
   find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + 2>>"$LOG" |
     openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |

@@ -1,7 +1,7 @@
 # What a preflight checks between this host and others: that it is no clone of them, and the routes to them.
 
 # check_suspected < SUSPECTED: checks the conflicts that the comparison of all hosts suspects: clones of one machine have the same
-# identities, and a route to a peer may be missing. A virtual IP, which no host has yet, is a peer, too.
+# identities, and a route to a peer may be missing. A virtual IP that no host has yet counts as a peer.
 check_suspected() {
   local kind value other own
   own=$(identities)
@@ -19,8 +19,8 @@ check_suspected() {
   done
 }
 
-# What identifies a machine. The machine-id is confidential (machine-id(5)), so these are digests. A container shows its machine's
-# product_uuid, and some manufacturers give all physical machines the same one.
+# identities: prints what identifies a machine. The ids are printed as digests, because the machine-id is confidential (machine-id(5)).
+# Only a virtual machine's product_uuid counts: a container shows that of its machine, and some manufacturers give all machines the same.
 identities() {
   local uuid=""
   [[ ! -s /etc/machine-id ]] || printf 'machine-id %s\n' "$(digest </etc/machine-id)"
@@ -34,8 +34,8 @@ identities() {
   printf 'hostname %s\n' "$(uname -n)"
 }
 
-# The routes of a host without a default route by the interface of its own address, and the networks that it must not send to. Of several
-# default routes the first is used. A member's were checked when it joined; now it would also have routes to pods.
+# routes: prints the networks that this host must not send to. Unless its first default route uses the interface of its own address, it
+# also prints the networks that it has routes to. A member prints nothing: it was checked when it joined, and now has routes to pods.
 routes() {
   [[ ! -f $MARKER ]] || return 0
   ip -4 route show | awk -v interface="$(own_interface)" '
@@ -45,7 +45,7 @@ routes() {
     END { if (!all) printf some }'
 }
 
-# own_interface: the one with this host's cluster address.
+# own_interface: prints the interface that has this host's address in the cluster.
 own_interface() {
   ip -4 -oneline address show to "$ADDRESS" | awk '{ interface = $2 } END { print interface }'
 }

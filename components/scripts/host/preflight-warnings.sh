@@ -1,6 +1,6 @@
 # What a preflight warns of: it may be intended, so it is no reason to refuse a host.
 
-# The ports may be open. A host that has been prepared was warned before.
+# A firewall is only a warning, because it may already allow the ports. A host that has been prepared was warned before.
 warn_of_firewall() {
   local firewall fix
   [[ ! -f $MARKER ]] || return 0
@@ -27,8 +27,8 @@ warn_of_firewall() {
     "where that is not so yet: ${fix%; } (docs/getting-started.md says from which hosts)"
 }
 
-# Do incoming or forwarded packets meet a rule without a condition, or a policy, that refuses them? nft lists iptables' rules, too, where
-# flannel and kube-proxy add those that accept what is forwarded.
+# refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
+# iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
 refuses_the_rest() {
   nft list ruleset 2>/dev/null | awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
@@ -38,7 +38,8 @@ refuses_the_rest() {
     END { exit !found }'
 }
 
-# A network that this host reaches would be hidden by the cluster's. An existing cluster cannot change its own, so this refuses no host.
+# The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
+# change its networks.
 warn_of_networks() {
   local subnet route
   [[ ! -f $MARKER ]] || return 0
@@ -50,7 +51,7 @@ warn_of_networks() {
   done
 }
 
-# CoreDNS asks the host's name servers. One on the host itself would be CoreDNS' own address, and it ends when it notices that.
+# CoreDNS asks the host's name servers. In its pod a loopback address leads to CoreDNS itself, and it exits when it notices that loop.
 warn_of_name_servers() {
   local file=$POD_RESOLV_CONF
   if [[ -f $MARKER || -z $file ]]; then return; fi
@@ -59,7 +60,8 @@ warn_of_name_servers() {
     "set kubernetes.kubelet.resolvConf to a file with other name servers, or the cluster's DNS does not start"
 }
 
-# Something else may set the clock. The installation of certificates waits for a clock that is behind. A container has its machine's clock.
+# This is only a warning, because something unknown to systemd may set the clock, and the installation of certificates waits for a
+# clock that is behind. A container has its machine's clock.
 warn_of_clock() {
   local synchronized
   if in_container; then return; fi
@@ -68,7 +70,8 @@ warn_of_clock() {
     "install chrony, or \`timedatectl set-ntp true\`"
 }
 
-# The preparation replaces containerd's configuration. That of its package is no loss. Values may be passwords.
+# The preparation replaces containerd's configuration. The package's own file needs no warning. Only keys are shown, because
+# values may be passwords.
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
   [[ -n $CONTAINERD_PACKAGE && -f $file && ! -f $MARKER ]] || return 0
@@ -78,7 +81,7 @@ warn_of_containerd() {
     "put those that you need into containerd.settings or /etc/containerd/conf.d (docs/operations.md); the file is kept as $file.before-kubeadm-ha"
 }
 
-# Certificates and etcd's members have the address. It may be reserved, as in every cloud.
+# The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.
 warn_of_dhcp() {
   [[ $ROLE == worker || -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
     warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \

@@ -19,7 +19,7 @@ main() {
   fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
     exit 1
   fi
-  # Before a host is prepared there is nothing else.
+  # Without a marker the host was never prepared. At most our folders are there, and they stay if they have other files.
   [[ -z $(find "$state" -type f ! -name 'marker.*' 2>/dev/null) ]] || return 0
   rm -rf "$state" "$library" /run/kubeadm-ha /var/log/kubeadm-ha
 }

@@ -1,6 +1,6 @@
 # What the steps that install keys and certificates share.
 
-# write_or_remove PATH TEXT: a file that only root can read; none without a text.
+# write_or_remove PATH TEXT: writes a file that only root can read, or deletes it if the text is empty.
 write_or_remove() {
   if [[ -n $2 ]]; then write_if_changed "$1" 0600 "$2"; else rm -f "$1"; fi
 }

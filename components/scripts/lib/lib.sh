@@ -24,13 +24,13 @@ run_step() {
   note "end"
 }
 
-# note TEXT: in the host's journal (journalctl -t kubeadm-ha) and the step's log. Never a secret.
+# note TEXT: writes to the host's journal (journalctl -t kubeadm-ha) and the step's log. The text must never contain a secret.
 note() {
   logger -t kubeadm-ha -- "$STEP: $*" || true
   printf '%(%T)T %s\n' -1 "$*" >>"$LOG"
 }
 
-# warn WHAT FIX: a line of output, which Pulumi shows as a warning where the step's output is public (warningHook.ts).
+# warn WHAT FIX: prints a line that Pulumi shows as a warning where the step's output is public (warningHook.ts).
 warn() {
   printf 'warning %s: %s: %s\t%s\n' "$HOST_NAME" "$STEP" "$1" "$2"
 }
@@ -44,7 +44,7 @@ die() {
   {
     printf '%s: %s: %s\n' "${HOST_NAME:-$(uname -n)}" "${STEP:-step}" "$1"
     [[ -z $full ]] || printf '  no space left on device: %s\n' "${full//$'\n'/, }"
-    # A program may have needed more than what is free.
+    # A program may also run out of space on a file system that is not quite full.
     if [[ -n $full || $1 == *"o space left on device"* ]]; then
       printf '  fix: make room there, then try again%s\n' "${2:+. If that was not the reason: $2}"
     else
@@ -55,8 +55,8 @@ die() {
   exit 1
 }
 
-# full_file_systems: of the folders that steps and their programs write to, those that have less than a MiB or no inode left, a line
-# each.
+# full_file_systems: prints a line for each file system that steps or their programs write to, and that has less than a MiB or no
+# inode left.
 full_file_systems() {
   timeout 5 df -k --output=target,avail,itotal,iavail / /boot /run /tmp /var{,/log,/log/kubeadm-ha} \
     /var/lib/{kubeadm-ha,kubelet,containerd,etcd} 2>/dev/null | awk '
@@ -65,12 +65,12 @@ full_file_systems() {
     $3 > 0 && $4 == 0 { print $1 " (no inodes free)" }' || true
 }
 
-# Reports the command's text, not its values, which may be secret, and the functions that it is in.
+# unexpected LINE COMMAND: reports a failed command and the functions around it. Its variables are not expanded, because they may be secret.
 unexpected() {
   die "failed at line $1: ${2%%$'\n'*} (${FUNCNAME[*]:1})"
 }
 
-# owner: the host's owner by its marker: cluster, name, role. Nothing without a marker.
+# owner: prints `cluster name role` from the host's marker, or nothing if there is no marker.
 owner() {
   [[ ! -f $MARKER ]] || sed 's/.*=//' "$MARKER" | xargs
 }

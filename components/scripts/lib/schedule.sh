@@ -1,10 +1,10 @@
 # Steps that systemd runs at certain times, without Pulumi.
 
 UNITS=/etc/systemd/system
-# The parameters of each, as shell assignments.
+# This folder has the parameters of each scheduled step, as shell assignments.
 SCHEDULED=$STATE/scheduled
 
-# schedule STEP CALENDAR PARAMETERS: a run that the host has missed follows at its next boot.
+# schedule STEP CALENDAR PARAMETERS: installs a timer. A run that the host has missed follows at its next boot.
 schedule() {
   local name=kubeadm-ha-$1 changed=no
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
@@ -37,13 +37,13 @@ EOF
   run_logged systemctl enable --now "$name.timer"
 }
 
-# unschedule STEP: ends one that runs, too.
+# unschedule STEP: removes its timer, and ends the step if it is running.
 unschedule() {
   local name=kubeadm-ha-$1
   [[ -f $UNITS/$name.service ]] || return 0
   systemctl disable --now "$name.timer" >>"$LOG" 2>&1 || true
   systemctl stop "$name.service" >>"$LOG" 2>&1 || true
-  # A failed unit stays in systemd's memory, also without its file.
+  # A failed unit stays in systemd's memory, even without its file.
   systemctl reset-failed "$name.service" >>"$LOG" 2>&1 || true
   rm -f "$UNITS/$name".{timer,service} "$SCHEDULED/$1" "/var/lib/systemd/timers/stamp-$name.timer"
   systemctl daemon-reload >>"$LOG" 2>&1 || true

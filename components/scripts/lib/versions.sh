@@ -1,6 +1,6 @@
 # Comparing versions such as 1.37.2.
 
-# older VERSION OTHER
+# older VERSION OTHER: succeeds if the first is older.
 older() {
   [[ $1 != "$2" && $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]
 }
@@ -10,7 +10,7 @@ minor_of() {
   printf '%s' "${rest%%.*}"
 }
 
-# lowest_etcd_before MINOR: the release of the minor version before it from which upgrades are safe (etcd's upgrade guides).
+# lowest_etcd_before MINOR: prints the oldest release of etcd from which its upgrade guides allow an upgrade to 3.MINOR.
 lowest_etcd_before() {
   case $1 in
     6) printf 3.5.32 ;;

@@ -32,6 +32,8 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "reconcile-members": ["drain"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
   preflight: ["peers", "preflight-warnings"],
+  "configure-load-balancer": ["virtual-ip"],
+  "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
 };
 
@@ -72,7 +74,7 @@ it("every step has a script, and every script is installed on the hosts of some 
     ),
   );
   const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
-  expect(missing.sort()).toEqual(["peers", "preflight", "preflight-warnings"]);
+  expect(missing.sort()).toEqual(["peers", "preflight", "preflight-warnings", "sftp"]);
 });
 
 describe.each([...typed.keys()])("%s", (step) => {

@@ -54,9 +54,7 @@ kernel.keys.root_maxbytes=25000000
 
   it("with stacked etcd closes a data disk to other users, and waits for it behind a link", () => {
     host.run(["bash", "-c", "mkdir -pm 755 /data/etcd && ln -s /data/etcd /var/lib/etcd"], "");
-    expect(host.prepare({ ROLE: "control-plane", HAS_ETCD: "yes" })).toEqual(
-      succeeded,
-    );
+    expect(host.prepare({ ROLE: "control-plane", HAS_ETCD: "yes" })).toEqual(succeeded);
     expect(host.mode("/data/etcd")).toBe("700");
     expect(host.read("/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf")).toContain(
       "RequiresMountsFor=/data/etcd /var/lib/kubelet\n",

@@ -58,7 +58,9 @@ it("control planes renew certificates every week, on different days", () => {
   const day = (name: string): string | undefined => {
     const role = { ROLE: "control-plane", HOST_NAME: name } as const;
     host.delete("/var/lib/kubeadm-ha/marker");
-    expect(host.prepare({ ...role, KUBEADM_IMAGES: "etcd|pause", HAS_ETCD: "yes" })).toEqual(succeeded);
+    expect(host.prepare({ ...role, KUBEADM_IMAGES: "etcd|pause", HAS_ETCD: "yes" })).toEqual(
+      succeeded,
+    );
     const timer = host.read("/etc/systemd/system/kubeadm-ha-renew-certificates.timer") ?? "";
     return /^OnCalendar=(\w{3}) \*-\*-\* 03:00:00$/m.exec(timer)?.[1];
   };

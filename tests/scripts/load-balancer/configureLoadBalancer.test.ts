@@ -19,11 +19,18 @@ const configure = (more: Partial<StepParameters["configure-load-balancer"]> = {}
     BALANCER_CONFIG: ours(),
     BALANCER_CHECK: "#!/bin/bash\n",
     VIRTUAL_IP: "",
+    VRRP_HOSTS: "",
+    TAKEOVER_SECONDS: "",
     KEEPALIVED_CONFIG: "",
     ...more,
   });
 const configureWithIp = (...peers: string[]): Outcome =>
-  configure({ VIRTUAL_IP: "192.0.2.9", KEEPALIVED_CONFIG: vrrp(...peers) });
+  configure({
+    VIRTUAL_IP: "192.0.2.9",
+    VRRP_HOSTS: ["192.0.2.11", ...peers].map((address, i) => `lb${i + 1} ${address}\n`).join(""),
+    TAKEOVER_SECONDS: "1",
+    KEEPALIVED_CONFIG: vrrp(...peers),
+  });
 
 /** The calls of systemctl that change a service. */
 const services = (): string[] =>
@@ -174,7 +181,7 @@ describe("with a virtual IP", () => {
 
   it.each([
     ["its peers", ["192.0.2.12", "192.0.2.13"], "192.0.2.12,192.0.2.13"],
-    ["nobody without peers", ["192.0.2.11"], "127.0.0.1"],
+    ["nobody without peers", [], "127.0.0.1"],
   ])("accepts VRRP packets from %s", (_, peers, set) => {
     configureWithIp(...peers);
     const filter = machine.read("/etc/keepalived/kubeadm-ha.nft");

@@ -16,6 +16,8 @@ describe("verify-load-balancer", () => {
       BACKEND: "kubernetes-backend",
       SERVERS: "cp1 127.0.0.21\ncp10 127.0.0.22\n",
       VIRTUAL_IP: "",
+      VRRP_HOSTS: "lb1 192.0.2.11\nlb2 192.0.2.12\n",
+      TAKEOVER_SECONDS: "1",
       ...more,
     });
   /** Lets HAProxy report these states. Its first line has the order of the fields. */
@@ -104,7 +106,6 @@ describe("verify-load-balancer", () => {
     statistics({ cp1: "UP", cp10: "UP" });
     ready("127.0.0.1:8443", "192.0.2.9:8443");
     machine.stub("systemctl");
-    machine.write("/etc/keepalived/keepalived.conf", "unicast_peer {\n # lb2\n 192.0.2.12\n}\n");
     const withRival = (answer: string): Outcome => {
       machine.stub(
         "ip",

@@ -5,7 +5,7 @@
 #   keepalived, if the host may have the virtual IP: an isolated host must not keep it.
 : "${HOST_NAME:?}" "${ACTION:?}" "${TARGET?}" "${DURATION:?}" "${PEERS?}"
 
-# Without the lock: this step would wait for another one, and the fault would begin perhaps minutes later.
+# With the lock this step might wait for another one, and the fault would begin minutes later.
 export WITHOUT_LOCK=yes
 
 main() {
@@ -21,7 +21,7 @@ main() {
 
 kill_target() {
   local containers
-  # An external etcd.
+  # An external etcd is a service, not a static pod.
   if systemctl is-active -q "$TARGET"; then
     systemctl kill --signal=KILL "$TARGET"
     return
@@ -39,7 +39,7 @@ arrange_end() {
 
 isolate() {
   local table='table ip kubeadm-ha-drill'
-  # A missing table could not be deleted.
+  # The table is added before it is deleted, because deleting a missing table fails.
   arrange_end "nft 'add $table; delete $table'${TARGET:+; systemctl start $TARGET}"
   nft -f - <<END
 $table {

@@ -9,7 +9,7 @@
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
 main() {
-  # An interrupted call's step has ended while this one waited for the lock.
+  # The step of an interrupted call may have begun the reboot while this one waited for the lock.
   ! going_down || return 0
   release_host
   write_if_changed "$IN_MAINTENANCE" 0600 "reboot=$REBOOT"
@@ -21,14 +21,14 @@ main() {
   if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; fi
 }
 
-# release_host: the API and etcd must go on without it. `npm run maintenance` warns of those that have no other host.
+# release_host: makes sure that the API and etcd go on without this host. Where they cannot, `npm run maintenance` has warned.
 release_host() {
   local others
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
     [[ -z $others ]] || require_api_server "$others"
   fi
-  # Two members have no majority without one of them either.
+  # With one or two members, etcd has no majority without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0
   ETCD_HOSTS=$MEMBERS
   wait_until 120 "another etcd member" find_healthy_member "$ADDRESS" ||
@@ -43,14 +43,15 @@ release_virtual_ip() {
 }
 
 reboot_host() {
-  # Draining may have taken an hour.
+  # The other hosts are checked again, because draining may have taken an hour.
   release_host
   if [[ $ROLE == control-plane ]]; then
-    # Its clients change to another API server while this one still has its etcd.
+    # The API server ends before its etcd does, so that its clients change to another one.
     run_logged systemctl stop kubelet
     end_containers kube-apiserver
   fi
-  # This step must have ended by then, also on a busy host: its result would be lost otherwise. systemd may refuse while apt runs.
+  # The delay lets this step end first, even on a busy host; otherwise its result would be lost. The reboot is repeated, because
+  # systemd may refuse it while packages are being installed.
   run_logged systemd-run --quiet --collect --on-active=3s --timer-property=AccuracySec=100ms \
     bash -c 'until systemctl reboot; do sleep 5; done'
   : >"$REBOOTING"

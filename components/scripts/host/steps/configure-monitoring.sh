@@ -1,5 +1,5 @@
 # Makes this host readable for Prometheus, and for nobody else. WRITES_METRICS says whether it has certificates and backups, about which it
-# writes metrics itself. The rules come first: other steps open the ports later.
+# writes metrics itself. The firewall rules come first, because other steps open ports with metrics later.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}" "${WRITES_METRICS:?}"
 
 main() {
@@ -23,14 +23,15 @@ ADDRESS=$ADDRESS"
       "journalctl -u $EXPORTER; if another program has the port, move that one"
 }
 
-# Debian's nftables service drops all rules when it starts, reloads or stops.
+# Debian's nftables service drops all rules when it starts, reloads or stops, so this drop-in loads ours again.
 nftables_settings() {
   local when
   printf '# Written by kubeadm-ha.\n[Service]\n'
   for when in StartPost Reload StopPost; do printf 'Exec%s=-/usr/sbin/nft -f %s\n' "$when" "$METRICS_RULES_FILE"; done
 }
 
-# Debian starts the package's own service at each boot, at another port and with all collectors. One that was there before is the user's.
+# Debian starts the package's own service at each boot, at another port and with all collectors. So it is disabled,
+# unless the package was there before and is the user's.
 stop_packaged_exporter() {
   if brought prometheus-node-exporter; then run_logged systemctl disable --now prometheus-node-exporter; fi
 }

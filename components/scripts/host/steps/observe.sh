@@ -18,14 +18,14 @@ kubernetes() {
   cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES")
 }
 
-# A run, a backup, a maintenance or a drill.
+# changes: reports whether a run, a backup, a maintenance or a drill is under way on this host.
 changes() {
   if step_runs || [[ -e $IN_MAINTENANCE ]] || systemctl is-active -q kubeadm-ha-end-drill.timer; then
     printf '{"changing":true}\n'
   fi
 }
 
-# step_runs: does a step hold one of the locks?
+# step_runs: succeeds if a step holds one of the locks.
 step_runs() {
   local file
   for file in /run/kubeadm-ha/*lock; do
@@ -34,7 +34,7 @@ step_runs() {
   return 1
 }
 
-# part NAME COMMAND: if this host has it.
+# part NAME COMMAND: runs the command if this host has that part.
 part() {
   [[ " $PARTS " != *" $1 "* ]] || "$2"
 }

@@ -3,7 +3,7 @@
 # system are counted, and the packages whose installation was interrupted.
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}"
 
-# For run_step: another step may still run here.
+# This step has a lock of its own, because another step may still hold the host's.
 export LOCK=/run/kubeadm-ha/plan-lock
 
 main() {

@@ -3,12 +3,13 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${PORTS:?}"
 : "${MINIMUM_CPUS:?}" "${MINIMUM_MEMORY_MIB:?}" "${MINIMUM_DISK_MIB:?}"
 : "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
-# Empty where the host is no node:
+# These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 
-export WITHOUT_LOCK=yes # for run_step: no log, no lock
+# A preflight changes nothing, so run_step writes neither a lock nor a log.
+export WITHOUT_LOCK=yes
 FINDINGS=()
-# sudo ends with 1 when it refuses: a preflight that fails ends with another status.
+# A preflight that fails must not end with status 1, which means that sudo has refused.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
 main() {
@@ -80,7 +81,7 @@ check_resources() {
   esac
 }
 
-# Only where it is a separate file system.
+# check_own_disk FOLDER MIB: checks the folder only if it is a separate file system.
 check_own_disk() {
   ! mountpoint -q "$1" || check_disk "$1" "$2"
 }
@@ -116,7 +117,7 @@ check_owner() {
     if [[ -n $KUBERNETES_VERSION ]] && { [[ -e /sys/class/net/cni0 ]] || compgen -G '/etc/cni/net.d/[01]?-*' >/dev/null; }; then
       finding "still has the pod network of a former cluster; delete the files in /etc/cni/net.d, then reboot"
     fi
-    # A reset of a node deletes these data, too. A new file system contains lost+found.
+    # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
     if [[ $ROLE != load-balancer && -n $(find /var/lib/etcd/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
     fi
@@ -130,7 +131,7 @@ check_owner() {
   fi
 }
 
-# What cannot change when a control plane has joined, or `kubeadm init` has ended.
+# The endpoint and the address cannot change once a control plane has joined, or `kubeadm init` has ended.
 check_control_plane() {
   local endpoint address
   [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
@@ -154,7 +155,7 @@ check_ports() {
   done
 }
 
-# prepare-node turns off what systemd turns on. Other swap would be back at the next boot.
+# The preparation turns off the swap that systemd turns on. Any other swap would be back at the next boot.
 check_swap() {
   case $ROLE in
     control-plane | worker) ;;
@@ -187,7 +188,7 @@ check_cgroups() {
     finding "uses cgroup v1, on which this Kubernetes does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot (to keep cgroup v1: kubernetes.kubelet.failCgroupV1: false, and SystemVerification in kubernetes.ignorePreflightErrors)"
 }
 
-# No kubelet starts without it, and the firmware of a Raspberry Pi turns it off.
+# No kubelet starts without the memory cgroup, and the firmware of a Raspberry Pi turns it off.
 check_memory_cgroup() {
   local v2=/sys/fs/cgroup/cgroup.controllers
   [[ -n $KUBERNETES_VERSION ]] || return 0
@@ -195,7 +196,7 @@ check_memory_cgroup() {
     finding "has no memory cgroup, which the kubelet needs; add cgroup_enable=memory to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and reboot"
 }
 
-# An upgrade of a member. A host that is no member gets the wanted version.
+# Checks that a member's kubelet can change to the wanted version. A host that is not a member simply gets that version.
 check_kubelet() {
   local version
   if [[ -z $KUBERNETES_VERSION || ! -f $MARKER || ! -e /etc/kubernetes/kubelet.conf ]]; then return; fi

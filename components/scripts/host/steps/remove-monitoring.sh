@@ -1,4 +1,4 @@
-# Ends what configure-monitoring has begun. Pulumi runs it last, when other steps have closed the ports.
+# Undoes configure-monitoring. Pulumi runs it last, when other steps have closed the ports.
 : "${HOST_NAME:?}"
 
 main() {

@@ -5,11 +5,11 @@
 main() {
   local name
   ! going_down || return 0
-  # Without a reboot they may still be stopped.
+  # begin-maintenance may have stopped these services, and without a reboot nothing has started them again.
   if [[ -n $VIRTUAL_IP ]]; then run_logged systemctl start keepalived; fi
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then run_logged systemctl start kubelet; fi
   if [[ -n $MEMBERS ]]; then
-    # With gigabytes of data it takes minutes.
+    # A member with gigabytes of data needs minutes to start.
     require 300 "its etcd member does not serve" "journalctl -u etcd, or with stacked etcd /var/log/pods/kube-system_etcd-*" serves "$ADDRESS"
   fi
   if [[ $ROLE == control-plane ]]; then
@@ -23,7 +23,7 @@ main() {
   fi
 }
 
-# require SECONDS WHAT FIX COMMAND...
+# require SECONDS WHAT FIX COMMAND...: ends the step unless the command succeeds in time.
 require() {
   wait_until "$1" "$HOST_NAME" "${@:4}" || die "not healthy after its maintenance: $2" "$3; then $RUN_MAINTENANCE_AGAIN"
 }

@@ -3,12 +3,12 @@
 # control plane the state of the cluster's own pods. systemd runs it every two minutes.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# It does not wait for other steps.
+# Metrics are also written while another step runs.
 export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5
 
 main() {
   write_if_changed "$OWN_METRICS/kubeadm-ha.prom" 0644 "$(metrics)"
-  # Its age shows whether this step still runs.
+  # The file's age shows whether this step still runs regularly.
   touch "$OWN_METRICS/kubeadm-ha.prom"
 }
 
@@ -16,7 +16,7 @@ metrics() {
   local expiry newest
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
-  # Only hosts with an etcd member know it. Without a backup it is 0.
+  # Only hosts with an etcd member know the newest backup. Its time is 0 if there is none.
   if newest=$(newest_backup "$ADDRESS" 2>>"$LOG"); then
     newest=${newest%% *}
     gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"

@@ -1,11 +1,12 @@
-# Configures the load balancer, after the program itself has checked the configuration, and without closing a connection; then the
-# virtual IP, which keepalived keeps on one of the load balancers.
+# Configures the load balancer without closing a connection, after HAProxy or nginx itself has checked the configuration. Then it
+# configures the virtual IP, which keepalived keeps on one of the load balancers.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${KIND:?}" "${PORT:?}" "${CA_CERTIFICATE:?}" "${BALANCER_CONFIG:?}"
-: "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${KEEPALIVED_CONFIG?}"
+: "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}"
 
 CHECK=$LIBRARY/check-load-balancer
+KEEPALIVED=/etc/keepalived/keepalived.conf
 VRRP_RULES=/etc/keepalived/kubeadm-ha.nft
-# In memory: after a boot the services use the current files anyway.
+# These notes are kept in memory, because after a boot the services use the current files anyway.
 RELOAD_NEEDED=/run/kubeadm-ha/reload-needed
 declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.conf)
 
@@ -30,7 +31,8 @@ configure_balancer() {
   enable "$KIND"
   stop_other_kind
   load "$KIND"
-  # Not earlier: keepalived runs it, and what it checks may only be there now.
+  # A running keepalived uses the new check at once, and would give up the virtual IP if the service were not yet ready for it.
+  # So the check is written only after the service has its new configuration.
   write_if_changed "$CHECK" 0755 "$BALANCER_CHECK"
   wait_until 20 "$KIND" answers ||
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
@@ -40,7 +42,7 @@ answers() {
   "$CHECK" && tcp_open 127.0.0.1 "$PORT"
 }
 
-# Only one kind can have the port. It is ended at once: a graceful stop of nginx closes the port and waits for its connections.
+# Only one kind can have the port. The other one is ended at once, because a graceful stop of nginx closes the port and waits for its connections.
 stop_other_kind() {
   local kind
   for kind in "${!CONFIGS[@]}"; do
@@ -60,7 +62,7 @@ restart_always() {
   fi
 }
 
-# need_reload SERVICE: its configuration changes now. If this run is interrupted before the reload, the next one does it.
+# need_reload SERVICE: notes that its configuration is about to change, so that the next run reloads it if this one is interrupted.
 need_reload() {
   : >"$RELOAD_NEEDED-$1"
 }
@@ -85,21 +87,21 @@ activate() {
   mv -f "$1.new" "$1"
 }
 
-# enable SERVICE: at the next boot too. `systemctl enable` takes a second, so it only runs where needed.
+# enable SERVICE: lets it start at each boot. `systemctl enable` takes a second, so it only runs where needed.
 enable() {
   systemctl is-enabled -q "$1" || run_logged systemctl enable "$1"
 }
 
-# A virtual IP that is new on this host may only be on another load balancer.
+# A virtual IP that is new to this host must be free, or be held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
   holder=$(link_address "$VIRTUAL_IP")
   [[ -n $holder ]] || return 0
   while read -r peer; do
     [[ $(link_address "$peer") != "$holder" ]] || return 0
-    # One that this run removes has it until the end, beside a peer.
+    # A load balancer that this run removes is no peer, but keeps the address until the end. It is recognized by serving our API.
     ! { ready "$peer" "$PORT" && ready "$VIRTUAL_IP" "$PORT"; } 2>>"$LOG" || return 0
-  done < <(peers | grep -vxF "$ADDRESS")
+  done < <(vrrp_peers)
   die "loadBalancer.virtualIp $VIRTUAL_IP is in use: a machine with the MAC address $holder answers" \
     "choose a free address; or, if that is a load balancer that this run removes, remove it in a separate run"
 }
@@ -129,7 +131,7 @@ configure_virtual_ip() {
 # before, in a separate table, which leaves the host's firewall alone.
 restrict_vrrp() {
   local others
-  others=$(peers | grep -vxF "$ADDRESS" | paste -sd,) || true
+  others=$(vrrp_peers | paste -sd,)
   write_if_changed "$VRRP_RULES" 0644 "table ip kubeadm-ha-vrrp
 delete table ip kubeadm-ha-vrrp
 table ip kubeadm-ha-vrrp {
@@ -142,7 +144,7 @@ table ip kubeadm-ha-vrrp {
   run_logged nft -f "$VRRP_RULES"
 }
 
-# Debian's keepalived ends with a signal when a file is correct: only its output counts.
+# Debian's keepalived ends with a signal even when a file is correct, so only its output counts.
 check_keepalived() {
   local said
   said=$(keepalived --config-test --use-file "$1" 2>&1) || true
@@ -150,7 +152,7 @@ check_keepalived() {
     ${said//$'\n'/$'\n'    }"
 }
 
-# The stack file no longer has one.
+# remove_virtual_ip: stops keepalived when the stack file no longer has a virtual IP.
 remove_virtual_ip() {
   is_ours "$KEEPALIVED" || return 0
   run_logged systemctl disable --now keepalived

@@ -1,5 +1,6 @@
 # Verifies that this load balancer reaches every API server whose host is up, and that the virtual IP leads to one.
 : "${HOST_NAME:?}" "${KIND:?}" "${PORT:?}" "${BACKEND:?}" "${SERVERS:?}" "${VIRTUAL_IP?}"
+: "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}"
 
 main() {
   case $KIND in
@@ -20,27 +21,28 @@ $(each_ready | sed 's/^/    /')" "check the routes and firewalls between them, a
 }
 
 verify_virtual_ip() {
-  # Now all load balancers know one another.
+  # keepalived is still stopped if the others did not know this host when it was configured. By now they all do.
   systemctl is-active -q keepalived || start_keepalived ||
     die "this load balancer also took the virtual IP $VIRTUAL_IP: it does not receive VRRP packets from the one that has it" \
       "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
   wait_until 30 "the virtual IP" ready "$VIRTUAL_IP" "$PORT" ||
     die "no API server answers at the virtual IP $VIRTUAL_IP: $(ready "$VIRTUAL_IP" "$PORT" 2>&1)" \
       "journalctl -u keepalived on the load balancers"
-  # Two have it for a moment while it moves.
+  # While the virtual IP moves, two load balancers have it for a moment.
   wait_until 20 "a single holder of the virtual IP" holds_alone ||
     die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
       "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
 }
 
-# holds_alone: or not at all. Only peers count: one that this run removes has the address until the end.
+# holds_alone: fails if both this host and a peer have the virtual IP, and sets RIVAL to that peer. Other machines do not count, because
+# a load balancer that this run removes keeps the address until the end.
 holds_alone() {
   local holder
   # shellcheck disable=SC2034 # for link_address
   read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$VIRTUAL_IP") || return 0
   holder=$(link_address "$VIRTUAL_IP" own)
   [[ -n $holder ]] || return 0
-  for RIVAL in $(peers); do
+  for RIVAL in $(vrrp_peers); do
     [[ $(link_address "$RIVAL") != "$holder" ]] || return 1
   done
 }

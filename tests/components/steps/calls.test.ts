@@ -1,0 +1,103 @@
+import { execFileSync } from "node:child_process";
+
+import { preflightProgram } from "../../../components/steps/bundle";
+import { scriptsOf } from "../../../components/steps/roleScripts";
+import type { Role } from "../../../config/facts/topology";
+import { scriptNames, scriptText } from "../../support/stepContracts";
+
+interface Syntax {
+  Type?: string;
+  Name?: { Value: string };
+  Args?: { Parts: { Value?: string }[] }[];
+}
+
+/** The functions that a text defines, and the words that it may call, by shfmt's parser. */
+function parse(input: string): { defines: string[]; calls: string[] } {
+  const defines: string[] = [];
+  const calls = new Set<string>();
+  const visit = (node: unknown): void => {
+    if (typeof node !== "object" || node === null) return;
+    const { Type, Name, Args = [] } = node as Syntax;
+    if (Type === "FuncDecl") defines.push(Name?.Value ?? "");
+    if (Type === "CallExpr") {
+      const words = Args.map(({ Parts }) => (Parts.length === 1 ? (Parts[0]?.Value ?? "") : ""));
+      // wait_until and others call one of their arguments. Unlike a program's argument, it has an underscore or follows a quoted text.
+      for (const [i, word] of words.entries()) {
+        if (i === 0 || word.includes("_") || words[i - 1] === "") calls.add(word);
+      }
+    }
+    for (const key in node) visit(node[key as keyof object]);
+  };
+  const options = { input, encoding: "utf8", maxBuffer: 2 ** 26 } as const;
+  visit(JSON.parse(execFileSync("shfmt", ["--to-json"], options)));
+  return { defines, calls: [...calls] };
+}
+
+const names = scriptNames("shared", "steps");
+const parsed = new Map(names.map((name) => [name, parse(scriptText(name))]));
+const definedIn = (files: readonly string[]): string[] =>
+  files.flatMap((name) => parsed.get(name)?.defines ?? []);
+const ours = new Set(definedIn(names));
+const twice = (all: readonly string[]): string[] => all.filter((one, i) => all.indexOf(one) !== i);
+
+/** A file's calls of the project's functions that none of the loaded files defines. */
+function undefinedCalls(file: string, loaded: readonly string[]): string[] {
+  // run_step calls the step's main, which is the one call up into a step.
+  const known = new Set([...definedIn([...loaded, file]), "main"]);
+  const calls = parsed.get(file)?.calls ?? [];
+  return calls
+    .filter((name) => ours.has(name) && !known.has(name))
+    .map((name) => `${file}: ${name}`);
+}
+
+const hosts: Role[][] = [
+  ["load-balancer"],
+  ["etcd"],
+  ["control-plane"],
+  ["control-plane", "load-balancer"],
+  ["worker"],
+];
+
+/** These steps call some functions only on hosts of certain roles, so it is enough that one role with the step has each function. */
+const branchOnRole = [
+  ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
+  ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd"],
+];
+const sharedWith = (step: string): string[] =>
+  hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));
+
+it("no two scripts have the same name, because hosts have no folders by subject", () => {
+  expect(twice(scriptNames())).toEqual([]);
+});
+
+describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => {
+  const { shared, steps } = scriptsOf(roles);
+
+  it("shared files call only shared functions that the host has", () => {
+    expect(shared.flatMap((file) => undefinedCalls(file, shared))).toEqual([]);
+  });
+
+  it("a step calls only its own and shared functions", () => {
+    const loadedFor = (step: string) => (branchOnRole.includes(step) ? sharedWith(step) : shared);
+    expect(steps.flatMap((step) => undefinedCalls(step, loadedFor(step)))).toEqual([]);
+  });
+
+  it("no step meets a function twice", () => {
+    expect([...new Set(steps.flatMap((step) => twice(definedIn([...shared, step]))))]).toEqual([]);
+  });
+});
+
+it("a preflight brings every function that it calls, once", () => {
+  const { defines, calls } = parse(preflightProgram());
+  // run_step does not take the lock for a preflight.
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(["take_lock"]);
+  expect(twice(defines)).toEqual([]);
+});
+
+it("only os/debian.sh runs apt or dpkg", () => {
+  const ofDebian = ({ calls }: { calls: string[] }) =>
+    calls.some((name) => /^(apt|dpkg)([-_]|$)/.test(name));
+  expect([...parsed].filter(([, file]) => ofDebian(file)).map(([name]) => name)).toEqual([
+    "debian",
+  ]);
+});
