@@ -39,6 +39,11 @@ describe("the sandbox", () => {
     expect(stdout).toBe("20\n");
   });
 
+  it("gives a new id each time, also in a later step", () => {
+    const ids = [1, 2].map(() => machine.bash("date +%s%N; date +%s%N").stdout);
+    expect(ids).toEqual(["1\n2\n", "3\n4\n"]);
+  });
+
   it("answers as the real jq does, also when it has been asked before", () => {
     const questions = `jq .a <<<'{"a":1}'; jq .a <<<'{"a":2}'; jq .b <<<'{"a":2}'
       jq -Rs . <<<a; printf a | jq -Rs .; jq -j . <<<'"a\\n\\n"'

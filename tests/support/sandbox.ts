@@ -45,9 +45,14 @@ const recordCall = 'call="${0##*/} $*"\nprintf "%s\\n" "${call//$\'\\n\'/ }" >>/
 
 /**
  * What every bash reads first. Once SECONDS has been unset, it is an ordinary variable: real time no longer counts, so a slow
- * machine waits exactly as often as a fast one.
+ * machine waits exactly as often as a fast one. Scripts take the time in nanoseconds as an id: here it is a count, so that
+ * every test asks jq with the same ids.
  */
-const clock = "unset SECONDS; SECONDS=0; sleep() { SECONDS=$((SECONDS + 10)); }\n";
+const clock = `unset SECONDS
+SECONDS=0
+sleep() { SECONDS=$((SECONDS + 10)); }
+date() { if [[ $* == +%s%N ]]; then echo >>/.ids && wc -l </.ids; else command date "$@"; fi; }
+`;
 
 /** A limit of a few real seconds could end a program that only waits for a busy machine. */
 const patientTimeout = `#!/usr/bin/bash
@@ -237,7 +242,7 @@ export class Sandbox {
     on?: Role,
   ): Outcome {
     const own = on ?? (parameters as { readonly ROLE?: Role }).ROLE;
-    const role = own ?? roles.find((one) => installedScripts(one).has(`steps/${step}.sh`));
+    const role = own ?? roles.find((one) => scriptsOf(one).has(`steps/${step}.sh`));
     if (role === undefined) throw new Error(`${step} is installed nowhere`);
     this.installScripts(role);
     const login = ["bash", "-c", 'echo "Printed by .bashrc"; exec "$@"', "-"];
@@ -283,7 +288,7 @@ export class Sandbox {
   /** Installs the scripts of a role. */
   installScripts(role: Role): void {
     rmSync(join(this.root, installed), { recursive: true, force: true });
-    for (const [name, text] of installedScripts(role)) {
+    for (const [name, text] of scriptsOf(role)) {
       this.write(`${installed}/${name}`, text, name === "run" ? 0o755 : 0o644);
     }
   }
@@ -311,6 +316,15 @@ export class Sandbox {
 /** Files of tests/support/stubs, one after the other, as the body of a stub. */
 export function stubBody(...names: readonly string[]): string {
   return ["builtins", ...names].map(stubFile).join("");
+}
+
+const scriptsByRole = new Map<Role, ReadonlyMap<string, string>>();
+
+/** Reads the scripts of a role once for all tests of a file. */
+function scriptsOf(role: Role): ReadonlyMap<string, string> {
+  const scripts = scriptsByRole.get(role) ?? installedScripts(role);
+  scriptsByRole.set(role, scripts);
+  return scripts;
 }
 
 function stubFile(name: string): string {
