@@ -7,7 +7,8 @@ import { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { assignments } from "../steps/assignments";
-import { uploadRunner, withoutComments, type Program } from "../steps/bundle";
+import { uploadRunner, type Program } from "../steps/bundle";
+import { withoutComments } from "../steps/compact";
 import { asRoot } from "../steps/stepCommand";
 import type { PrepareStep } from "../steps/steps";
 import {

@@ -3,6 +3,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
+import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
 import type { PrepareStep } from "./steps";
@@ -28,14 +29,6 @@ function script(name: string): string {
 }
 
 /**
- * A program for standard input, of which Pulumi's state has two copies. Comment lines are left empty, so line numbers in messages stay
- * true. The mark of our files is no comment, but part of a text that a script writes.
- */
-export function withoutComments(program: string): string {
-  return program.replace(/^ *# (?!Written by kubeadm-ha).*$/gm, "");
-}
-
-/**
  * The scripts of a host as text by their path below {@link scriptsPath}.
  *
  * @param roles a control plane may be a load balancer, too.
@@ -53,7 +46,7 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 
 /** The program of a preflight, which runs before anything is installed on a host. */
 export function preflightProgram(): string {
-  return `${preflightText(script)}run_step preflight\n`;
+  return `${compact(preflightText(script))}run_step preflight\n`;
 }
 
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
@@ -92,15 +85,15 @@ export function preparationOf(step: PrepareStep, roles: readonly Role[]): Progra
 
 /** The program that checks an uploaded preparation, and runs it. */
 export function uploadRunner(): string {
-  return withoutComments(script("run-upload"));
+  return compact(script("run-upload"));
 }
 
 /** The program of a teardown, which runs the one that is installed on the host. */
 export function teardownProgram(): string {
-  return withoutComments(script("begin-teardown"));
+  return compact(script("begin-teardown"));
 }
 
 /** The program that claims a host for its stack, or releases it. */
 export function claimProgram(): string {
-  return withoutComments(script("claim"));
+  return compact(script("claim"));
 }

@@ -15,8 +15,8 @@ main() {
   fi
   if [[ -f $state/marker ]]; then
     grep -qx "cluster=$CLUSTER_ID" "$state/marker" || return 0
-    echo "$HOST_NAME: teardown: $library/scripts is missing
-  fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
+    printf '%s\n' "$HOST_NAME: teardown: $library/scripts is missing" \
+      "  fix: copy it from another $ROLE, or run \`pulumi up\` with this host in the stack file; then remove the host again" >&2
     exit 1
   fi
   # Without a marker the host was never prepared. At most our folders are there, and they stay if they have other files.
