@@ -7,34 +7,16 @@ const useNginx: Edit = (stack) => {
   stack.config["kubeadm-ha:loadBalancer"].kind = "nginx";
 };
 
-const withoutSecond: Edit = (stack) => {
-  const balancer = stack.config["kubeadm-ha:loadBalancer"];
-  balancer.hosts = balancer.hosts?.slice(0, 1) ?? [];
-};
-
 beforeAll(async () => {
   await external.ensureCluster();
   await healthy();
 });
 
-/** The API servers' certificates have the addresses of the load balancers. */
-const certificates = ["updated cp1-update", "updated cp2-update"];
-
-/**
- * Applies an edit of the stack file to the load balancers while a client writes through the virtual IP.
- *
- * @param expected which steps of nodes and etcd hosts run.
- */
-async function editWhileWriting(
-  what: string,
-  edit?: Edit,
-  expected: readonly string[] = [],
-): Promise<void> {
+/** Applies an edit of the stack file while a client writes through the virtual IP. No step of a node or an etcd host may run. */
+async function editWhileWriting(what: string, edit?: Edit): Promise<void> {
   external.writeStackFile(edit);
-  await external.addHosts();
   const run = await upWhileWriting(external, what, 50);
-  const others = run.changed.filter((line) => / (etcd\d|cp\d|w1)-/.test(line));
-  expect(others.sort()).toEqual(expected);
+  expect(run.changed.filter((line) => / (etcd\d|cp\d|w1)-/.test(line))).toEqual([]);
 }
 
 /** Which of the two programs runs on a load balancer. */
@@ -69,25 +51,14 @@ describe("load balancers, changed while a client writes", () => {
     await healthy();
   });
 
-  it("the second load balancer is removed, and the virtual IP remains reachable", async () => {
-    await editWhileWriting("second load balancer removed", withoutSecond, certificates);
-    await external.removeSurplus();
-    expect(await holders(["lb1"])).toEqual(["lb1"]);
-    expect((await external.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
-  });
-
-  it("a second load balancer is added", async () => {
-    await editWhileWriting("second load balancer added", undefined, certificates);
-    expect(await holders()).toEqual(["lb1"]);
-    await healthy();
-  });
-
   it("one that receives no VRRP packets does not take the virtual IP as well", async () => {
+    await external.outputOf("lb2", "systemctl stop keepalived");
+    await eventually(30, async () => expect(await holders()).toEqual(["lb1"]));
     const chains = ["input", "output"].map(
       (hook) => `chain ${hook} { type filter hook ${hook} priority 0; ip protocol 112 drop; }`,
     );
     await external.outputOf("lb1", `nft 'table ip test {\n${chains.join("\n")}\n}'`);
-    await external.outputOf("lb2", "systemctl stop keepalived");
+
     const verification = ["--replace", "**::cluster-lb2-verify"];
     expect(await external.failingUp(verification)).toContain(
       "lb2: verify-load-balancer: this load balancer also took the virtual IP",

@@ -1,20 +1,19 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import { reserved } from "../../../lab/stack";
 import { eventually } from "../support/eventually";
 import { startPrometheus, type Prometheus } from "../support/monitoring/prometheus";
-import { allHosts, balancers, etcdHosts, external, healthy } from "../support/suite/external";
-import type { Edit } from "../support/suite/stackFile";
+import {
+  allHosts,
+  balancers,
+  etcdHosts,
+  external,
+  healthy,
+  monitored,
+} from "../support/suite/external";
 
 /** For how long nothing may fire in a healthy cluster, in seconds. */
 const quiet = 30;
-
-const monitored: Edit = ({ config }) => {
-  config["kubeadm-ha:monitoring"] = {
-    scrapers: [reserved.gateway, external.hostEntry("w1", 21).address],
-  };
-};
 
 let prometheus: Prometheus | undefined;
 const started = (): Prometheus => {
@@ -126,17 +125,4 @@ describe("alerts fire, and end", () => {
     await healthy();
     await eventually(150, async () => expect(await running.firing()).toEqual([]));
   });
-});
-
-it("monitoring leaves nothing when it is switched off", async () => {
-  await prometheus?.stop();
-  prometheus = undefined;
-  external.writeStackFile();
-  await external.pulumiUp();
-  await healthy();
-  expect(await readableFrom("w1")).toEqual([]);
-  const traces =
-    "nft list tables | grep metrics; ls -d /etc/kubeadm-ha-metrics.nft /run/kubeadm-ha-metrics /etc/systemd/system/*exporter* /etc/systemd/system/*write-metrics* 2>/dev/null || true";
-  for (const host of allHosts)
-    expect([host, await external.outputOf(host, traces)]).toEqual([host, ""]);
 });

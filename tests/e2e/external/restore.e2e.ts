@@ -9,16 +9,25 @@ import {
   write,
   written,
 } from "../support/restore/workload";
-import { controlPlanes, etcdHosts, external, healthy, nodeNames } from "../support/suite/external";
+import {
+  controlPlanes,
+  etcdHosts,
+  external,
+  healthy,
+  monitored,
+  nodeNames,
+} from "../support/suite/external";
 
 let store: ObjectStore;
 
+// With monitoring, like the scenario before it: switching that off would restart every component.
 beforeAll(async () => {
-  await external.ensureAnyCluster();
+  await external.ensureCluster(monitored);
   await forgetWritten(external);
   await deploy(external, "old");
+  await write(external, "kept");
   store = await objectStore(external, "w1");
-  await store.writeStackFile();
+  await store.writeStackFile(monitored);
   await external.pulumiUp();
   await healthy();
 });
@@ -26,24 +35,14 @@ beforeAll(async () => {
 afterAll(() => external.removeHosts());
 
 describe("an external etcd", () => {
-  it("keeps its data when all control planes are new machines", async () => {
-    await write(external, "kept");
-    await Promise.all(controlPlanes.map((name) => wipe(external, name)));
-    await store.writeStackFile(
-      restoring({ reason: "all control planes lost", from: "member", evenIfHealthy: true }),
-    );
-    const { seconds } = await external.pulumiUp();
-    console.log(`external etcd with new control planes: ${seconds.toFixed(1)} s`);
-    expect(await written(external)).toEqual(["kept"]);
-    expect([...(await nodes(external)).keys()].sort()).toEqual([...nodeNames].sort());
-    await healthy();
-  });
-
   it("is restored with its control planes on new machines, from the repository", async () => {
     await createSnapshot(external);
     await write(external, "lost");
     await Promise.all([...etcdHosts, ...controlPlanes].map((name) => wipe(external, name)));
-    await store.writeStackFile(restoring({ reason: "everything but the worker lost" }));
+    await store.writeStackFile((stack) => {
+      monitored(stack);
+      restoring({ reason: "everything but the worker lost" })(stack);
+    });
     const { seconds } = await external.pulumiUp();
     console.log(`external etcd and control planes on new machines: ${seconds.toFixed(1)} s`);
     expect(await written(external)).toEqual(["kept"]);

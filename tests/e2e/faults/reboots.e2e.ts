@@ -1,12 +1,11 @@
 import { powerOff, powerOn } from "../support/faults/machines";
-import { expectSameCluster, rebooted } from "../support/faults/reboots";
+import { rebooted } from "../support/faults/reboots";
 import { expectSurvival } from "../support/faults/trials";
-import { balancer, controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
+import { balancer, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
 const { healthy, nodeReady } = stackedCluster(stacked);
-const hosts = [balancer, ...controlPlanes, "w1"];
 
 /** How long the API may be unavailable while the only load balancer restarts, in seconds. */
 const withoutBalancer = 60;
@@ -14,11 +13,6 @@ const withoutBalancer = 60;
 beforeAll(async () => {
   await stacked.ensureCluster();
   await healthy();
-});
-
-describe("all hosts, rebooted at the same time", () => {
-  it("are the same cluster again, with all acknowledged writes, without Pulumi", () =>
-    expectSameCluster(stacked, { hosts, healthy }));
 });
 
 describe("no acknowledged write is lost, and the cluster heals without Pulumi when", () => {

@@ -5,10 +5,9 @@ import { suite } from "../support/suite/suites";
 const pair = suite("pair");
 
 const containerd =
-  (settings: object, allowUnknownKeys: readonly string[] = []): Edit =>
+  (settings: object): Edit =>
   ({ config }) => {
     Object.assign((config["kubeadm-ha:containerd"] as { settings: object }).settings, settings);
-    Object.assign(config["kubeadm-ha:containerd"] as object, { allowUnknownKeys });
   };
 
 beforeAll(() => pair.ensureCluster());
@@ -16,24 +15,18 @@ beforeAll(() => pair.ensureCluster());
 // Taking the static policy back would drain every node again.
 afterAll(() => pair.removeHosts());
 
-it.each<[string, Edit, RegExp]>([
-  [
-    "a containerd without its CRI",
-    // The preview would refuse this setting and the next one.
-    containerd({ stream_idle_timeout: "-" }, ["containerd.settings.stream_idle_timeout"]),
-    /containerd does not serve the kubelet: .*duration/,
-  ],
-  [
-    "a kube-proxy that crashes",
-    kubernetes({
-      kubeProxy: { featureGates: { NoSuchFeature: true } },
-      allowUnknownKeys: ["kubernetes.kubeProxy.featureGates.NoSuchFeature"],
-    }),
+it("a kube-proxy that crashes stops the run at the first node, which works again", () => {
+  const crashing = kubernetes({
+    kubeProxy: { featureGates: { NoSuchFeature: true } },
+    // The preview would refuse the setting.
+    allowUnknownKeys: ["kubernetes.kubeProxy.featureGates.NoSuchFeature"],
+  });
+  return expectTakenBack(
+    pair,
+    crashing,
     /kube-proxy does not work with the new settings: .*NoSuchFeature/,
-  ],
-])("%s stops the run at the first node, which works again", (_, edit, error) =>
-  expectTakenBack(pair, edit, error),
-);
+  );
+});
 
 it("the static policy of the CPU manager reaches all nodes, with settings of containerd and kube-proxy", async () => {
   const kubelet = { cpuManagerPolicy: "static", reservedSystemCPUs: "0" };

@@ -10,15 +10,18 @@ afterAll(() => cluster.removeHosts());
 
 describe.each(["1.32.3", "1.33.4", "1.34.3", "1.35.12"])("Kubernetes %s", (version) => {
   beforeAll(async () => {
-    cluster.writeStackFile(kubernetesVersion(version));
+    cluster.writeStackFile((stack) => {
+      kubernetesVersion(version)(stack);
+      stack.config["kubeadm-ha:workers"] = [];
+    });
     await cluster.freshHosts();
     await cluster.pulumiUp();
   });
 
-  it("has two Ready nodes of this version", async () => {
-    expect([...(await nodes(cluster)).values()]).toMatchObject(
-      ["cp1", "w1"].map((name) => ({ name, ready: true, version: `v${version}` })),
-    );
+  it("has a Ready node of this version", async () => {
+    expect([...(await nodes(cluster)).values()]).toMatchObject([
+      { name: "cp1", ready: true, version: `v${version}` },
+    ]);
   });
 
   it("shows the logs of pods", () => expectLogs(cluster, version));

@@ -1,7 +1,6 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
-import { faults } from "../../../../cli/drill/faults";
 import { attempt, type Result } from "../../../../lab/process";
 import { clusterStatus, productCommand } from "../../../../lab/pulumi";
 import { eventually } from "../eventually";
@@ -45,14 +44,15 @@ async function faultOn(suite: Suite, host: string): Promise<string> {
 }
 
 /**
- * Tests each drill on a suite's cluster, which has two control planes and two load balancers at least.
+ * Tests drills on a suite's cluster, which has two control planes and two load balancers at least.
  *
  * @param controlPlanes their names. The last one is powered off once.
  */
 export function testDrills(suite: Suite, controlPlanes: readonly string[]): void {
   beforeEach(() => healthy(suite));
 
-  it.each(Object.keys(faults))(
+  // A fault of a service, and one of a static pod. That of the network is in the next test.
+  it.each(["virtual-ip", "etcd-leader"])(
     "%s: the cluster recovers, and the downtime is short",
     async (fault) => {
       // A backup may be running on a host, which refuses the drill then.

@@ -1,9 +1,10 @@
+import { reserved } from "../../../../lab/stack";
 import { clientUrlOf, etcdctl, etcdServersOf } from "../cluster/etcd";
 import { serverStates } from "../cluster/haproxy";
 import { checkNode } from "../cluster/kubelet";
 import { nodes } from "../cluster/nodes";
 import { eventually } from "../eventually";
-import type { StackFile } from "./stackFile";
+import type { Edit, StackFile } from "./stackFile";
 import type { Suite } from "./suite";
 import { suite } from "./suites";
 
@@ -122,3 +123,10 @@ export const fiveEtcdHosts = [...etcdHosts, "etcd4", "etcd5"];
 export function withFiveMembers(stack: StackFile): void {
   etcdHostsIn(stack).push(external.hostEntry("etcd4", 34), external.hostEntry("etcd5", 35));
 }
+
+/** Lets this machine and the worker read the metrics. */
+export const monitored: Edit = ({ config }) => {
+  config["kubeadm-ha:monitoring"] = {
+    scrapers: [reserved.gateway, external.hostEntry("w1", 21).address],
+  };
+};

@@ -8,8 +8,8 @@ import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
 import { reportOf, successesInARow, type Write, type WriteReport } from "./writes";
 
-/** The writer's folder on its host: in memory, which is lost when the host is powered off, or on its disk. */
-const folders = { memory: "/run/kha-writer", disk: "/var/lib/kha-writer" } as const;
+/** The writer's folder on its host, which is in memory. */
+const folder = "/run/kha-writer";
 
 /** A program on a host that writes a new key ten times a second, through the cluster's endpoint. */
 export interface Writer {
@@ -33,19 +33,10 @@ const limit = 120;
 export interface WriterOptions {
   /** The host, which must not be affected by the fault. */
   readonly on: string;
-  /**
-   * Whether its records must survive a restart of its host, for faults that affect all hosts. The writer itself ends with its host.
-   * Default: false.
-   */
-  readonly lasting?: boolean;
 }
 
 /** Starts the writer. It writes ConfigMaps in a new namespace. */
-export async function startWriter(
-  suite: Suite,
-  { on, lasting = false }: WriterOptions,
-): Promise<Writer> {
-  const folder = folders[lasting ? "disk" : "memory"];
+export async function startWriter(suite: Suite, { on }: WriterOptions): Promise<Writer> {
   const program = await ensureWriter(lines());
   const namespace = `writes-${Date.now().toString(36)}`;
   const records = `${folder}/${namespace}`;
@@ -89,8 +80,7 @@ export async function startWriter(
     steady,
     serverBehind: (balancer) => serverBehind(suite, on, balancer),
     async stop() {
-      // The unit does not exist any more after a restart of the host.
-      await suite.outputOf(on, `systemctl stop kha-writer${lasting ? " || true" : ""}`);
+      await suite.outputOf(on, "systemctl stop kha-writer");
       const all = await writes();
       const present = await eventually(limit, () => keysIn(suite, on, access, namespace));
       await suite.outputOf(
