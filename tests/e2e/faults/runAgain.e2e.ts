@@ -1,6 +1,6 @@
 import { pulumi } from "../../../lab/pulumi";
 import { fullName } from "../../../lab/resourceNames";
-import { uploadsOn } from "../support/hosts/traces";
+import { keptUpload, uploadsOn } from "../support/hosts/traces";
 import { urnOf } from "../support/suite/exportedState";
 import { small } from "../support/suite/smallCluster";
 
@@ -27,13 +27,14 @@ describe("steps that run again", () => {
 
   it("report an upload that somebody has deleted, with a fix that works", async () => {
     const prepare = replace(`**Command::${fullName("w2-prepare")}`);
-    await small.outputOf("w2", "rm -r /home/admin/.kubeadm-ha");
+    await small.outputOf("w2", `rm ${keptUpload}`);
     const output = await small.failingUp(prepare);
-    expect(output).toContain("w2: ");
-    expect(output).toContain("--replace '**CopyToRemote::*'");
-    const run = await small.pulumiUp([...prepare, ...replace("**CopyToRemote::*")]);
+    const upload = `**CopyToRemote::${fullName("w2-upload")}`;
+    expect(output).toMatch(/w2: prepare: .* is missing or damaged/);
+    expect(output).toContain(`--replace '${upload}'`);
+    const run = await small.pulumiUp([...prepare, ...replace(upload)]);
     expect(run.changed).toContain("replaced w2-prepare");
-    expect(await uploadsOn(small, "w2")).not.toBe("");
+    expect(await uploadsOn(small, "w2")).toBe(keptUpload);
     expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
 });

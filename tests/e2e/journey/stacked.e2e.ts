@@ -9,7 +9,7 @@ import { stackedMembers } from "../support/cluster/stackedEtcd";
 import { powerOff } from "../support/faults/machines";
 import { removeSftp } from "../support/faults/sshServer";
 import { expectClean, filterRules, leftovers } from "../support/hosts/leftovers";
-import { uploadsOn } from "../support/hosts/traces";
+import { keptUpload, uploadsOn } from "../support/hosts/traces";
 import { followReadme } from "../support/runbooks/readme";
 import { changedSteps } from "../support/suite/pulumiRun";
 import type { Edit } from "../support/suite/stackFile";
@@ -213,7 +213,7 @@ describe("a new worker whose SSH server has no SFTP", () => {
     expect(await stacked.sshLoginsOf(others)).toEqual(logins);
     expect(await uploadsOn(stacked, "w2")).toBe("");
     // Positive control: a host with SFTP has one.
-    expect(await uploadsOn(stacked, "w1")).not.toBe("");
+    expect(await uploadsOn(stacked, "w1")).toBe(keptUpload);
     const after = await nodes(stacked);
     expect(after.get("w2")).toMatchObject({ ready: true });
     for (const [name, { uid }] of before) expect(after.get(name)?.uid).toBe(uid);

@@ -1,12 +1,13 @@
 import { journal } from "../cluster/journal";
 import type { Suite } from "../suite/suite";
+import { keptUpload } from "./traces";
 
 /** Files, services and objects of a cluster by name, each with a value that changes whenever it is changed or restarted. */
 export type Footprint = Readonly<Record<string, string>>;
 
 /**
  * Where the product, kubeadm and the services have their files. Logs are excluded, because each run of a step writes them, and so are
- * snapshots of etcd, which are created all the time.
+ * snapshots of etcd, which are created all the time, and the uploaded program, which another login uploads again.
  */
 const folders = [
   ...["/etc/kubernetes", "/var/lib/kubeadm-ha", "/usr/local/lib/kubeadm-ha", "/usr/local/bin"],
@@ -53,7 +54,7 @@ async function hostFootprint(suite: Suite, host: string): Promise<Footprint> {
   const text = await suite.outputOf(
     host,
     `find ${folders.join(" ")} '(' -type f -o -type l ')' -printf '%p\\t%T+ inode %i, %m %u %s\\n' 2>/dev/null |
-      grep -v '^/var/lib/kubeadm-ha/snapshots/'
+      grep -v -e '^/var/lib/kubeadm-ha/snapshots/' -e '^${keptUpload}'
     # kubeadm writes it again with the same text.
     config=/var/lib/kubelet/config.yaml
     [[ ! -f $config ]] || printf '%s\\t%s\\n' "$config" "$(sha256sum <"$config")"

@@ -14,7 +14,7 @@ const searches = [
   "dpkg-query -W -f '${Package}\\n' kubelet kubeadm kubectl kubernetes-cni containerd runc haproxy keepalived 2>/dev/null || true",
   "ls -d /etc/apt/keyrings/kubeadm-ha* /etc/systemd/system/swap.target /etc/sysctl.d/99-zz-kubeadm-ha.conf /etc/modules-load.d/kubeadm-ha.conf /etc/haproxy /etc/systemd/system/etcd.service /usr/local/bin/etcd* 2>/dev/null || true",
   "getent passwd etcd || true",
-  "ls -d /home/admin/.kubeadm-ha 2>/dev/null || true",
+  "ls -d /home/admin/.kubeadm-ha-* 2>/dev/null || true",
 ];
 
 /**

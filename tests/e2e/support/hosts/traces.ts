@@ -7,7 +7,10 @@ export async function touchedHosts(suite: Suite, hosts: readonly string[]): Prom
   return hosts.filter((_, i) => found[i] !== "");
 }
 
+/** Where a preparation that has succeeded keeps its uploaded program. Until then it is in the login user's home. */
+export const keptUpload = "/usr/local/lib/kubeadm-ha/prepare.sh";
+
 /** The programs that were uploaded to a host, a line for each. */
 export function uploadsOn(suite: Suite, host: string): Promise<string> {
-  return suite.outputOf(host, "find /home/admin/.kubeadm-ha -type f 2>/dev/null || true");
+  return suite.outputOf(host, `ls -d /home/admin/.kubeadm-ha-* ${keptUpload} 2>/dev/null || true`);
 }
