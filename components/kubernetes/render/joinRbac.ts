@@ -2,7 +2,7 @@ import { yamlDocuments } from "../../text/yaml";
 
 /**
  * The group in the join credential's certificate. It is not kubeadm's bootstrap-token group, so deleting these bindings revokes the
- * join credential, and bootstrap tokens still work (docs/adr/0006).
+ * join credential, and bootstrap tokens still work (docs/design.md#keys).
  */
 export const joinGroup = "kubeadm-ha:joiners";
 

@@ -140,7 +140,7 @@ function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree 
   return { controllerManager: readable(controllerManager), scheduler: readable(scheduler) };
 }
 
-/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/adr/0035). */
+/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/design.md#etcd-never-starts-a-second-cluster). */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
   const local = isTree(etcd["local"]) ? etcd["local"] : {};

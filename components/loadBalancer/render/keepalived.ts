@@ -17,7 +17,7 @@ export interface KeepalivedSettings {
 }
 
 /**
- * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/adr/0012).
+ * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/design.md#the-virtual-ip).
  *
  * The host replaces `@INTERFACE@` with the interface that has its address.
  */
