@@ -23,6 +23,8 @@ export default {
     {
       ...common,
       displayName: "unit",
+      testEnvironment: "<rootDir>/tests/support/unitEnvironment.mjs",
+      setupFiles: ["<rootDir>/tests/support/leanPulumi.ts"],
       testMatch: [
         "<rootDir>/tests/{cli,components,config,docs,harness}/**/*.test.ts",
         "<rootDir>/lab/tests/**/*.test.ts",

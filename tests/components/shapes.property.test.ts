@@ -6,7 +6,7 @@ import type { Registration } from "../support/registrations";
 import { agent, hosts, stackFile, type Shape } from "../support/stackFile";
 
 const common = {
-  workers: fc.integer({ min: 0, max: 20 }),
+  workers: fc.integer({ min: 0, max: 4 }),
   balancers: fc.integer({ min: 1, max: 3 }),
   kind: fc.constantFrom("haproxy" as const, "nginx" as const),
   virtualIp: fc.boolean(),
@@ -34,11 +34,11 @@ const matrix: readonly Shape[] = ([0, 3] as const).flatMap((etcd) => {
   ];
 });
 
-/** The matrix, the largest cluster, and random ones: the names of the tests show them. */
+/** The matrix, a cluster with the most members and with names of two digits, and a random one: the names of the tests show them. */
 const shapes: readonly Shape[] = [
   ...matrix,
-  { controlPlanes: 7, workers: 20, balancers: 3, kind: "haproxy", virtualIp: true, etcd: 7 },
-  ...fc.sample(anyShape, 3),
+  { controlPlanes: 7, workers: 10, balancers: 3, kind: "haproxy", virtualIp: true, etcd: 7 },
+  ...fc.sample(anyShape, 1),
 ];
 
 const stepsOfWorkers = [

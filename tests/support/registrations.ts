@@ -166,15 +166,17 @@ export async function registrations<T>(
     options.preview,
     "organization",
   );
-  // Pulumi takes a stack trace for every promise, and Jest maps each to its source, which takes most of the time.
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 0;
+  // Pulumi takes a stack trace for every promise and resource, and Jest maps each to its source, which takes most of the time. Both
+  // Pulumi and index.ts set the limit themselves, so it has to ignore them.
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  Object.defineProperty(Error, "stackTraceLimit", { get: () => 0, set: () => undefined });
   try {
     const result = await program();
     await pulumi.runtime.disconnect();
     return { resources: [...log], result };
   } finally {
-    Error.stackTraceLimit = stackTraceLimit;
+    Object.defineProperty(Error, "stackTraceLimit", { value: stackTraceLimit, writable: true });
+    Error.prepareStackTrace = prepareStackTrace;
   }
 }
 
