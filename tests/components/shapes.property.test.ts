@@ -42,7 +42,7 @@ const shapes: readonly Shape[] = [
 ];
 
 const stepsOfWorkers = [
-  ...["preflight", "teardown", "claim", "prepare", "certificates", "join", "update"],
+  ...["preflight", "teardown", "claim", "upload", "prepare", "certificates", "join", "update"],
 ];
 
 const plans = new Map<string, Promise<Plan>>();

@@ -32,6 +32,7 @@ const complete: SpecInput = {
   ssh: {
     user: "admin",
     port: 22,
+    sftp: true,
     agent: true,
     knownHosts: "~/.ssh/known_hosts",
     checkHostKeys: true,

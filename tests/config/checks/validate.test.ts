@@ -48,6 +48,7 @@ describe("a valid stack file", () => {
         ssh: {
           user: "admin",
           port: 22,
+          sftp: true,
           agent: false,
           knownHosts: "~/.ssh/known_hosts",
           checkHostKeys: true,
