@@ -64,7 +64,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // kubernetes/
   node: nodes,
   cluster: controlPlanes,
-  worker: workers,
+  "pod-networks": nodes,
   kubelet: nodes,
   drain: nodes,
   "node-proof": nodes,

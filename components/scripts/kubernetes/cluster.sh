@@ -7,11 +7,6 @@ KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 HAIRPIN="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
  preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (docs/topologies.md)"
 
-# kube ARGUMENTS...: kubectl as the administrator, through the load balancer.
-kube() {
-  retry_api kubectl --kubeconfig "$ADMIN_CONF" --request-timeout=20s "$@"
-}
-
 # apply_objects MANIFEST: fields that an earlier one had, and this one lacks, are removed.
 apply_objects() {
   run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
@@ -46,15 +41,6 @@ node_states() {
 # nodes_down: prints the names of the nodes that are down. Kubernetes does not know whether such a node is Ready.
 nodes_down() {
   node_states | pick node-state name ready=Unknown
-}
-
-# network_daemons: the DaemonSets that Services and flannel need on each node, as NAMESPACE/NAME.
-network_daemons() {
-  local daemon found
-  for daemon in kube-system/kube-proxy kube-flannel/kube-flannel-ds; do
-    found=$(kube -n "${daemon%/*}" get daemonset "${daemon#*/}" --ignore-not-found -o name) || return 1
-    [[ -z $found ]] || printf '%s\n' "$daemon"
-  done
 }
 
 # As kubeadm sets them: a taint keeps users' pods off control planes, and a label the load balancers of Services (MetalLB's, a cloud's).

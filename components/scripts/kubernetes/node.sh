@@ -54,6 +54,12 @@ retry_api() {
   [[ -z $said ]] || printf '%s\n' "$said" >&2
 }
 
+# kube ARGUMENTS...: runs kubectl with this host's credential. On a control plane that is the administrator's (cluster.sh). On a worker it
+# is the kubelet's, with the further rights of components/kubernetes/render/drainRbac.ts.
+kube() {
+  retry_api kubectl --kubeconfig "${ADMIN_CONF:-/etc/kubernetes/kubelet.conf}" --request-timeout=20s "$@"
+}
+
 # api_answers HOST:PORT PATH: does an API server of this cluster (by its CA) answer 200 within API_SECONDS?
 api_answers() {
   [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
@@ -73,18 +79,10 @@ reset_kubeadm() {
   if [[ -d /var/lib/etcd ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
   remove_links
-  rm -rf /var/lib/cni/networks/cbr0 /run/flannel "$STATE"/{stopped-manifests,former-manifests,former-kubelet}
+  rm -rf "${NETWORK_ADDRESS_FOLDERS[@]}" "$STATE"/{stopped-manifests,former-manifests,former-kubelet}
 }
 
 # reload_networkd: if it runs.
 reload_networkd() {
   ! systemctl is-active -q systemd-networkd || networkctl reload >>"$LOG" 2>&1 || note "systemd-networkd was not reloaded"
-}
-
-# remove_links: the pod network's interfaces.
-remove_links() {
-  local link
-  for link in cni0 flannel.1 kube-ipvs0; do
-    ip link delete "$link" 2>>"$LOG" || true
-  done
 }

@@ -29,7 +29,7 @@ read_nodes() {
 # restarts are those of the container that has the most. Version 0 is read from the API server's memory, not from etcd.
 read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
-    'kube-flannel/pods?labelSelector=app%3Dflannel' "$@")
+    "${NETWORK_POD_LISTS[@]}" "$@")
   lists=("${lists[@]/#//api/v1/namespaces/}")
   # shellcheck disable=SC2016 # These variables are jq's.
   read_lists '{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")

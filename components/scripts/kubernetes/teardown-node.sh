@@ -1,7 +1,8 @@
 # What teardown removes from a node: Kubernetes, its network, its containers.
 
 clean_node() {
-  local ours=(/etc/kubernetes /var/lib/{kubelet,etcd,cni/{networks/cbr0,results,flannel}} /run/flannel /var/log/{pods,containers})
+  local ours=(/etc/kubernetes /var/lib/{kubelet,etcd,cni/results} /var/log/{pods,containers})
+  ours+=("${NETWORK_ADDRESS_FOLDERS[@]}" "${NETWORK_FOLDERS[@]}")
   attempt systemctl disable --now kubelet
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   if command -v kubeadm >/dev/null; then
@@ -25,7 +26,7 @@ clean_node() {
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
   FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
   return_original "$KUBELET_ARGUMENTS_FILE"
-  rm -f /opt/cni/bin/flannel /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES"
+  rm -f "${NETWORK_FILES[@]}" /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES"
   if [[ -L $RESOLV_CONF ]]; then rm -f "$RESOLV_CONF"; fi
   if [[ -f $NETWORKD_SETTINGS ]]; then
     rm -f "$NETWORKD_SETTINGS"
@@ -72,28 +73,6 @@ stop_containers() {
     # Kills it first.
     attempt ctr -n k8s.io tasks delete --force "$container"
     attempt ctr -n k8s.io containers delete "$container"
-  done
-}
-
-remove_network() {
-  local table rules network
-  # With the backend host-gw.
-  network=$(sed -n 's/^FLANNEL_NETWORK=//p' /run/flannel/subnet.env 2>>"$LOG") || true
-  [[ -z $network ]] || attempt ip -4 route flush root "$network"
-  remove_links
-  for table in iptables ip6tables; do
-    command -v "$table-save" >/dev/null || continue
-    rules=$("$table-save" 2>>"$LOG") || true
-    if grep -qE 'KUBE-|FLANNEL-|CNI-' <<<"$rules"; then
-      rules=$(grep -vE 'KUBE-|FLANNEL-|CNI-' <<<"$rules")
-      # An empty chain of a table goes, too: it was created with a first rule.
-      awk '/^\*/ { table = $0 } NR == FNR { if (/^-A/) used[table, $2]; next } !/^:.* ACCEPT/ || (table, substr($1, 2)) in used' \
-        <(cat <<<"$rules") <(cat <<<"$rules") | attempt "$table-restore"
-    fi
-  done
-  for table in 'ip kube-proxy' 'ip6 kube-proxy' 'ip flannel-ipv4' 'ip6 flannel-ipv6'; do
-    # shellcheck disable=SC2086 # family and name; there may be none, and no nft
-    nft delete table $table 2>>"$LOG" || true
   done
 }
 
