@@ -325,6 +325,15 @@ describe("a control plane that is no member of stacked etcd any more", () => {
   });
   afterEach(() => host.remove());
 
+  it("is stopped with its API server when another member is restored", () => {
+    host.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp2\nrole=control-plane\n");
+    const parameters = { HOST_NAME: "cp2", RESTORE: "r1", MEMBERS: "cp2 192.168.1.22\n" };
+    expect(host.step("stop-etcd", parameters, "control-plane")).toEqual(succeeded);
+    const stopped = host.list("/var/lib/kubeadm-ha/stopped-manifests");
+    expect(stopped).toEqual(["etcd.yaml", "kube-apiserver.yaml"]);
+    expect(host.list(aside)).toHaveLength(1);
+  });
+
   it("joins it again with new data, and keeps running", () => {
     host.write("/etcd/members", (host.read("/etcd/members") ?? "").replace(/^.*cp2.*\n/m, ""));
     host.forget();

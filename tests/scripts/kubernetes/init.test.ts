@@ -56,7 +56,9 @@ describe("the initialization", () => {
     expect(machine.calls("kubeadm")).toEqual([
       "kubeadm config validate --config /var/lib/kubeadm-ha/kubeadm-init.yaml",
       "kubeadm init --config /var/lib/kubeadm-ha/kubeadm-init.yaml --skip-token-print",
+      "kubeadm version -o short",
     ]);
+    expect(cluster.record("kubeadmRbac")).toBe("v1.37.2");
     expect(machine.read("/etc/kubernetes/files/audit.yaml")).toBe("the audit policy\n");
     expect(machine.read("/etc/kubernetes/pki/ca.key")).toBe("our ca.key\n");
     expect(machine.read(`${state}/kubeadm-init.yaml`)).toBe(parameters.KUBEADM_CONFIG);
@@ -189,7 +191,7 @@ describe("an interrupted initialization", () => {
     machine.write("/var/lib/etcd/member/of-the-first-try", "");
     machine.forget();
     expect(init()).toEqual(succeeded);
-    expect(kubeadmCalls()).toEqual(["config", "reset", "init"]);
+    expect(kubeadmCalls()).toEqual(["config", "reset", "init", "version"]);
     // The folder may be a mount point: only its contents were deleted.
     expect(machine.list("/var/lib/etcd/member")).toEqual(["complete"]);
     expect(cluster.record("clusterId")).toBe("c1");
@@ -199,7 +201,7 @@ describe("an interrupted initialization", () => {
     machine.write("/etc/kubernetes/manifests/kube-apiserver.yaml", "");
     cluster.answers(endpoint, 500);
     expect(init()).toEqual(succeeded);
-    expect(kubeadmCalls()).toEqual(["config", "reset", "init"]);
+    expect(kubeadmCalls()).toEqual(["config", "reset", "init", "version"]);
   });
 
   it("after kubeadm init continues from there", () => {

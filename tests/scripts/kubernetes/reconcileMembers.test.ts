@@ -231,9 +231,21 @@ describe("CoreDNS", () => {
   const restart = "kubectl -n kube-system rollout restart deployment/coredns";
   const restarts = (): string[] => machine.calls("kubectl").filter((call) => call === restart);
 
-  it("is restarted if all its pods are on one node, when the other nodes are Ready", () => {
+  it("is restarted at once if all its pods are on one node, and three nodes can take them", () => {
     machine.write("/cluster/coredns", "cp1\ncp1\n");
-    reconcile(all);
+    cluster.addNode("w2", { ready: "False" });
+    expect(reconcile([...all, { name: "w2" }])).toEqual(succeeded);
+    expect(machine.calls("kubectl").filter((call) => call.includes(" wait "))).toEqual([]);
+    expect(restarts()).toHaveLength(1);
+  });
+
+  it.each([
+    ["is not Ready", "False", "-"],
+    ["has a taint", "True", "dedicated=db:NoSchedule"],
+  ] as const)("is restarted after a wait for all nodes if the third %s", (_, ready, taints) => {
+    machine.write("/cluster/coredns", "cp1\ncp1\n");
+    cluster.addNode("w1", { ready });
+    reconcile(withWorker({ taints }));
     const nodes = all.map(({ name }) => `node/${name}`).join(" ");
     const calls = machine.calls("kubectl");
     const wait = calls.findIndex((call) => call.includes(" wait ") && call.endsWith(nodes));

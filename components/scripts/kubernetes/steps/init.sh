@@ -5,6 +5,9 @@
 
 # kubeadm init has ended; what follows it may be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
+# The version of the kubeadm that has created the cluster's roles in this run. With it in the record, the first update does not create
+# them again (update_kubeadm_rbac).
+RBAC_VERSION=''
 
 main() {
   # Without an answer of the API it would look like an interrupted initialization.
@@ -81,6 +84,7 @@ initialize_cluster() {
   local command=(kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-token-print)
   run_or_die "\`${command[*]}\` failed" "$advice" with_one_reconnection "${command[@]}"
   note "kubeadm init has ended"
+  RBAC_VERSION=$(kubeadm version -o short)
   write_if_changed "$KUBEADM_ENDED" 0600 "$CLUSTER_ID"
 }
 
@@ -115,7 +119,8 @@ complete_cluster() {
   run_logged systemctl enable kubelet
   # The record last: it says that everything before it is done.
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
-    --from-literal=clusterId="$CLUSTER_ID" --from-literal=settings="$SETTINGS" --from-literal=members= >"$STATE/record.yaml"
+    --from-literal=clusterId="$CLUSTER_ID" --from-literal=settings="$SETTINGS" --from-literal=members= \
+    --from-literal=kubeadmRbac="$RBAC_VERSION" >"$STATE/record.yaml"
   run_logged kube apply -f "$STATE/record.yaml"
   rm -f "$STATE/record.yaml"
   write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"

@@ -130,12 +130,19 @@ key_of() {
 
 # kubeadm's two CoreDNS replicas are scheduled while there is only one node: without that node the cluster would have no DNS.
 spread_coredns() {
-  local nodes wanted
+  local nodes joined
   nodes=$(kube -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
-  [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && $(wc -l <<<"${NODES%$'\n'}") -gt 1 ]] || return 0
-  # While those that have just joined are not Ready, all pods would go to the first one that is.
-  mapfile -t wanted < <(pick node-metadata name <<<"$NODES" | sed 's|^|node/|')
-  wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${wanted[@]}" || true
+  mapfile -t joined < <(pick node-metadata name uid!=- <<<"$NODES")
+  [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && ${#joined[@]} -gt 1 ]] || return 0
+  # While the nodes that have just joined are not Ready, both pods would go to the first one that is. Three are enough: one has the old
+  # pods, and each new pod avoids the nodes that have one.
+  (($(ready_untainted_nodes | wc -l) >= 3)) ||
+    wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${joined[@]/#/node/}" || true
   note "spreading CoreDNS over the nodes"
   run_logged kube -n kube-system rollout restart deployment/coredns
+}
+
+# ready_untainted_nodes: prints the Ready nodes that have no taint in the stack file. CoreDNS tolerates the taint of control planes.
+ready_untainted_nodes() {
+  { node_states || true; } | among node-state name "$(pick node-metadata name taints=- <<<"$NODES")" | pick node-state name ready=True
 }

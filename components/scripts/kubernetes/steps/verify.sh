@@ -141,8 +141,13 @@ pod_states() {
 daemon_complete() {
   local wanted served
   wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}')
-  served=$({ ready_pods "$1" && left_out; } | sort -u | wc -l)
-  ((wanted > 0 && served >= wanted))
+  served=$(ready_pods "$1") && ((wanted > 0)) || return 1
+  (($(count_names "$served") >= wanted)) || (($(count_names "$served" "$(left_out)") >= wanted))
+}
+
+# count_names LINES...: prints how many different names they have.
+count_names() {
+  printf '%s\n' "$@" | pick host name | sort -u | wc -l
 }
 
 # ready_pods NAMESPACE/DAEMONSET: the names of the nodes where its pod is Ready.
