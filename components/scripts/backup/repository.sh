@@ -1,28 +1,29 @@
-# The backup repository: encrypted copies of snapshots outside of the cluster, by restic. Its address, password and keys are in the
-# environment (load_backup_settings). All members use the same repository.
+# The backup repository, in which restic keeps encrypted copies of snapshots outside of the cluster. Its address, password and keys are in
+# the environment (load_backup_settings). All members use the same repository.
 
 REPOSITORY_HELP="check backup.repository and the secret backupCredentials in the stack file, and that this host reaches the repository"
-# What restic keeps between two runs; it can always be deleted.
+# restic keeps its cache here, which can be deleted at any time.
 export RESTIC_CACHE_DIR=$STATE/restic-cache
 
 has_repository() {
   [[ -n ${RESTIC_REPOSITORY:-} ]]
 }
 
-# open_repository [create]: creates it if there is none.
+# open_repository [create]: ends the step if the repository cannot be used. With `create`, a missing one is created.
 open_repository() {
   local said code=0
   install -d -m 0700 /run/kubeadm-ha
-  # Without its mount, the backups would fill etcd's disk.
+  # If a local repository's file system is not mounted, the backups would fill etcd's disk.
   if [[ ${1:-} == create && $RESTIC_REPOSITORY == /* && $(timeout 10 stat -c %m "$RESTIC_REPOSITORY" 2>&1) == @(/|/var|/var/lib|stat:*) ]]; then
     die "the backup repository $RESTIC_REPOSITORY is not on a mounted file system" \
       "mount it on all etcd members, and create the folder there"
   fi
   use_sftp_key
-  # Without a lock: another member may be deleting old copies.
+  # This takes no lock, because another member may hold it while it deletes old copies.
   said=$(restic_within 60 cat config --no-lock 2>&1) || code=$?
   if ((code == 0)) || { [[ $said == *'wrong password'* ]] && use_former_password; }; then return; fi
-  # 124: `timeout` has ended it; 137: it had to be killed, as on a file system that does not answer; 125: Ubuntu 26.04.
+  # The status is 124 if `timeout` has ended restic, and 125 for the same on Ubuntu 26.04. It is 137 if restic had to be killed, as on a
+  # file system that does not answer.
   if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
     [[ $said == *'retrying after'* ]] || die "the backup repository $RESTIC_REPOSITORY does not answer" "$REPOSITORY_HELP"
   # `init` fails if there is a repository.
@@ -34,14 +35,15 @@ open_repository() {
 $(restic_words <<<"$said" | sed 's/^/    /')" "$REPOSITORY_HELP"
 }
 
-# restic_words: the errors on standard input, each once and without stack traces. Newer versions repeat a request that the store refuses
-# until they are ended.
+# restic_words < OUTPUT: prints restic's last errors, each once and without stack traces. Newer versions repeat a request that the store
+# refuses until they are ended.
 restic_words() {
   sed -E 's/.* retrying after \S+ //; /^Is there a repository|context canceled|received, cleaning up|^\t|^\S*$/d' |
     awk '!seen[$0]++' | tail -n 3 | cut -c 1-300
 }
 
-# use_former_password: earlier releases ended a password at its first `#`, and read `\n` as a line break. Their repositories have that.
+# use_former_password: tries the password as earlier releases read it, and created their repositories with: it ended at its first `#`, or
+# `\n` was a line break.
 use_former_password() {
   local former
   for former in "${RESTIC_PASSWORD%%#*}" "${RESTIC_PASSWORD//\\n/$'\n'}"; do
@@ -55,11 +57,11 @@ use_former_password() {
   return 1
 }
 
-# use_sftp_key: restic starts `ssh`, which gets the stack's key. Everything that it sends is encrypted, so any host key is accepted at
-# first.
+# use_sftp_key: makes the `ssh` that restic starts use the stack's key. Any host key is accepted at the first contact, because restic
+# encrypts everything that it sends.
 use_sftp_key() {
   [[ -n ${SFTP_PRIVATE_KEY:-} ]] || return 0
-  # Not in /run, where many systems let no program start.
+  # The folder is not in /run, from which many systems let no program start.
   local folder=$STATE/sftp
   write_if_changed "$folder/key" 0600 "$SFTP_PRIVATE_KEY"
   write_if_changed "$folder/ssh" 0700 "#!/bin/sh
@@ -67,7 +69,7 @@ exec /usr/bin/ssh -i $folder/key -o IdentitiesOnly=yes -o BatchMode=yes -o Conne
   PATH=$folder:$PATH
 }
 
-# restic_within SECONDS ARGUMENTS...: with the host's HTTP proxy.
+# restic_within SECONDS ARGUMENTS...: runs restic with a time limit, and with the host's HTTP proxy.
 restic_within() {
   (
     PROXY_EXCEPTIONS=localhost use_proxy
@@ -83,7 +85,7 @@ run_restic() {
       cat "$errors" >&2
       return 1
     fi
-    # Removes only locks whose process has ended.
+    # This removes only locks whose process has ended.
     restic_within 60 unlock >>"$LOG" 2>&1 || true
     sleep 5
   done
@@ -91,7 +93,7 @@ run_restic() {
   [[ $1 != forget ]] || ! grep 'unable to remove' "$errors" >&2
 }
 
-# send_to_repository KIND FOLDER NAME...: files, each under the path /NAME.
+# send_to_repository KIND FOLDER NAME...: sends these files of the folder, each under the path /NAME.
 send_to_repository() {
   local name
   for name in "${@:3}"; do
@@ -99,8 +101,8 @@ send_to_repository() {
   done
 }
 
-# forget_old_copies KIND [--prune]: those of this cluster that are older than REPOSITORY_DAYS, but never the last twenty. With `--prune`
-# their space is released, which may take long. A store may forbid it on purpose, and the backup is good all the same.
+# forget_old_copies KIND [--prune]: deletes this cluster's copies that are older than REPOSITORY_DAYS, but never the last twenty. With
+# `--prune` their space is released, which may take long. A failure is only a warning, because a store may forbid deletions on purpose.
 forget_old_copies() {
   local said
   said=$(run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "${REPOSITORY_DAYS}d" --keep-last 20 "${@:2}" 2>&1) ||
@@ -108,7 +110,7 @@ forget_old_copies() {
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
 }
 
-# cluster_id: several clusters may use one repository, so each copy has it as a tag.
+# cluster_id: prints this cluster's id. Several clusters may use one repository, so each copy has it as a tag.
 cluster_id() {
   owner | cut -d ' ' -f 1
 }
@@ -120,8 +122,9 @@ send_file() {
   run_restic backup --stdin --stdin-filename "$3" --host "$HOST_NAME" --tag "$1,bytes-$size,cluster-$(cluster_id)" <"$2"
 }
 
-# read_copies KIND...: sets COPIES, a line for each file, the oldest first: name, size in bytes, restic's id, and `own`, or `unknown` for
-# those of earlier releases, which have no cluster's id. Reads take no lock: it needs write access, and a lost member may have left one.
+# read_copies KIND...: sets COPIES to a line of the layout `copy` for each file, the oldest first. The id is restic's. The owner is `own`,
+# or `unknown` for copies of earlier releases, which lack the cluster's id. It takes no lock: that needs write access, and a lost member may
+# have left one.
 read_copies() {
   local list=/run/kubeadm-ha/restic-list.$$
   run_or_die "the backup repository cannot be read" "$REPOSITORY_HELP" restic_to "$list" snapshots --no-lock --json "${@/#/--tag=}"

@@ -1,16 +1,16 @@
 # What the steps share that restore etcd: where the snapshot comes from, and where the data go.
 
-# The data that a restore replaces, a folder for each time. Only the teardown deletes them.
+# The data that restores have replaced are kept here, in a folder for each. Only the teardown deletes them.
 REPLACED_DATA=$STATE/replaced-etcd-data
-# The last restore that this host took part in.
+# This file has the id of the last restore that this host took part in.
 LAST_RESTORE=$STATE/restored
-# The snapshot to restore, from fetch-snapshot.
+# fetch-snapshot puts the snapshot to restore here.
 FETCHED_SNAPSHOT=$STATE/restore.db
-# Which snapshot etcd's data come from.
+# This file says from which restore and snapshot etcd's data come.
 RESTORED_DATA=$STATE/restored-data
-# The highest revision of etcd that this host has seen in a restore.
+# This file has the highest revision of etcd that this host has seen in a restore.
 HIGHEST_REVISION=$STATE/highest-revision
-# Those in the repository, once read_copies has run.
+# read_copies sets this to the copies in the repository.
 COPIES=''
 
 # took_part RESTORE
@@ -22,9 +22,9 @@ require_etcdutl() {
   can_restore || die "this host has no etcdutl that can restore Kubernetes; nothing was changed" "$GET_ETCDUTL"
 }
 
-# get_snapshot FROM FILE: a verified one: `latest`, the newest on this host and in the repository; a name; or a path on this host. Sets
-# SNAPSHOT_REVISION, and COPIES if it reads the repository. The file is replaced as a whole or not at all: after a failed restore it may
-# be a link to a snapshot of this host, and the user may return to the one that it has.
+# get_snapshot FROM FILE: puts a verified snapshot into the file, and sets SNAPSHOT_REVISION. FROM is a name, a path on this host, or
+# `latest` for the newest one on this host and in the repository. The file is replaced as a whole or not at all: after a failed restore it
+# may be a link to a snapshot of this host, and the user may want to return to it.
 get_snapshot() {
   local name=$1 new=$2.new
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`npm run backup -- list\`)"
@@ -43,7 +43,7 @@ get_snapshot() {
     fetch_snapshot "$name" "$new" "$1"
   elif [[ ! -f $name ]]; then
     die "there is no file $name on this host; nothing was changed" "copy the snapshot to this host"
-  # A link, because the next backup may delete the oldest one.
+  # It gets a second name, because the next backup may delete the oldest snapshot.
   elif ! ln -L "$name" "$new" 2>>"$LOG"; then
     require_space "$STATE" "$(stat -Lc %s "$name")"
     cp "$name" "$new"
@@ -68,7 +68,7 @@ fetch_snapshot() {
     "\`npm run backup -- list\` shows all snapshots"
   require_space "$STATE" "$size"
   run_or_die "$1 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" restic_to "$2" dump --no-lock "$id" "/$1"
-  # etcd's data have the cluster's id, unless the API server encrypts ConfigMaps.
+  # A copy without our tag is ours if it contains the cluster's id, which it does unless the API server encrypts ConfigMaps.
   if [[ $3 == latest && $whose != own ]] && ! grep -qaF "$(cluster_id)" "$2"; then
     rm -f "$2"
     die "the newest snapshot in the repository, $1, seems to be another cluster's; nothing was changed" \
@@ -76,15 +76,16 @@ fetch_snapshot() {
   fi
 }
 
-# require_space FOLDER BYTES: and 256 MiB more. etcd also allocates 128 MiB for its log, and must not stop because its disk is full.
+# require_space FOLDER BYTES: ends the step unless that much and another 256 MiB are free. etcd also allocates 128 MiB for its log, and must
+# not stop because its disk is full.
 require_space() {
   local needed=$(($2 / 1024 / 1024 + 256)) free
   free=$(df -B1M --output=avail "$1" | tail -n 1 | tr -d ' ')
   ((free >= needed)) || die "the restore needs $needed MiB in $1, and only $free MiB are free there; nothing was changed" "make room there"
 }
 
-# require_space_for_old_data: sets COPIED, the bytes that are copied because they are on another file system. They leave it before the
-# restored data are written.
+# require_space_for_old_data: checks that there is room for them if they must be copied to another file system. Sets COPIED to their size,
+# which is free on etcd's disk before the restored data are written.
 require_space_for_old_data() {
   COPIED=0
   [[ -e $ETCD_DATA/member && $(stat -c %d "$ETCD_DATA/member") != "$(stat -c %d "$STATE")" ]] || return 0
@@ -92,12 +93,12 @@ require_space_for_old_data() {
   require_space "$STATE" "$COPIED"
 }
 
-# newest_snapshot: a copy without a cluster's id only counts until this cluster has sent one with its id.
+# newest_snapshot: prints its name. Copies without a cluster's id only count until this cluster has sent one with its id.
 newest_snapshot() {
   { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | sort | tail -n 1
 }
 
-# highest_revision [REVISION...]: of these, of the snapshots that this host knows, and of earlier restores.
+# highest_revision [REVISION...]: prints the highest of these, of the snapshots that this host knows, and of earlier restores.
 highest_revision() {
   {
     printf '%s\n' 0 "$@"
@@ -106,8 +107,8 @@ highest_revision() {
   } | sort -n | tail -n 1
 }
 
-# put_data_aside: etcd must be stopped. Its data are deleted only when all of them are in the other folder: as links, or as copies if that
-# is on another file system.
+# put_data_aside: moves the data of a stopped etcd to REPLACED_DATA. They are deleted only when all of them are there, as links or, on
+# another file system, as copies.
 put_data_aside() {
   local old=$ETCD_DATA/member new=$REPLACED_DATA/new moved=$ETCD_DATA/moved
   install -d -m 0700 "$REPLACED_DATA"
@@ -127,11 +128,11 @@ copy_data() {
   cp -a "$1" "$2" 2>>"$LOG" && find "$2" -type f -exec sync -d {} +
 }
 
-# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS [OPTION]: the data of a new etcd cluster with one member. Sets NEW_REVISION.
-# Kubernetes' clients ignore all that is older than the last revision they saw, so the new one must be above all that the cluster ever
-# had, also if their data are lost. It is the time in microseconds, which grows faster than etcd writes, and is exact in JSON until 2255.
-# If a known revision is higher, a clock is wrong or was, and the new one is a billion above that. Not otherwise: it would be ahead of
-# the clock of the next restore.
+# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS [OPTION]: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
+# Kubernetes' clients ignore everything that is older than the last revision they saw, so the new revision must be higher than any that the
+# cluster ever had, even if those data are lost. So it is the time in microseconds, which grows faster than etcd writes, and is exact in
+# JSON until 2255. If a known revision is higher, a clock is or was wrong, and the new one is a billion above that. The billion is not
+# always added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
   local old known fix="choose another one for restore.from: \`npm run backup -- list\` shows them"
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$fix"
@@ -143,7 +144,7 @@ unpack_snapshot() {
     --name "$3" --initial-cluster "$3=https://$4" --initial-advertise-peer-urls "https://$4" --initial-cluster-token "restored-$NEW_REVISION"
 }
 
-# restore_data FILE [OPTION]: this host becomes the only member of a new etcd cluster.
+# restore_data FILE [OPTION]: makes this host the only member of a new etcd cluster.
 restore_data() {
   local new=$ETCD_DATA/new
   install -d -m 0700 "$ETCD_DATA"
@@ -155,8 +156,8 @@ restore_data() {
   rm -rf "$new"
 }
 
-# replace_data: etcd must be stopped. From `member`, the data that this host already has become the new cluster's. After a
-# failure they stay: if the restored etcd is full, the user makes room in it, and the next run continues.
+# replace_data: gives a stopped etcd the restored data. If FROM is `member`, they are made from the data that this host already has. A
+# second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
 replace_data() {
   local source
   source="$RESTORE $FROM $(stat -c '%i %Y' "$FETCHED_SNAPSHOT" 2>>"$LOG" || true)"
@@ -170,7 +171,7 @@ replace_data() {
   write_if_changed "$RESTORED_DATA" 0600 "$source"
 }
 
-# is_restored RESTORE: do etcd's data come from it? Sets HEALTHY_MEMBER, if etcd serves.
+# is_restored RESTORE: succeeds if etcd's data come from this restore. Sets HEALTHY_MEMBER if etcd serves.
 is_restored() {
   find_healthy_member && [[ $(etcdctl_at "$HEALTHY_MEMBER" get kubeadm-ha/restored --print-value-only) == "$1" ]]
 }

@@ -1,19 +1,20 @@
 # Snapshots of etcd on this host: how they are created, verified and kept. A name has the time, the host and etcd's revision.
 
 SNAPSHOTS=$STATE/snapshots
-# Written with the certificates, because it has passwords. Empty if backups are disabled.
+# This file has passwords, so it comes with the certificates. It is missing if backups are disabled.
 BACKUP_SETTINGS_FILE=$STATE/backup.env
-# What the last backup on this host has warned of, for check-backups.
+# This file has the warnings of the last backup on this host, which check-backups shows.
 BACKUP_WARNINGS=$STATE/backup-warnings
 GET_ETCDUTL="copy etcdutl from the release archive of your etcd (3.5.10 or later) to $LIBRARY/etcdutl on every etcd member"
 
-# can_restore [PROGRAM]: does etcdutl have the commands that we need? Without them etcdctl prints its help, and succeeds.
+# can_restore [PROGRAM]: succeeds if etcdutl, or this program, has the commands that a restore needs. It reads the help, because etcdctl
+# also succeeds for a command that it lacks.
 # shellcheck disable=SC2120 # etcd-programs.sh names one
 can_restore() {
   [[ $("$LIBRARY/${1:-etcdutl}" snapshot restore --help 2>&1) == *--bump-revision* ]]
 }
 
-# backup_warning WHAT FIX: the warning of a backup that systemd runs would only be in the journal.
+# backup_warning WHAT FIX: also keeps the warning in a file. If systemd runs the backup, it would otherwise only be in the journal.
 backup_warning() {
   if [[ $STEP == backup ]]; then warn "$@" >>"$BACKUP_WARNINGS"; fi
   warn "$@"
@@ -22,29 +23,30 @@ backup_warning() {
 # load_backup_settings: fails if backups are disabled.
 load_backup_settings() {
   [[ -s $BACKUP_SETTINGS_FILE ]] || return 1
-  # For restic, too.
+  # They are exported, because restic reads its settings from the environment.
   set -a
   # shellcheck source=/dev/null
   source "$BACKUP_SETTINGS_FILE"
   set +a
 }
 
-# snapshot_names: the oldest first.
+# snapshot_names: prints the names of the snapshots on this host, the oldest first.
 snapshot_names() {
   [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf '%f\n' | sort
 }
 
-# newest_backup ADDRESS: when it was created, in seconds since 1970, and its name, as etcd's members have recorded it. The member there also
-# answers without a majority.
+# newest_backup ADDRESS: prints the time of the newest backup that etcd's members have recorded, in seconds since 1970, and its name. The
+# member at this address also answers without a majority.
 newest_backup() {
   etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --print-value-only --consistency=s | sort -n | tail -n 1
 }
 
-# create_snapshot ADDRESS: of the etcd member there. Sets SNAPSHOT, its name. Older ones are deleted only when it is verified.
+# create_snapshot ADDRESS: takes a snapshot of the etcd member there, and sets SNAPSHOT to its name. Older ones are deleted only after it is
+# verified.
 create_snapshot() {
   local new=$SNAPSHOTS/new.$$ revision
   install -d -m 0700 "$SNAPSHOTS"
-  # Left by interrupted runs. Another step may be creating one now.
+  # Interrupted runs leave such files. Only old ones are deleted, because another step may be writing one now.
   find "$SNAPSHOTS" -name 'new.*' -mmin +120 -delete
   refuse_full_disk "$1"
   ETCDCTL_SECONDS=1800 run_or_die "etcd creates no snapshot" "see that the etcd member at $1 is healthy" \
@@ -67,14 +69,15 @@ create_snapshot() {
   delete_old_snapshots
 }
 
-# snapshot_before WHAT: once in a step that changes etcd's members, unless backups are disabled.
+# snapshot_before WHAT: takes a snapshot before a change of etcd, unless this step has already taken one, or backups are disabled.
 snapshot_before() {
   [[ -z ${SNAPSHOT:-} ]] && load_backup_settings || return 0
   note "a snapshot before $1"
   create_snapshot "$HEALTHY_MEMBER"
 }
 
-# refuse_full_disk ADDRESS: etcd stops when its disk is full. As much space as the snapshot takes must be left, and at least 1 GiB.
+# refuse_full_disk ADDRESS: ends the step if a snapshot could fill the disk, which would stop etcd. As much space as the snapshot takes must
+# be left afterwards, and at least 1 GiB.
 refuse_full_disk() {
   local size free needed
   size=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field DBSize)
@@ -85,22 +88,23 @@ refuse_full_disk() {
     "make room there, or delete old snapshots (to continue without a snapshot: backup.enabled: false)"
 }
 
-# is_whole FILE: etcd appends a SHA-256 to a snapshot, which `snapshot status` does not check.
+# is_whole FILE: checks the SHA-256 that etcd appends to a snapshot. `snapshot status` does not check it.
 is_whole() {
   [[ $(head -c -32 "$1" | sha256sum) == "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')  -" ]]
 }
 
-# snapshot_revision FILE: fails if the database is damaged. jq would round a large revision, or print it with an exponent.
+# snapshot_revision FILE: prints its revision, and fails if the database is damaged. jq would round a large revision, or print it with an
+# exponent.
 snapshot_revision() {
   "$LIBRARY/etcdutl" snapshot status "$1" -w json 2>>"$LOG" | grep -oP '"revision":\K\d+'
 }
 
-# member_revision ADDRESS: the member there also answers without a majority.
+# member_revision ADDRESS: prints the revision of the member there, which also answers without a majority.
 member_revision() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field Revision | grep .
 }
 
-# delete_old_snapshots: more than SNAPSHOTS_KEPT, or than fit into SNAPSHOTS_MIB. The newest one stays.
+# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT of them, and at most SNAPSHOTS_MIB. The newest one always stays.
 delete_old_snapshots() {
   local names
   mapfile -t names < <(snapshot_names)

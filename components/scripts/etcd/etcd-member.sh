@@ -1,16 +1,15 @@
-# What the steps of an external etcd's hosts share beside etcdctl.sh: the record that etcd keeps, its certificates, its service on
-# this host.
+# What the steps of an external etcd's hosts share beside etcdctl.sh: our record in etcd, the certificates, and the service on this host.
 
 ETCD_PKI=/etc/etcd/pki
 ETCD_SETTINGS=/etc/etcd/etcd.env
 ETCD_SERVICE=/etc/systemd/system/etcd.service
-# For exactly one start: the unit reads it over the settings. Only initializing and joining have one.
+# These settings override the others for exactly one start. Only an initialization and a join write them.
 ETCD_START=/run/kubeadm-ha/etcd-start.env
-# There from the begin of init-etcd to its end.
+# This file exists from the beginning of init-etcd to its end.
 ETCD_INITIALIZING=$STATE/etcd-initializing
 
-# is_our_etcd ADDRESS: an etcd of this stack, by its CA, with a majority or without one. Its peers' port answers first, in HTTP 1
-# only.
+# is_our_etcd ADDRESS: succeeds if an etcd with this stack's CA runs there, with or without a majority. It asks the port for peers, which
+# answers earlier than the one for clients, and only speaks HTTP 1.
 is_our_etcd() {
   local pki=$PKI/etcd code
   code=$(curl -s --http1.1 -o /dev/null -m 3 -w '%{http_code}' --cacert "$pki/ca.crt" \
@@ -18,14 +17,14 @@ is_our_etcd() {
   [[ $code == 200 ]]
 }
 
-# require_majority: waits for a healthy member among MEMBERS, which must be of this cluster.
+# require_majority: waits for a healthy member among MEMBERS, and ends the step unless that one belongs to this cluster.
 require_majority() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "a majority of etcd" find_healthy_member || die_without_majority
   refuse_another_etcd
 }
 
-# die_without_majority: no member serves; reports how many of them run.
+# die_without_majority: ends the step when no member serves, and reports how many of them run.
 die_without_majority() {
   local advice="bring back enough etcd members for a majority, then $RUN_AGAIN; if they are lost: docs/disaster-recovery.md"
   local name address running=() count=0
@@ -38,19 +37,19 @@ die_without_majority() {
  nothing was changed" "$advice"
 }
 
-# etcd_record FIELD: what etcd itself keeps for us (cluster, members); empty where it has nothing.
+# etcd_record FIELD: prints a field of the record that kubeadm-ha keeps in etcd, or nothing if it is not set.
 etcd_record() {
   etcdctl_at "$HEALTHY_MEMBER" get "kubeadm-ha/$1" --print-value-only
 }
 
-# write_etcd_record FIELD TEXT: retried once, for a leader that dies does not confirm a write.
+# write_etcd_record FIELD TEXT: tries twice, because a leader that dies does not confirm a write.
 write_etcd_record() {
   local write=(etcdctl_at "$HEALTHY_MEMBER" put "kubeadm-ha/$1" "$2")
   "${write[@]}" >>"$LOG" 2>&1 || run_or_die "etcd does not accept a write" \
     "see that a majority of its members is healthy, then $RUN_AGAIN" "${write[@]}"
 }
 
-# refuse_another_etcd: whatever answers with our CA must also be this cluster's etcd, not that of an earlier one of this stack.
+# refuse_another_etcd: ends the step if the etcd that answers belongs to an earlier cluster of this stack, which has the same CA.
 refuse_another_etcd() {
   local id
   id=$(etcd_record cluster)
@@ -60,12 +59,13 @@ refuse_another_etcd() {
     "check which machine has that address"
 }
 
-# refuse_alarms: a store that is full accepts no write until somebody has made room: waiting would not help.
+# refuse_alarms: ends the step at once if etcd has an alarm. A full store accepts no write until somebody has made room, so waiting would
+# not help.
 refuse_alarms() {
   local id kind name alarms=''
   while read -r id kind; do
     [[ -n $id ]] || continue
-    # Here in decimal digits, in the members' list in hexadecimal ones.
+    # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
     name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
   done <<<"$(etcdctl_at "$HEALTHY_MEMBER" alarm list | sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p')"
@@ -76,7 +76,7 @@ refuse_alarms() {
   esac
 }
 
-# member_id: which member's data this host holds; empty for none of this cluster's.
+# member_id: prints the id of the member whose data this host holds, or nothing if it has no data of this cluster.
 member_id() {
   local cluster id
   [[ -f $ETCD_MEMBER ]] && has_data || return 0
@@ -84,23 +84,24 @@ member_id() {
   [[ $cluster != "$CLUSTER_ID" ]] || printf '%s' "$id"
 }
 
-# refuse_unknown_data: data of a member that this stack made are worthless once etcd has removed it; others' are not ours to delete.
+# refuse_unknown_data: ends the step if this host has data that this stack did not write, which must not be deleted. The data of our own
+# member are worthless once etcd has removed it.
 refuse_unknown_data() {
   ! has_data || [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
     die "$ETCD_DATA already holds etcd data that this stack did not write; nothing was changed" \
       "move them away if nobody needs them, then $RUN_AGAIN"
 }
 
-# install_certificates: from our own folder to where etcd reads them at each handshake.
+# install_certificates: copies them from our own folder to where etcd reads them at each handshake.
 install_certificates() {
   local name
   install -d -m 0755 /etc/etcd "$ETCD_PKI"
-  # The key before its certificate: they differ for as short as possible.
+  # Each key is directly followed by its certificate, so that the two do not match for as short a time as possible.
   for name in ca.crt server.key server.crt peer.key peer.crt; do install_file "$name" etcd; done
   for name in client.key client.crt; do install_file "$name" root; done
 }
 
-# install_file NAME OWNER: where it differs.
+# install_file NAME OWNER: replaces the file only if its text, mode or owner differs.
 install_file() {
   local mode=0600
   if [[ $1 == *.crt ]]; then mode=0644; fi
@@ -110,7 +111,7 @@ install_file() {
   mv -f "$ETCD_PKI/$1.new" "$ETCD_PKI/$1"
 }
 
-# configure_member: settings, unit, and this release's programs in everybody's path.
+# configure_member: writes etcd's settings and unit, and links the programs of the wanted release into /usr/local/bin.
 configure_member() {
   local name link program changed=no
   for name in etcd etcdctl etcdutl; do
@@ -127,13 +128,13 @@ configure_member() {
   fi
 }
 
-# start_etcd: it reports that it is ready when it has found a leader, which the caller waits for.
+# start_etcd: does not wait, because the service is only ready once etcd has found a leader. The caller waits for that.
 start_etcd() {
   systemctl reset-failed etcd 2>>"$LOG" || true
   run_logged systemctl start --no-block etcd
 }
 
-# stop_external_etcd: where it runs.
+# stop_external_etcd: does nothing on a host without the service.
 stop_external_etcd() {
   [[ ! -f $ETCD_SERVICE ]] || run_logged systemctl stop etcd
 }
@@ -144,17 +145,17 @@ start_once() {
   start_etcd
 }
 
-# delete_data: only when it is certain that nobody needs them.
+# delete_data: must only be called when it is certain that nobody needs them.
 delete_data() {
   install -d -m 0700 -o etcd -g etcd "$ETCD_DATA"
-  # In one step: etcd must never start with half of a member's data.
+  # The folder is renamed before it is deleted, because etcd must never start with half of a member's data.
   rm -rf "$ETCD_DATA/removed"
   [[ ! -e $ETCD_DATA/member ]] || mv -T "$ETCD_DATA/member" "$ETCD_DATA/removed"
   rm -f "$ETCD_MEMBER"
   rm -rf "$ETCD_DATA/removed"
 }
 
-# last_errors: etcd's last error messages.
+# last_errors: prints etcd's last two error messages.
 last_errors() {
   journalctl -u etcd -n 200 -o cat --no-pager 2>/dev/null | grep -E '"level":"(fatal|error|panic)"' |
     tail -n 2 | cut -c 1-300 | sed 's/^/    /' || true

@@ -1,18 +1,18 @@
-# etcd's members, stacked or external. etcdctl talks to them directly, so this works while the API server is down, and from a host
-# that is not a member yet. ETCD_HOSTS has a line for each host that may have a member, beginning with its name and address.
+# Asks and changes etcd's members, stacked or external. etcdctl talks to them directly, so this works while the API server is down, and from
+# a host that is not a member yet. ETCD_HOSTS lists the hosts that may have a member, in the layout `host`.
 
 ETCD_DATA=/var/lib/etcd
-# Beside the data of a stacked member that has joined. On a new disk etcd may create useless ones.
+# This file marks the data of a stacked member that has joined. Data alone prove nothing: on a new disk etcd may create useless ones.
 COMPLETE_DATA=$ETCD_DATA/member/complete
-# On the hosts of an external etcd, `cluster-id member-id`: which member's data this host holds.
+# On a host of an external etcd, this file says whose data the host holds: the cluster's id and the member's id.
 ETCD_MEMBER=$STATE/etcd-member
 
-# An etcd that failed to start has made folders; data begin with a log.
+# has_data: looks for a write-ahead log, because even an etcd that failed to start has created folders.
 has_data() {
   compgen -G "$ETCD_DATA/member/wal/*.wal" >/dev/null
 }
 
-# etcdctl_at ADDRESS[:PORT] ARGUMENTS...: for up to ETCDCTL_SECONDS.
+# etcdctl_at ADDRESS[:PORT] ARGUMENTS...: runs etcdctl against this member for at most ETCDCTL_SECONDS.
 etcdctl_at() {
   local address=$1
   shift
@@ -21,8 +21,8 @@ etcdctl_at() {
     --cacert="$PKI/etcd/ca.crt" --cert="$PKI/etcd/client.crt" --key="$PKI/etcd/client.key" "$@" </dev/null
 }
 
-# serves ADDRESS: does this member read with a majority behind it? (`endpoint health` also fails when the store is full; a learner
-# never serves.)
+# serves ADDRESS: succeeds if this member answers a read, which needs a majority. A learner never does. `endpoint health` is not used,
+# because it also fails when the store is full.
 serves() {
   tcp_open "$1" 2379 && etcdctl_at "$1" get kubeadm-ha/cluster --keys-only >>"$LOG" 2>&1
 }
@@ -39,19 +39,19 @@ find_healthy_member() {
   return 1
 }
 
-# etcd_members: a line for each member: id status name peer-url client-url learner(true|false). One that has never started has
-# no name yet.
+# etcd_members: prints a line of the layout `etcd` for each member. `peer` and `client` are URLs, and `learner` is true or false. A member
+# that has never started has - for its name and its client URL.
 etcd_members() {
   etcdctl_at "$HEALTHY_MEMBER" member list |
     awk -F', ' '{ print $1, $2, ($3 == "" ? "-" : $3), $4, ($5 == "" ? "-" : $5), $6 }'
 }
 
-# member_ids ADDRESS...: the ids of the members with these peer addresses.
+# member_ids ADDRESS...: prints the ids of the members with these peer addresses.
 member_ids() {
   etcd_members | among etcd peer "$(printf 'https://%s:2380 ' "$@")" | pick etcd id
 }
 
-# own_entry ID: voter or learner; nothing where etcd's list does not have it with this host's address.
+# own_entry ID: prints `voter` or `learner`, or nothing if etcd has no such member with this host's address.
 own_entry() {
   etcd_members | pick etcd learner id="$1" peer="https://${ADDRESS:?}:2380" | sed 's/true/learner/; s/false/voter/'
 }
@@ -61,13 +61,13 @@ learner_started() {
   [[ $(etcd_members | pick etcd status id="$1") == started ]]
 }
 
-# promote ID: only the leader knows whether a learner has all data, so this is retried until it agrees.
+# promote ID: makes a learner a voter. Only the leader knows whether it has all data, so callers repeat this until it succeeds.
 promote() {
   [[ $(own_entry "$1") == voter ]] || etcdctl_at "$HEALTHY_MEMBER" member promote "$1"
 }
 
-# initial_cluster: for a new member. etcd compares this list with its members: their number and addresses must match. Names only need to
-# differ.
+# initial_cluster: prints the list of members with which a new member starts. etcd requires that their number and addresses match its own
+# list. The names only need to differ from each other.
 initial_cluster() {
   local id name peer
   etcd_members | pick etcd 'id name peer' | while read -r id name peer; do
@@ -102,7 +102,7 @@ majority_without() {
   ((LEFT >= NEEDED))
 }
 
-# refuse_majority_loss ID...: before these voters are removed.
+# refuse_majority_loss ID...: ends the step if etcd would have no majority without these voters.
 refuse_majority_loss() {
   local names
   if (($# == 0)) || majority_without "$@"; then return; fi
@@ -112,19 +112,20 @@ refuse_majority_loss() {
     "change fewer hosts at a time, or bring the others back first; nothing was changed"
 }
 
-# remove_etcd_member ID NAME: never at the price of the majority. A learner has no vote.
+# remove_etcd_member ID NAME: removes it, unless that would cost etcd its majority. A voter's removal is preceded by a snapshot.
 remove_etcd_member() {
   wait_until 60 "a majority without $2" removable "$1" ||
     die "etcd has $VOTERS voting members and needs $NEEDED; without $2 only $LEFT would be healthy" \
       "bring the others back first, then $RUN_AGAIN"
   is_learner "$1" || snapshot_before "the removal of $2"
   note "removing the etcd member $2 ($1)"
-  # A member that has been connected for less than five seconds does not count for etcd yet.
+  # etcd refuses this until the other members have been connected for five seconds.
   wait_until 60 "etcd to remove $2" member_removed "$1" ||
     die "etcd does not remove the member $2: $(tail -n 1 "$LOG" | cut -c 1-300)" "check etcd's logs on its members"
 }
 
-# After an election, for example, etcd may do what it did not confirm in time. The next time it knows no such member.
+# member_removed ID: also succeeds if the member is gone although etcdctl has failed. After an election, for example, etcd may carry out a
+# request that it did not confirm in time.
 member_removed() {
   local left
   if etcdctl_at "$HEALTHY_MEMBER" member remove "$1"; then return; fi
@@ -136,13 +137,13 @@ is_learner() {
   [[ $(etcd_members | pick etcd learner id="$1") == true ]]
 }
 
-# The others must be a majority of those that are left: one of two members can leave.
+# removable ID: succeeds if the healthy members are a majority of those that would be left. So one of two members can leave.
 removable() {
   is_learner "$1" || majority_without "$1" ||
     ((VOTERS > 0 && LEFT > (VOTERS - 1) / 2))
 }
 
-# remove_members_at ADDRESS NAME: whatever etcd knows there. A leader that still runs hands over first.
+# remove_members_at ADDRESS NAME: removes every member with this address. A leader that still runs hands over first.
 remove_members_at() {
   local id ids
   ids=$(member_ids "$1")
@@ -152,8 +153,8 @@ remove_members_at() {
   done
 }
 
-# release_member [CONDITION]: before the member on this host stops for a while, the others must be a majority, and one of them leads. An
-# update accepts less, and has a condition of its own, which gets the member's id.
+# release_member [CONDITION]: prepares a short stop of the member on this host: it waits until the others are a majority, and lets one of
+# them lead. An update accepts less than that, and passes its own condition, which gets the member's id.
 release_member() {
   local id
   id=$(member_ids "$ADDRESS")
@@ -163,13 +164,13 @@ release_member() {
   hand_over_leadership "$id" "$ADDRESS"
 }
 
-# can_restart ID: a majority serves without it. One or two members, which etcd also has while others join or are replaced, cannot restart
-# without a short outage: the other one must be healthy.
+# can_restart ID: succeeds if a majority serves without this member. It also accepts a single member, or two with the other one healthy, as
+# etcd has them while others join or are replaced. These cannot restart without a short outage.
 can_restart() {
   majority_without "$1" || ((VOTERS == 1 || (VOTERS == 2 && LEFT == 1)))
 }
 
-# hand_over_leadership ID ADDRESS: before a leader stops, so that clients do not wait for an election.
+# hand_over_leadership ID ADDRESS: lets another member lead if this one does, so that clients need not wait for an election when it stops.
 hand_over_leadership() {
   local status successor
   status=$(etcdctl_at "$2" endpoint status -w fields 2>>"$LOG") || return 0
@@ -190,7 +191,7 @@ healthy_successor() {
   done <<<"$(etcd_members | pick etcd 'id client' id!="$1" learner=false)"
 }
 
-# status_field NAME: of `endpoint status -w fields` on standard input.
+# status_field NAME < STATUS: prints a field of what `endpoint status -w fields` has printed.
 status_field() {
   sed -n "s/^\"$1\" : \"\{0,1\}\([^\"]*\)\"\{0,1\}\$/\1/p" | tail -n 1
 }

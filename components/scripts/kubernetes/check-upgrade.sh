@@ -1,7 +1,7 @@
-# Before an upgrade of Kubernetes: everything in the cluster that stands against it, in one list. The preflights have compared the
-# versions.
+# The checks before an upgrade of Kubernetes. They report everything in the cluster that stands against it, in one list. The preflights have
+# already compared the versions.
 
-# check_upgrade: to KUBERNETES_VERSION. MEMBERS are those of the stack file.
+# check_upgrade: ends the step if the cluster cannot be upgraded to KUBERNETES_VERSION. MEMBERS must be as the stack file has them.
 check_upgrade() {
   local recorded kubelets lowest minor problems
   recorded=$(recorded_version)
@@ -14,12 +14,13 @@ check_upgrade() {
     check_etcd_release
     return
   fi
-  # One that was interrupted goes on: what is unhealthy may be waiting for that. This is the first host that an upgrade changes.
+  # An interrupted upgrade goes on without checks, because what is unhealthy may be waiting for it. This host can tell, because an upgrade
+  # changes it first.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi
   lowest=$(head -n 1 <<<"$kubelets")
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
-  # It ends the step where no member answers, which it could not do below.
+  # This ends the step if no member answers, which is not possible in the subshell below.
   if [[ $ETCD_TOPOLOGY == stacked ]]; then find_stacked_etcd; fi
   problems=$(
     unhealthy_nodes
@@ -34,7 +35,8 @@ check_upgrade() {
 $problems" "solve them, then $RUN_AGAIN; no node was upgraded"
 }
 
-# check_etcd_release: when only stacked etcd gets another one. Its members need not be healthy: the change may be their repair.
+# check_etcd_release: checks a change of stacked etcd's release without an upgrade of Kubernetes. The members need not be healthy, because
+# the change may be their repair.
 check_etcd_release() {
   local problems
   [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes || return 0
@@ -44,22 +46,23 @@ check_etcd_release() {
 $problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no node was changed"
 }
 
-# etcd_release_changes: compared with kubeadm's record.
+# etcd_release_changes: succeeds if the wanted release of etcd is not the one in kubeadm's record.
 etcd_release_changes() {
   [[ $(KUBEADM_CONFIG=$(recorded_settings) etcd_release) != "$(etcd_release)" ]]
 }
 
-# etcd_release: the wanted one, or nothing for a tag that is no version. The new kubeadm is installed on this host already.
+# etcd_release: prints the wanted release, or nothing if the image's tag is no version. The new kubeadm is already installed on this host.
 etcd_release() {
   kubeadm_images | sed -nE 's|.*/etcd:v?([0-9]+\.[0-9]+\.[0-9]+).*|\1|p'
 }
 
-# was_interrupted: this very upgrade, on this host. A change of settings has other manifests.
+# was_interrupted: succeeds if the upgrade to this version was interrupted on this host. An interrupted change of settings has left
+# manifests with the old version.
 was_interrupted() {
   [[ -d $FORMER_MANIFESTS ]] && grep -qs "kube-apiserver:v$KUBERNETES_VERSION$" "$RENDERED/kube-apiserver.yaml"
 }
 
-# recorded_settings: kubeadm's record, which each updated control plane writes.
+# recorded_settings: prints kubeadm's record of the cluster's settings, which each updated control plane writes.
 recorded_settings() {
   kube -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
 }
@@ -68,7 +71,7 @@ recorded_version() {
   recorded_settings | sed -n 's/^kubernetesVersion: v//p'
 }
 
-# ignored CHECK: by kubernetes.ignorePreflightErrors.
+# ignored CHECK: succeeds if kubernetes.ignorePreflightErrors names the check.
 ignored() {
   [[ " ${IGNORED_CHECKS,,} " == *" ${1,,} "* || " ${IGNORED_CHECKS,,} " == *" all "* ]]
 }
@@ -78,17 +81,17 @@ problem() {
   printf '    %s\n' "$1"
 }
 
-# node_versions: a line `NAME vVERSION` for each Node.
+# node_versions: prints a line of the layout `node-version` for each Node. The versions begin with a v.
 node_versions() {
   kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.nodeInfo.kubeletVersion}{"\n"}{end}'
 }
 
-# kubelet_versions: of the members that are not in maintenance, the oldest first.
+# kubelet_versions: prints the versions of the members that are not in maintenance, the oldest first.
 kubelet_versions() {
   node_versions | among node-version name "$(pick member name identity!=- <<<"$MEMBERS")" | pick node-version version | cut -c 2- | sort -V -u
 }
 
-# unhealthy_nodes: one that has not joined yet, or is in maintenance, is no obstacle.
+# unhealthy_nodes: reports them as problems. A node that has not joined yet, or is in maintenance, is no obstacle.
 unhealthy_nodes() {
   local name address role states
   local -A ready=()
@@ -101,8 +104,8 @@ unhealthy_nodes() {
   done < <(pick member 'name address role' identity!=- <<<"$MEMBERS")
 }
 
-# control_planes_left_behind: those in maintenance keep their version, and cannot skip a minor version later. No kubelet may be newer than an
-# API server that it reaches.
+# control_planes_left_behind: reports control planes in maintenance that the upgrade would harm. They keep their version, and cannot skip a
+# minor version later. Also, no kubelet may be newer than an API server that it reaches.
 control_planes_left_behind() {
   local name address version versions
   versions=$(node_versions)
@@ -129,7 +132,7 @@ stacked_etcd_problems() {
 etcd_release_problem() {
   local wanted running client minor lowest
   wanted=$(etcd_release)
-  # The oldest, after an upgrade of etcd that was interrupted.
+  # The members differ after an interrupted upgrade of etcd. Then the oldest one counts.
   running=$(for client in $(etcd_members | pick etcd client); do
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
   done | sort -V | sed -n 1p)
@@ -144,7 +147,7 @@ etcd_release_problem() {
   fi
 }
 
-# removed_apis: what was requested since each API server started, and is missing in the new version.
+# removed_apis: reports APIs that the new version lacks, if clients have used them since an API server started.
 removed_apis() {
   local address
   for address in $(pick member address role=control-plane identity!=- <<<"$MEMBERS"); do
@@ -158,7 +161,7 @@ removed_apis() {
   done
 }
 
-# blocking_budgets: PodDisruptionBudgets that allow no eviction now: nodes with their pods could not be drained.
+# blocking_budgets: reports PodDisruptionBudgets that allow no eviction now. Nodes with their pods could not be drained.
 blocking_budgets() {
   kube get poddisruptionbudgets -A -o json | jq -r '.items[]
     | select(.status.expectedPods > 0 and .status.disruptionsAllowed == 0) | "\(.metadata.namespace)/\(.metadata.name)"' |

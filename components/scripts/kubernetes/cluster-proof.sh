@@ -1,17 +1,19 @@
-# What it means that a cluster works: a write is accepted, a controller acts on it, the scheduler places the pods, they start, and they
-# reach each other with full-size packets, a new Service and DNS. As in node-proof.sh, a proof that fails sets FAULT; FIX says what to do.
+# The proof that a cluster works: a write is accepted, a controller acts on it, and the scheduler places pods that start (test-pods.sh); API
+# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh). This file has their
+# order and what they share. As in node-proof.sh, a proof that fails sets FAULT. FIX says what to do.
 
 # How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.
 PATIENCE=120
 # How long a restarted pod must stay up before it counts as working.
 HOLD_SECONDS=10
-# The API server that a proof asks. Default: any, through the load balancer.
+# The address of the API server that the proofs ask. If it is empty, they go through the load balancer. See through_api_server.
 PROVEN_SERVER=''
 FIX=''
 # What the API has answered to the last write.
 ANSWER=/run/kubeadm-ha/answer
 
-# require_cluster_works NAMES: of the nodes, a line each. Those that are down are left out. The test pods stay if the proof fails.
+# require_cluster_works NAMES: ends the step if the proof fails for these nodes, which are given a line each. Nodes that are down are left
+# out. The test pods stay after a failure, so that the user can inspect them.
 require_cluster_works() {
   if [[ $POD_NETWORK == none ]]; then
     note "no pod network is configured: pods are placed, and not started"
@@ -22,7 +24,7 @@ require_cluster_works() {
   remove_probes
 }
 
-# If the API has failed meanwhile, that is the error.
+# cluster_fails: ends the step with the proof's fault. If the API has failed meanwhile, that is reported instead.
 cluster_fails() {
   require_endpoint
   die "$FAULT" "$FIX"
@@ -55,7 +57,7 @@ cluster_fault() {
   fault "$1"
 }
 
-# prove_cluster NAMES [NODE]: with NODE, only this one gets a test pod.
+# prove_cluster NAMES [NODE]: runs all proofs. With NODE, only that node gets a test pod.
 prove_cluster() {
   local readiness
   remove_probes
@@ -72,17 +74,19 @@ write_fault() {
   cluster_fault "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# without_down LINES: those that do not begin with a node that is down. Kubernetes does not know whether such a node is Ready.
+# without_down LINES: prints the lines that do not begin with the name of a node that is down.
 without_down() {
   except host name "$(nodes_down || true)" <<<"$1"
 }
 
-# all_pass WHAT CHECK LINES: waits until the check succeeds for the words of each line, which begins with a node. BEHIND has those that fail.
+# all_pass WHAT CHECK LINES: waits until the check has succeeded for each line, whose words are its arguments. A line begins with a node's
+# name. Sets BEHIND to the lines for which it still fails.
 all_pass() {
   BEHIND=$3
   wait_until $((PATIENCE / 2)) "$1" none_is_behind "$2"
 }
 
+# none_is_behind CHECK: runs the check for the lines in BEHIND, 16 at a time, and leaves there those for which it fails.
 none_is_behind() {
   local words count=0
   BEHIND=$(without_down "$BEHIND" | {

@@ -1,18 +1,19 @@
-# What the steps of a control plane share beside node.sh: the API as its administrator, the cluster's record, the PKI.
+# What the steps of a control plane share beside node.sh: the cluster's record, its Nodes, the login user's kubeconfig, and the PKI.
 
 ADMIN_CONF=$STATE/admin.conf
-# Which login user has a kubeconfig.
+# This file names the login user who has got a kubeconfig.
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
 HAIRPIN="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
  preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (docs/topologies.md)"
 
-# apply_objects MANIFEST: fields that an earlier one had, and this one lacks, are removed.
+# apply_objects MANIFEST: applies it on the server, which removes the fields that an earlier manifest had and this one lacks.
 apply_objects() {
   run_logged kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1"
 }
 
-# find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER: one among the control planes that are recorded or wanted (MEMBERS).
+# find_stacked_etcd [EXCEPT-ADDRESS]: sets HEALTHY_MEMBER to a control plane whose etcd serves, or ends the step. It tries the recorded
+# control planes, and the wanted ones in MEMBERS.
 find_stacked_etcd() {
   ETCD_HOSTS=$(printf '%s\n' "$(cluster_record members)" "${MEMBERS:-}" |
     pick member 'name address' role=control-plane | awk '!seen[$0]++')
@@ -20,12 +21,12 @@ find_stacked_etcd() {
     "start the other control planes, then $RUN_AGAIN"
 }
 
-# cluster_record FIELD: what the cluster's own record (a ConfigMap) says.
+# cluster_record FIELD: prints a field of the ConfigMap in which kubeadm-ha keeps its record of the cluster.
 cluster_record() {
   kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
-# write_cluster_record FIELD TEXT: through a file, because the members of a large cluster are too long for an argument.
+# write_cluster_record FIELD TEXT: sends the text through a file, because the members of a large cluster are too long for an argument.
 write_cluster_record() {
   local patch=$STATE/record-$1.json
   printf %s "$2" | jq -Rs --arg field "$1" '{data: {($field): .}}' >"$patch"
@@ -33,7 +34,7 @@ write_cluster_record() {
   rm "$patch"
 }
 
-# node_states: a line for each Node: its name, and whether it is Ready.
+# node_states: prints a line of the layout `node-state` for each Node. The column `ready` is True, False or Unknown.
 node_states() {
   kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}'
 }
@@ -43,17 +44,18 @@ nodes_down() {
   node_states | pick node-state name ready=Unknown
 }
 
-# As kubeadm sets them: a taint keeps users' pods off control planes, and a label the load balancers of Services (MetalLB's, a cloud's).
+# kubeadm sets both on control planes. The taint keeps users' pods away, and the label keeps away the load balancers of Services, such as
+# MetalLB or a cloud's.
 CONTROL_PLANE_TAINT="node-role.kubernetes.io/control-plane:NoSchedule"
 EXCLUDING_LABEL="node.kubernetes.io/exclude-from-external-load-balancers"
 
-# set_apart NODE
+# set_apart NODE: gives it that taint and that label.
 set_apart() {
   run_logged kube taint node "$1" --overwrite "$CONTROL_PLANE_TAINT"
   run_logged kube label node "$1" --overwrite "$EXCLUDING_LABEL="
 }
 
-# other_control_planes: the addresses of those that have joined, a line each.
+# other_control_planes: prints the addresses of the other control planes that have joined, a line each.
 other_control_planes() {
   local recorded name address node
   recorded=$(cluster_record members) || return 1
@@ -63,7 +65,7 @@ other_control_planes() {
   done < <(pick member 'name address' role=control-plane name!="$HOST_NAME" <<<"$recorded")
 }
 
-# require_api_server ADDRESSES: before the one on this host stops for a while, one of these must be ready.
+# require_api_server ADDRESSES: waits until one of these API servers is ready, before the one on this host stops for a while.
 require_api_server() {
   wait_until 120 "another API server" one_answers "$1" ||
     die "no other control plane has an API server that is ready" "bring another one back, then $RUN_AGAIN; nothing was restarted"
@@ -91,7 +93,8 @@ login_user_kubeconfig() {
   mv -f "$file.new" "$file"
 }
 
-# is_of_this_cluster KUBECONFIG: does it have no other cluster? One that does belongs to its owner.
+# is_of_this_cluster KUBECONFIG: succeeds if it has this cluster and no other. A file with other clusters belongs to its owner, and is never
+# changed.
 is_of_this_cluster() {
   local authorities
   authorities=$(kubectl --kubeconfig "$1" config view --raw \
@@ -101,9 +104,9 @@ is_of_this_cluster() {
   return 1
 }
 
-# install_pki: the cluster's CAs and keys, from our own folder to where kubeadm looks for them, and the files that its components'
-# settings name. Without the key of etcd's CA, which an external etcd keeps from control planes, kubeadm cannot issue the API server's
-# certificate for etcd: it is ours then.
+# install_pki: copies the cluster's CAs and keys from our own folder to where kubeadm looks for them, and installs the files that the
+# components' settings name. With an external etcd, control planes lack the key of etcd's CA, so kubeadm cannot issue the API server's
+# certificate for etcd, and gets ours.
 install_pki() {
   mkdir -p /etc/kubernetes/pki/etcd
   install_files "$WANTED_FILES"

@@ -1,12 +1,13 @@
-# Files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These read them when
-# they start.
+# The files that arguments of the API server, the controller manager and the scheduler name, such as an audit policy. These components read
+# them only when they start.
 
-# As they are in the stack file.
+# This folder has the files as the stack file wants them.
 WANTED_FILES=$STATE/files
-# Where the static pods see them (config/sources/controlPlaneFiles.ts).
+# The static pods see them here (config/sources/controlPlaneFiles.ts).
 USED_FILES=/etc/kubernetes/files
 
-# install_files FOLDER: in place of the former ones. The folder stays: running static pods have it mounted.
+# install_files FOLDER: replaces the used files with those of the folder. USED_FILES itself stays, because running static pods have it
+# mounted.
 install_files() {
   local name new=$USED_FILES/.new
   run_logged install -d -m 0700 "$USED_FILES"

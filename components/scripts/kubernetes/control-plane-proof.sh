@@ -1,14 +1,15 @@
 # What it means that a control plane works with new static pods: they serve and stay up, and the cluster does its work through this API
 # server. A proof that fails sets FAILED to the component, and FAULT to its error.
 
-# A change may be the repair of a cluster that does not work, and then one control plane may not be enough.
+# Whether the cluster did its work before the change. If it did not, the proof does not demand that: the change may be its repair, and one
+# repaired control plane may not be enough.
 ACTED_BEFORE=yes
 
 remember_control_plane() {
   works kube-apiserver && PATIENCE=30 control_plane_acts || ACTED_BEFORE=no
 }
 
-# A component may end once for another reason: a leader does, if its API server was away for too long.
+# The proof is tried twice, because a component may end once for another reason. A leader does if its API server was away for too long.
 prove_control_plane() {
   local _ begin before lease
   for _ in first second; do
@@ -29,6 +30,7 @@ prove_control_plane() {
   fault "it does not stay up: $(last_error "$FAILED")"
 }
 
+# control_plane_acts: proves through this host's API server that a pod is created and placed, and that the kubelet is reached.
 control_plane_acts() {
   local result=0
   through_api_server "$ADDRESS" prove_controllers '{}' "$HOST_NAME" && FAILED=kube-apiserver &&
@@ -37,7 +39,7 @@ control_plane_acts() {
   return "$result"
 }
 
-# static_containers: a line for each static pod, with the id of its container.
+# static_containers: prints a line for each static pod, with its name and the id of its container.
 static_containers() {
   local name
   for name in $(static_pods); do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs)"; done

@@ -1,13 +1,13 @@
-# Kubernetes takes a DaemonSet from node to node as soon as a pod has started, whatever it does then. So new settings of kube-proxy and the
-# pod network are tried on this node first.
+# Tries new settings of kube-proxy or the pod network on this node before the others get them. Kubernetes alone would take a DaemonSet from
+# node to node as soon as a pod has started, even if that pod breaks the network.
 
-# try_on_this_node NAME SETTING MANIFEST: if the manifest changes DaemonSets that exist, or their ConfigMaps. It leaves them waiting: the
-# caller applies the manifest, and the other nodes follow. If this node does not work, they get their former settings back.
+# try_on_this_node NAME SETTING MANIFEST: does so if the manifest changes existing DaemonSets or their ConfigMaps. The other nodes keep
+# their pods until the caller applies the manifest. If this node does not work, the former settings are put back, and the step ends.
 try_on_this_node() {
   local file=$STATE/former-$1.json objects former now worked=yes
   objects=$(kubectl patch --local --type merge -p '{}' -o json -f - <<<"$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
-  # After an interrupted run they are there already.
+  # After an interrupted run the cluster has the new settings, and the file has the former ones.
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
   [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
   write_if_changed "$file" 0600 "$former"
@@ -15,7 +15,7 @@ try_on_this_node() {
   now=$(installed_settings "$objects")
   if [[ $(effective <<<"$now") != "$(effective <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
-    # The change may be the repair of a network that does not work, and then one node is not enough.
+    # If the network does not work now, it need not work after the trial: the change may be its repair, and one repaired node is not enough.
     PATIENCE=30 prove_cluster "$HOST_NAME" "$HOST_NAME" || worked=no
     if ! { restart_daemons "$now" && { [[ $worked == no ]] || prove_cluster "$HOST_NAME" "$HOST_NAME"; }; }; then
       give_up_daemons "$1" "$2" "$former" "$file"
@@ -25,7 +25,7 @@ try_on_this_node() {
   rm -f "$file"
 }
 
-# installed_settings OBJECTS: the DaemonSets and ConfigMaps among them as the cluster has them, a line each.
+# installed_settings OBJECTS: prints the DaemonSets and ConfigMaps among them as the cluster has them, a line each.
 installed_settings() {
   local wanted
   wanted=$(jq -c 'select(.kind == "DaemonSet" or .kind == "ConfigMap")' <<<"$1")
@@ -33,12 +33,12 @@ installed_settings() {
     jq -c '(.items[]? // .) | select(.kind != "List") | del(.status) | .metadata |= {name, namespace, labels, annotations}'
 }
 
-# effective < OBJECTS: what of them reaches a pod.
+# effective < OBJECTS: prints those parts of them that reach a pod.
 effective() {
   jq -cS '[.kind, .metadata.name, .data, .spec.template]'
 }
 
-# restart_daemons OBJECTS: the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
+# restart_daemons OBJECTS: replaces the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
 restart_daemons() {
   end_daemons "$1"
   wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
@@ -46,7 +46,7 @@ restart_daemons() {
   daemons_run "$1" || fault "$(daemon_error "$1")"
 }
 
-# end_daemons OBJECTS: sets ENDED_DAEMONS to their number.
+# end_daemons OBJECTS: deletes the pods of their DaemonSets on this node, and sets ENDED_DAEMONS to their number.
 end_daemons() {
   local namespace pod
   ENDED_DAEMONS=0
@@ -57,8 +57,8 @@ end_daemons() {
   done <<<"$(own_daemons "$1" | pick daemon-pod 'namespace pod')"
 }
 
-# own_daemons OBJECTS: a line for each pod of their DaemonSets on this node: its namespace, its name, and `ready` or what keeps it from
-# that. One that had to be started again does not count as ready.
+# own_daemons OBJECTS: prints a line of the layout `daemon-pod` for each pod of their DaemonSets on this node. The condition is `ready`, or
+# says why it is not. A pod that had to be started again does not count as ready.
 own_daemons() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json |
     jq -r --arg daemons "$(jq -r 'select(.kind == "DaemonSet") | "\(.metadata.namespace)/\(.metadata.name)"' <<<"$1")" '.items[]
@@ -70,19 +70,20 @@ own_daemons() {
       else "is not ready \([$containers[].state.waiting.message | values] | first // "")" end)'
 }
 
-# daemons_have_started OBJECTS: well or badly.
+# daemons_have_started OBJECTS: succeeds when the new pods run, or when one of them has crashed.
 daemons_have_started() {
   daemons_run "$1" || [[ $(own_daemons "$1") == *"does not stay up"* ]]
 }
 
-# daemons_run OBJECTS: as many as there were. A DaemonSet may be for other nodes only.
+# daemons_run OBJECTS: succeeds if all their pods here are ready, and there are as many as were ended. That may be none, because a DaemonSet
+# may be for other nodes only.
 daemons_run() {
   local pods
   pods=$(own_daemons "$1") && [[ -z $(pick daemon-pod pod condition!=ready <<<"$pods") ]] &&
     (($(pick daemon-pod pod <<<"$pods" | wc -l) >= ENDED_DAEMONS))
 }
 
-# daemon_error OBJECTS: of the first pod that does not work, or else of any, with the last error in its log.
+# daemon_error OBJECTS: describes the first pod that does not work, or else any of them, with the last error in its log.
 daemon_error() {
   local pods namespace pod condition said
   pods=$(own_daemons "$1" 2>>"$LOG") || true

@@ -1,9 +1,10 @@
 # Draining a node, and whether its kubelet runs. `kube` has the rights of the administrator, or on a worker those of its kubelet.
 
-# While it exists, it was one of our steps that has made the node unschedulable.
+# This file exists while the node is unschedulable because of one of our steps.
 CORDONED=$STATE/cordoned
 
-# lease_of NODE: when its kubelet last renewed its lease, and for how many seconds that holds; nothing where there is none.
+# lease_of NODE: prints when its kubelet last renewed its lease, and for how many seconds that holds. It prints nothing if there is no
+# lease.
 lease_of() {
   kube -n kube-node-lease get lease "$1" --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
 }
@@ -15,12 +16,15 @@ lease_moved() {
   [[ -n $now && $now != "$2" ]]
 }
 
-# renews_lease NODE LEASE: is its kubelet alive? It renews its lease four times while this holds.
+# renews_lease NODE LEASE: succeeds if its kubelet is alive. A kubelet renews its lease four times within the lease's duration, so half of
+# that is long enough to wait.
 renews_lease() {
   [[ -n $2 ]] && wait_until $((${2#* } / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
 }
 
-# drain NODE: its pods get the grace period that they ask for. If that fails, the node takes pods again, if it did before.
+# drain NODE: evicts its pods, with the grace period that they ask for. If that fails, the node becomes schedulable again, unless it was
+# cordoned before. A node whose kubelet does not run is not drained: it may count as Ready for another 40 seconds, but nothing there can end
+# its pods.
 drain() {
   local name=$1 ready lease cordoned said held
   { ready=$(readiness_of "$name") && lease=$(lease_of "$name"); } ||
@@ -46,29 +50,30 @@ drain_this_node() {
   # `drain` leaves out a node that is not Ready, as it may be for a moment after a restart of its kubelet.
   wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || true
   cordoned=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.unschedulable}')
-  # What the user has made unschedulable stays so.
+  # A node that the user has cordoned stays cordoned.
   [[ $cordoned == true ]] || write_if_changed "$CORDONED" 0600 yes
-  # In a process of its own: if it fails, it has said why.
+  # `drain` runs in a subshell, so that the cordon can be ended after it has failed. It has printed its own message then.
   if ! (drain "$HOST_NAME"); then
     end_cordon
     exit 1
   fi
 }
 
-# end_cordon: if it is ours, also that of an interrupted run.
+# end_cordon: makes the node schedulable if one of our steps has cordoned it, even in an interrupted run.
 end_cordon() {
   [[ -f $CORDONED ]] || return 0
   run_logged kube uncordon "$HOST_NAME"
   rm -f "$CORDONED"
 }
 
-# has_no_volumes NODE: if its kubelet ends before it reports that, Kubernetes attaches them elsewhere only after six minutes.
+# has_no_volumes NODE: succeeds when its kubelet has reported that. If the kubelet ends earlier, Kubernetes attaches the volumes elsewhere
+# only after six minutes.
 has_no_volumes() {
   local volumes
   volumes=$(kube get node "$1" -o 'jsonpath={.status.volumesInUse}{.status.volumesAttached}') && [[ -z $volumes ]]
 }
 
-# held_by NODE: the pods that keep it from being drained, a line each, with the PodDisruptionBudget that prevents the eviction.
+# held_by NODE: prints the pods that keep it from being drained, a line each, with the PodDisruptionBudget that prevents the eviction.
 held_by() {
   {
     kube get pods -A --field-selector "spec.nodeName=$1" -o json
@@ -85,7 +90,7 @@ held_by() {
     | "    \($pod.metadata.namespace)/\($pod.metadata.name): \(.)"'
 }
 
-# A host that went down without a shutdown stays Ready for another 40 seconds, but nothing there can end its pods.
+# node_ready NODE: succeeds if the API has it as Ready, which is still so for 40 seconds after a host has lost power.
 node_ready() {
   [[ $(readiness_of "$1") == True ]]
 }

@@ -1,5 +1,5 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of join.sh
-# How control planes join the cluster, and etcd again.
+# How a control plane joins the cluster, and how it joins stacked etcd again after it has lost its member.
 
 # A join that was interrupted after its last step is complete all the same.
 is_complete_control_plane() {
@@ -10,7 +10,8 @@ is_complete_control_plane() {
   id=$(etcd_members 2>>"$LOG" | pick etcd id name="$HOST_NAME" status=started learner=false) && [[ -n $id ]]
 }
 
-# mark_control_plane: as kubeadm does. After a restore, the kubelet of one that is newer than the snapshot registers its Node without that.
+# mark_control_plane: gives the Node the labels and the taint that kubeadm sets. They are missing after the restore of a snapshot that is
+# older than this control plane, because then its kubelet registers the Node anew.
 mark_control_plane() {
   local labels role=node-role.kubernetes.io/control-plane
   labels=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.labels}')
@@ -19,7 +20,7 @@ mark_control_plane() {
   run_logged kube label node "$HOST_NAME" --overwrite "$role="
 }
 
-# A member whose Node was deleted joins again, without its API server.
+# A member whose Node was deleted is reset before it joins again, so it needs the API server of another control plane.
 require_another_control_plane() {
   local others
   others=$(other_control_planes)
@@ -28,13 +29,13 @@ require_another_control_plane() {
   require_api_server "$others"
 }
 
-# Stacked etcd accepts one new member at a time, and keeps each request that it refuses in its log: members that restart would look for
-# peers that never existed (docs/adr/0024).
+# clear_learners: waits until stacked etcd has no learner. It accepts one at a time, and keeps each request that it refuses in its log, so
+# members that restart would look for peers that never existed (docs/design.md).
 clear_learners() {
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   local learner name
   find_stacked_etcd "$ADDRESS"
-  # What an interrupted join of this host left.
+  # An interrupted join of this host may have left a member.
   remove_members_at "$ADDRESS" "$HOST_NAME"
   if wait_until 120 "etcd to promote another new member" no_learner; then return; fi
   learner=$(learner_address)
@@ -49,13 +50,13 @@ no_learner() {
   learner=$(learner_address) && [[ -z $learner ]]
 }
 
-# learner_address: of the member that is being added.
+# learner_address: prints the address of the member that is being added, if there is one.
 learner_address() {
   local peer
   peer=$(etcd_members | pick etcd peer learner=true) && host_of "$peer"
 }
 
-# return_to_etcd: a control plane that is no member of stacked etcd any more, or has lost its data, joins it again.
+# return_to_etcd: lets a control plane join stacked etcd again if it is no member any more, or has lost its data.
 return_to_etcd() {
   local id entry
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
@@ -63,11 +64,11 @@ return_to_etcd() {
   id=$(member_ids "$ADDRESS")
   entry=$(own_entry "$id")
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then
-    # After an interruption.
+    # An interrupted run may have left the static pods stopped.
     if compgen -G "$STOPPED_MANIFESTS/*.yaml" >/dev/null; then start_static_pods etcd kube-apiserver; fi
     return
   fi
-  # One that runs only needs time.
+  # A learner that runs only needs time to get the data.
   if [[ $entry != learner ]] || ! tcp_open "$ADDRESS" 2379; then
     join_etcd_again
     id=$(member_ids "$ADDRESS")
@@ -88,7 +89,7 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # During an upgrade the others may have the next version.
+  # The image is set too, because during an upgrade the other members may already have the next version.
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" \
     -e "${KUBERNETES_VERSION:+s|image: .*|image: $(kubeadm_images | grep /etcd:)|}" "$STOPPED_MANIFESTS/etcd.yaml"
   start_static_pods etcd

@@ -1,17 +1,18 @@
 # The certificates that kubeadm has issued on a control plane. An API server and etcd read theirs again while they run.
 
 API_SERVER_CERTIFICATE=/etc/kubernetes/pki/apiserver
-# A new one is issued here. On the same file system, so that it replaces the old one as a whole.
+# A new certificate is issued here. The folder is on the same file system, so that a rename replaces the old one as a whole.
 NEW_CERTIFICATES=/etc/kubernetes/pki/new
-# With an external etcd and no API, kubeadm cannot list them.
+# These are renewed if kubeadm cannot list the certificates, which happens with an external etcd while the API is down.
 OWN_CERTIFICATES="apiserver apiserver-kubelet-client front-proxy-client admin.conf super-admin.conf controller-manager.conf scheduler.conf"
-# The names of those that are being renewed, until what needs it has been restarted.
+# This file names the certificates that are being renewed, until the components that use them have been restarted.
 RENEWING=$STATE/renewing-certificates
 
-# add_certificate_names: CERTIFICATE_NAMES are those of the API server, separated by spaces. A name that is no longer wanted stays.
+# add_certificate_names KUBEADM-CONFIG-FILE: gives the API server a new certificate if its own lacks one of CERTIFICATE_NAMES. A name that
+# is no longer wanted is no reason for a new one.
 add_certificate_names() {
   local name names missing=()
-  # Not as words of the shell: a name may contain an asterisk.
+  # An array keeps the shell from expanding a name with an asterisk.
   read -ra names <<<"$CERTIFICATE_NAMES"
   for name in "${names[@]}"; do certificate_has "$name" || missing+=("$name"); done
   ((${#missing[@]} > 0)) || return 0
@@ -21,8 +22,9 @@ add_certificate_names() {
     die "the API server does not use its new certificate" "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME* on this host, then $RUN_AGAIN"
 }
 
-# issue_api_server_certificate: kubeadm does not replace one that exists, and an API server that starts without one fails. So the old one
-# stays until the new one is there. The key goes first: after an interruption between them, the names are still missing in the certificate.
+# issue_api_server_certificate KUBEADM-CONFIG-FILE: uses another folder, because kubeadm does not replace a certificate, and an API server
+# cannot start without one. The key is moved first: after an interruption the certificate still lacks the names, so the next run issues both
+# again.
 issue_api_server_certificate() {
   rm -rf "$NEW_CERTIFICATES"
   install -d -m 0700 "$NEW_CERTIFICATES"
@@ -33,7 +35,7 @@ issue_api_server_certificate() {
   rm -rf "$NEW_CERTIFICATES"
 }
 
-# certificate_has NAME: or address.
+# certificate_has NAME-OR-ADDRESS: succeeds if the API server's certificate is valid for it.
 certificate_has() {
   local kind=host
   if [[ $1 =~ ^[0-9.]+$|: ]]; then kind=ip; fi
@@ -46,7 +48,8 @@ api_server_shows_certificate() {
   [[ $shown == "$(openssl x509 -noout -fingerprint -in "$API_SERVER_CERTIFICATE.crt")" ]]
 }
 
-# renew_kubelet_certificate: if it has expired. The kubelet would not start, nor etcd and the API server.
+# renew_kubelet_certificate: issues a new one if it has expired. Otherwise the kubelet would not start, and neither would etcd and the API
+# server.
 renew_kubelet_certificate() {
   local kubeconfig
   kubelet_certificate_expired || return 0
@@ -57,13 +60,13 @@ renew_kubelet_certificate() {
   run_logged systemctl restart kubelet
 }
 
-# renew_certificates END [OPTION...]: those that expire before END, in seconds since 1970. Those of an external etcd belong to Pulumi. The
-# options are for `kubeadm certs renew`.
+# renew_certificates END [OPTION...]: renews those that expire before END, which is in seconds since 1970. The options are for `kubeadm
+# certs renew`. Pulumi renews the certificates of an external etcd.
 renew_certificates() {
   local name names
   names=$(kubeadm certs check-expiration -o json 2>>"$LOG" | jq -r --argjson limit "$1" '.certificates[]
     | select((.missing or .externallyManaged) | not) | select((.expirationDate | fromdateiso8601) < $limit) | .name') || names=$OWN_CERTIFICATES
-  # After an interrupted run, too.
+  # An interrupted run may have renewed some without restarting their components.
   if [[ -f $RENEWING ]]; then names+=$'\n'$(<"$RENEWING"); fi
   [[ -n $names ]] || return 0
   write_if_changed "$RENEWING" 0600 "$names"
@@ -71,8 +74,9 @@ renew_certificates() {
   for name in $names; do run_logged kubeadm certs renew "$name" "${@:2}"; done
 }
 
-# api_server_must_restart: it calls itself with a certificate that it creates when it starts, for one year up to 1.32, and for three since. Only
-# from 1.36 on does it restart by itself when that ends. kubeadm's certificates may be valid for longer, so the real date counts, too.
+# api_server_must_restart: succeeds if its loopback certificate needs that. An API server creates this certificate when it starts, for one
+# year up to 1.32 and for three years since. Only from 1.36 on does it restart by itself when that ends. So an older one is restarted when
+# its serving certificate is renewed, and also when the loopback certificate ends within 30 days.
 api_server_must_restart() {
   local host manifest=$MANIFESTS/kube-apiserver.yaml
   grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$manifest" || return 1
@@ -82,8 +86,8 @@ api_server_must_restart() {
     openssl x509 -noout -checkend $((30 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
-# restart_with_renewed_certificates [NAME...]: the controller manager and the scheduler read theirs only when they start. Those that have
-# been restarted are named. The kubelet starts them again.
+# restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, because
+# they only read them when they start. The kubelet starts them again. The names are those that the caller has already restarted.
 restart_with_renewed_certificates() {
   local name names
   [[ -f $RENEWING ]] || return 0

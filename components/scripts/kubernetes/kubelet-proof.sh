@@ -1,6 +1,6 @@
 # The proof that API servers reach kubelets, as `kubectl logs` and `kubectl exec` need it.
 
-# prove_kubelets NAMES: `kubectl logs` and `exec` go this way.
+# prove_kubelets NAMES: proves that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 prove_kubelets() {
   local node
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
@@ -13,7 +13,8 @@ kubelet_answers() {
   proof_kube get --raw "/api/v1/nodes/$1/proxy/healthz"
 }
 
-# allow_node_proofs: a worker reads the logs of its test pod, which are empty, to prove that an API server reaches its kubelet.
+# allow_node_proofs: lets each node read the logs of its test pod, which are empty. That is how a worker proves that an API server reaches
+# its kubelet (node-proof.sh).
 allow_node_proofs() {
   local rules
   rules=$(cluster_record members | pick member name | jq -Rn --arg pod "$NODE_PROBE" '"rbac.authorization.k8s.io" as $group | "kubeadm-ha:probe" as $name

@@ -13,7 +13,8 @@ write_kubelet_arguments() {
 KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS"
 }
 
-# install_kubelet: from the packages that prepare-node has downloaded, with kubectl. It still runs with the old version.
+# install_kubelet: installs the kubelet and kubectl from the packages that prepare-node has downloaded. The running kubelet keeps the old
+# version until it is restarted.
 install_kubelet() {
   [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=$KUBERNETES_VERSION") ]] || return 0
   has_downloads "$KUBELET_PACKAGES" ||
@@ -23,7 +24,7 @@ install_kubelet() {
   hold_packages kubelet kubectl
 }
 
-# kubelet_version: the one that runs, without a leading v.
+# kubelet_version: prints the version of the running kubelet, without a leading v.
 kubelet_version() {
   local version
   version=$(kube get node "$HOST_NAME" -o 'jsonpath={.status.nodeInfo.kubeletVersion}')

@@ -1,7 +1,7 @@
 # The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
 
-# create_probe_service: another one for the pods of the cluster's DNS. Sets its name and address: those of the DNS itself, if that is the
-# user's own.
+# create_probe_service: creates a second Service for the pods of the cluster's DNS, and sets PROBE_SERVICE and PROBE_SERVICE_ADDRESS. If the
+# user has brought another DNS, nothing is created, and the proofs ask that one.
 create_probe_service() {
   local dns created
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS
@@ -13,7 +13,8 @@ create_probe_service() {
   read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS <<<"$created"
 }
 
-# prove_pod_network NAMES: from the test pod on this node, or from the host if it has none.
+# prove_pod_network NAMES: pings the test pods of these nodes from the one on this node, or from the host if it has none. Sets IN_POD to the
+# words that run a command there.
 prove_pod_network() {
   local pods pid node address
   pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)")
@@ -30,14 +31,15 @@ prove_pod_network() {
   fi
 }
 
-# pod_process POD: a process of it on this host.
+# pod_process POD: prints the id of one of its processes on this host.
 pod_process() {
   [[ -n $1 ]] || return 0
   awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' \
     <(echo && ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.name\"==$1" 2>>"$LOG") <(ctr -n k8s.io tasks ls 2>>"$LOG")
 }
 
-# answers_full_size NODE ADDRESS: a route may have a smaller MTU than its interface. The headers of IP and ICMP have 28 bytes.
+# answers_full_size NODE ADDRESS: pings with the largest packet that the MTU allows. A route may have a smaller MTU than its interface. The
+# headers of IP and ICMP have 28 bytes.
 answers_full_size() {
   local route mtu
   route=$("${IN_POD[@]}" ip -json route get "$2") || return 1
@@ -46,12 +48,12 @@ answers_full_size() {
   pings "$2" $((mtu - 28))
 }
 
-# pings ADDRESS BYTES: in one packet.
+# pings ADDRESS BYTES: sends them in one packet, which must not be fragmented.
 pings() {
   "${IN_POD[@]}" ping -n -q -c 1 -W 2 -M "do" -s "$2" "$1"
 }
 
-# The name of the new Service shows that the DNS still follows the API, and its address that Services do.
+# If the name of the new Service resolves, the DNS still follows the API. If its address answers, kube-proxy does, too.
 prove_dns() {
   local pods="kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide"
   wait_until "$PATIENCE" "the cluster's DNS" resolves kubernetes.default "$DNS_ADDRESS" ||
@@ -61,7 +63,7 @@ prove_dns() {
   wait_until "$PATIENCE" "a new Service" resolves "$PROBE_SERVICE" "$PROBE_SERVICE_ADDRESS" || services_fault "$HOST_NAME"
 }
 
-# resolves SERVICE SERVER: `host` also succeeds if the answer has no address.
+# resolves SERVICE SERVER: reads what `host` prints, because it also succeeds if the answer has no address.
 resolves() {
   [[ $("${IN_POD[@]}" host -t A -W 2 "$1.svc.$DNS_DOMAIN." "$2") == *" has address "* ]]
 }

@@ -9,22 +9,23 @@ STAYS_UP_SECONDS=25
 # The kubelet's errors count from this time on, in seconds since 1970.
 printf -v WATCHED_SINCE '%(%s)T' -1
 FAULT=''
+# What remember_pods has found before the change.
 PODS_BEFORE=''
 WAS_FULL=no
 
-# fault TEXT: ends a proof.
+# fault TEXT: sets FAULT and fails, so that the proof can return.
 fault() {
   FAULT=$1
   return 1
 }
 
-# remember_pods: before a change, so that the proof does not blame the change for what was so before.
+# remember_pods: is called before a change, so that the proof does not blame the change for pods that had already failed.
 remember_pods() {
   PODS_BEFORE=$(own_pods) || true
   if is_full "$PODS_BEFORE"; then WAS_FULL=yes; fi
 }
 
-# prove_node: after a start of the kubelet or containerd.
+# prove_node: is called after a start of the kubelet or containerd.
 prove_node() {
   local lease pods refused pressure
   lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
@@ -46,7 +47,7 @@ prove_node() {
   fi
 }
 
-# A kubelet renews its lease, and its Node stays Ready, even while it exits a second after each start.
+# services_stay_up: asks systemd, because a kubelet renews its lease and its Node stays Ready even while it exits a second after each start.
 services_stay_up() {
   local begin=$SECONDS service
   local -A first=()
@@ -61,7 +62,7 @@ services_stay_up() {
   done
 }
 
-# life_of SERVICE: changes when it ends or starts again.
+# life_of SERVICE: prints a text that changes when the service ends or starts again.
 life_of() {
   systemctl show --property=ActiveState,InvocationID "$1"
 }
@@ -69,7 +70,7 @@ life_of() {
 prove_new_pod() {
   local id network=true result=0
   id=$(date +%s%N)
-  # The pod network comes after the first control plane's update, or is the user's to install.
+  # There may be no pod network yet: it is installed after the first control plane's update, or by the user.
   [[ $(ls /etc/cni/net.d 2>>"$LOG") =~ \.(conf|json) ]] || network=false
   # The kubelet ignores a file whose name begins with a dot, and so never reads half of this one.
   write_if_changed "${NODE_PROBE_FILE%/*}/.$NODE_PROBE" 0600 "$(probe_pod "$(sandbox_image)" | jq --arg name "$NODE_PROBE" --arg id "$id" \
@@ -107,24 +108,25 @@ refuses() {
   ! is_silent "$1" 9
 }
 
-# probe_pod IMAGE: the specification of a test pod.
+# probe_pod IMAGE: prints the specification of a test pod.
 probe_pod() {
   jq -n --arg image "$1" '{terminationGracePeriodSeconds: 0, enableServiceLinks: false, automountServiceAccountToken: false,
     tolerations: [{operator: "Exists"}], containers: [{name: "pause", image: $image, imagePullPolicy: "IfNotPresent"}]}'
 }
 
-# sandbox_image: the one image that every node has.
+# sandbox_image: prints the one image that every node has. It is read from containerd's configuration, which may be the former one after a
+# failed update.
 sandbox_image() {
   sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' /etc/containerd/config.toml
 }
 
-# own_pods: a line for each: its phase, its name, and why it has failed.
+# own_pods: prints a line for each pod of this node: its phase, its name, and why it has failed.
 own_pods() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" \
     -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.status.reason}{"\n"}{end}'
 }
 
-# is_full PODS: as own_pods lists them.
+# is_full PODS: succeeds if the node has no room beside these pods, which own_pods has listed.
 is_full() {
   local room used
   room=$(kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG") || return 1
@@ -133,13 +135,13 @@ is_full() {
   ((used >= ${room/k/000}))
 }
 
-# bad_conditions: of this node, a line each.
+# bad_conditions: prints the conditions of this node that keep pods from starting, a line each.
 bad_conditions() {
   kube get node "$HOST_NAME" -o 'jsonpath={range .status.conditions[*]}{.type}={.status} ({.message}){"\n"}{end}' |
     grep -E '^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)' || true
 }
 
-# kubelet_error [ABOUT]: why it ended, or else its last error. Errors that contain the text come first.
+# kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. Errors that contain the text are preferred.
 kubelet_error() {
   last_line kubelet "${1:+^E.*$1|}command failed|Failed to start |^panic|^F[0-9]{4} " '^E[0-9]{4} '
 }
@@ -148,7 +150,7 @@ containerd_error() {
   last_line containerd '^containerd: |^panic|failed to load plugin.*cri' 'level=(error|fatal)'
 }
 
-# last_line SERVICE PATTERN...: of its journal, for the first pattern that finds one.
+# last_line SERVICE PATTERN...: prints the last line of its journal that matches, for the first pattern that matches any.
 last_line() {
   local journal pattern line
   journal=$(journalctl -u "$1" --since "@$WATCHED_SINCE" -n 2000 -o cat --no-pager 2>>"$LOG") || true

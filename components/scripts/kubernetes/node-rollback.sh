@@ -1,7 +1,7 @@
 # While an update changes a node, it keeps the last settings of the kubelet and containerd that worked, and in an upgrade the kubelet itself.
 
 FORMER_NODE_FILES=$STATE/former-kubelet
-# The former package cannot be installed again: each minor version has its own repository.
+# The program is kept because its package cannot be installed again: each minor version has its own repository.
 FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
 # After a failed upgrade, systemd runs the former kubelet instead of the installed one.
 FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
@@ -19,14 +19,14 @@ keep_node_files() {
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
-# keep_former_kubelet: after an interrupted or failed upgrade it is there already.
+# keep_former_kubelet: does not overwrite the one that an interrupted or failed upgrade has kept.
 keep_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
   run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
 }
 
-# differs_from_former FILE...: does one?
+# differs_from_former FILE...: succeeds if one of them differs from its kept copy.
 differs_from_former() {
   local file former
   for file; do
@@ -48,7 +48,7 @@ ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBE
   run_logged systemctl daemon-reload
 }
 
-# run_installed_kubelet: from its next start on.
+# run_installed_kubelet: makes systemd use the package's kubelet again, from its next start on.
 run_installed_kubelet() {
   rm -f "$FORMER_KUBELET_UNIT"
   run_logged systemctl daemon-reload

@@ -2,13 +2,13 @@
 
 # The join credential; its path is also in kubeadm's configuration (components/kubernetes/render/kubeadm.ts).
 JOIN_CONF=$STATE/join.conf
-# The cluster's id, once this host is a member.
+# This file has the cluster's id once this host is a member.
 JOINED_FILE=$STATE/joined
 # What prepare-node has downloaded for the upgrade of a member's kubelet.
 KUBELET_PACKAGES=$STATE/kubelet-packages
-# The first file that matches an interface decides.
+# Its name sorts first, because the first file that matches an interface decides.
 NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network
-# After 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
+# Its name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
 SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha.conf
 TMPFILES=/etc/tmpfiles.d/kubeadm-ha.conf
 RESOLV_CONF=/run/systemd/resolve/resolv.conf
@@ -23,7 +23,8 @@ kubelet_certificate_expired() {
   [[ -f $KUBELET_CERTIFICATE ]] && ! openssl x509 -noout -checkend 0 -in "$KUBELET_CERTIFICATE" >>"$LOG" 2>&1
 }
 
-# is_set_up: by kubeadm. The disk with the kubelet's folder may have been replaced.
+# is_set_up: succeeds if kubeadm has configured the kubelet. It looks at both files, because the disk with the kubelet's folder may have
+# been replaced.
 is_set_up() {
   [[ -e /etc/kubernetes/kubelet.conf && -e /var/lib/kubelet/config.yaml ]]
 }
@@ -37,7 +38,7 @@ joined_before() {
 # keep requests away from these.
 UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
 
-# retry_api COMMAND...: for up to 20 s from its first failure, while it fails because an API server is not ready.
+# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
 retry_api() {
   local begin='' input='' said
   [[ ${!#} != - ]] || input=$(cat)
@@ -65,7 +66,7 @@ api_answers() {
   [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
 }
 
-# kubeadm_images: of the wanted version.
+# kubeadm_images: prints the images of the wanted version.
 kubeadm_images() {
   kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"
 }

@@ -1,7 +1,9 @@
-# What `npm run status` and the metrics read from the API server on this host: a line of JSON each (cli/status/facts.ts), and nothing
-# if it does not answer within two seconds. curl starts much faster than kubectl. Times are ages in seconds, by this host's clock.
+# What `npm run status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/status/facts.ts), or
+# nothing if there is no answer within two seconds. They use curl, which starts much faster than kubectl. Times are ages in seconds, by this
+# host's clock.
 
-# read_lists FILTER PATH...: jq's FILTER gets the items of all these lists. The key can only be read once, so all share one connection.
+# read_lists FILTER PATH...: gives the items of all these lists to jq's FILTER. The key comes through a pipe and can only be read once, so
+# all requests share one connection.
 read_lists() {
   local paths=("${@:2}") found
   [[ -f $ADMIN_CONF ]] || return 0
@@ -25,8 +27,9 @@ read_nodes() {
     /api/v1/nodes
 }
 
-# read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: those of the control plane, CoreDNS, kube-proxy and flannel, and further ones. The
-# restarts are those of the container that has the most. Version 0 is read from the API server's memory, not from etcd.
+# read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: prints the pods of the control plane, CoreDNS, kube-proxy, the known pod
+# networks, and these lists. The restarts are those of the container that has the most. Version 0 is read from the API server's memory, not
+# from etcd.
 read_system_pods() {
   local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
     "${NETWORK_POD_LISTS[@]}" "$@")
@@ -47,7 +50,8 @@ read_system_pods() {
     }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
 }
 
-# The scheduler gives a condition to a pod that it cannot place. It does not look at those that wait for a gate, a device or their group.
+# read_waiting_pods: prints the pods that the scheduler has not looked at: it gives a condition even to one that it cannot place. Pods that
+# wait for a gate, a device or their group are left out, because it skips those on purpose.
 read_waiting_pods() {
   read_lists '{waitingPods: map(select(.metadata.deletionTimestamp == null and all(.status.conditions[]?; .type != "PodScheduled")
     and (.spec | .schedulerName == "default-scheduler" and ((.schedulingGates // .resourceClaims // .schedulingGroup // .workloadRef) | not)))
@@ -67,8 +71,9 @@ read_kubelet_starts() {
     '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
 }
 
-# read_kubelets NAMES: the HTTP status with which each kubelet answers this API server, 0 without an answer. Many connections need a key in
-# a file: it is the one for kubelets, which may use the proxy. Standard error is not buffered, so what is known at the time limit is kept.
+# read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer. Parallel connections
+# need a key in a file, so it uses the API server's own for kubelets, which may use the proxy. curl writes to standard error, which is not
+# buffered, so the answers so far survive the time limit.
 read_kubelets() {
   local client=/etc/kubernetes/pki/apiserver-kubelet-client
   { timeout 3 curl -s --no-progress-meter -m 2 --parallel --parallel-max 32 --cacert "$PKI/ca.crt" --cert "$client.crt" --key "$client.key" \

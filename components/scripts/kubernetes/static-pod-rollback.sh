@@ -1,7 +1,7 @@
 # While an update replaces the static pods of a control plane, it keeps their last manifests that worked, with the files that they read. If
 # the new ones do not work, it returns to these.
 
-# keep_former_manifests NAME...: after an interrupted run the last ones that worked are there already.
+# keep_former_manifests NAME...: does not overwrite those that an interrupted run has kept, which are the last ones that worked.
 keep_former_manifests() {
   local name
   install -d -m 0700 "$FORMER_MANIFESTS" "$USED_FILES"
@@ -26,8 +26,8 @@ return_to_former_manifests() {
  and the next ones were not changed"
 }
 
-# replace_with_former_manifests FAILED: the static pod that does not work. An etcd that works stays: an older one may not be able to read
-# its data.
+# replace_with_former_manifests FAILED: puts them back after this static pod has failed. etcd keeps its new manifest unless it is the one,
+# because an older etcd may not be able to read its data.
 replace_with_former_manifests() {
   local name names=()
   for name in $(static_pods); do
@@ -36,7 +36,7 @@ replace_with_former_manifests() {
   without_kubelet replace_static_pods "$FORMER_MANIFESTS" "${names[@]}"
 }
 
-# wait_for_static_pods: the others need etcd, which takes minutes to load gigabytes of data.
+# wait_for_static_pods: waits longer for etcd, which the others need, and which takes minutes to load gigabytes of data.
 wait_for_static_pods() {
   [[ $ETCD_TOPOLOGY == external ]] || wait_until 300 "etcd" works etcd || return 1
   wait_until 150 "the static pods" static_pods_work
@@ -46,7 +46,8 @@ static_pods_work() {
   [[ -z $(failing_static_pod) ]]
 }
 
-# failing_static_pod: the name of one that does not work. The others need etcd, and then the API server.
+# failing_static_pod: prints the name of one that does not work. etcd is checked first and the API server next, because the others need
+# them.
 failing_static_pod() {
   local name
   for name in $(static_pods | sed -n '/^etcd$/p') $(static_pods); do
@@ -57,7 +58,7 @@ failing_static_pod() {
   done
 }
 
-# last_error NAME: what a static pod's container last reported, since it has its manifest; or why the kubelet cannot start it.
+# last_error NAME: prints the last error that a static pod has logged since it got its manifest, or else why the kubelet cannot start it.
 last_error() {
   local logs line
   mapfile -t logs < <(find /var/log/pods -path "*/kube-system_$1-$HOST_NAME""_*/$1/*.log" -newer "$MANIFESTS/$1.yaml" -printf '%T@ %p\n' \

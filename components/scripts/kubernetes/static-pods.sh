@@ -1,11 +1,11 @@
 # Stops and starts single static pods of a control plane. Its other pods keep running.
 
 MANIFESTS=/etc/kubernetes/manifests
-# The manifests of stopped ones. They stay stopped after a reboot, too.
+# The manifests of stopped static pods are kept here, so they also stay stopped after a reboot.
 STOPPED_MANIFESTS=$STATE/stopped-manifests
-# While an update replaces static pods: the last manifests that worked.
+# While an update replaces static pods, this folder has the last manifests that worked.
 FORMER_MANIFESTS=$STATE/former-manifests
-# The wanted ones, until they work.
+# This folder has the wanted manifests until they work.
 RENDERED=$STATE/rendered-manifests
 
 # static_pods: prints those of a control plane in the order in which they must end. An API server must not run without its etcd.
@@ -24,14 +24,14 @@ works() {
   esac
 }
 
-# is_healthy NAME PORT: at the address where the kubelet checks it, too.
+# is_healthy NAME PORT: asks a static pod at the address at which the kubelet checks it.
 is_healthy() {
   local address
   address=$(sed -n 's/^ *host: //p' "$MANIFESTS/$1.yaml" | head -n 1)
   [[ $(curl -sk -o /dev/null -m 3 -w '%{http_code}' "https://${address:-127.0.0.1}:$2/healthz") == 200 ]]
 }
 
-# stop_stacked_etcd: with the API server, which needs it.
+# stop_stacked_etcd: also stops the API server, which needs it.
 stop_stacked_etcd() {
   install -d -m 0700 "$STOPPED_MANIFESTS"
   without_kubelet stop_static_pods kube-apiserver etcd
@@ -45,7 +45,7 @@ stop_static_pods() {
   done
 }
 
-# start_static_pods NAME...: those that were stopped.
+# start_static_pods NAME...: starts those of them that were stopped.
 start_static_pods() {
   without_kubelet restore_manifests "$@"
 }
@@ -57,27 +57,27 @@ restore_manifests() {
   done
 }
 
-# replace_static_pods FOLDER NAME...: with the folder's files, each as a whole. Nothing ends before all replacements are on the disk. The
-# kubelet ignores a manifest whose name begins with a dot.
+# replace_static_pods FOLDER NAME...: gives them the manifests and files of this folder, each as a whole. Nothing ends before all
+# replacements are on the disk. The kubelet ignores a manifest whose name begins with a dot.
 replace_static_pods() {
   local name
   for name in "${@:2}"; do
     run_logged install -m 0600 "$1/$name.yaml" "$MANIFESTS/.$name.new"
     run_logged sync -d "$MANIFESTS/.$name.new"
   done
-  # A load balancer would lead clients to an API server without its etcd for some seconds.
+  # The API server ends first, or a load balancer would lead clients to it for some seconds while it has no etcd.
   if [[ " $* " == *" etcd "* ]]; then end_containers kube-apiserver; fi
   for name in "${@:2}"; do end_containers "$name"; done
   install_files "$1/files"
   for name in "${@:2}"; do run_logged mv -f "$MANIFESTS/.$name.new" "$MANIFESTS/$name.yaml"; done
 }
 
-# without_kubelet COMMAND...: without it nobody starts ended containers again, and one that has just started does not wait for old pods.
-# However this step ends, the kubelet runs again: if the step is killed, systemd starts it.
+# without_kubelet COMMAND...: stops the kubelet while the command runs. So nothing starts ended containers again, and the new kubelet does
+# not wait for old pods. The kubelet runs again however this step ends: if the step is killed, a timer of systemd starts it.
 without_kubelet() {
   local unit=kubeadm-ha-start-kubelet
   trap 'systemctl start kubelet' EXIT
-  # There may be one of a step that was killed.
+  # A step that was killed may have left its timer.
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
@@ -87,8 +87,9 @@ without_kubelet() {
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
 }
 
-# end_containers NAME: of kube-system's pods. An API server with open watches takes a minute to end: it gets ten seconds. A kubelet that runs
-# may have started new ones by then.
+# end_containers NAME: ends the containers with this name in kube-system's pods. They are killed after ten seconds, because an API server
+# with open watches would take a minute. Only those that ran at the beginning count, because a running kubelet may have started new ones by
+# then.
 end_containers() {
   local containers
   running_tasks >>"$LOG" || die "containerd does not answer" "see journalctl -u containerd, restart it, then $RUN_AGAIN"

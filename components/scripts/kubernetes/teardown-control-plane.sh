@@ -1,7 +1,7 @@
 # What teardown removes from a control plane beside what every node has.
 
 clean_control_plane() {
-  # Of a step that was killed while the kubelet was stopped: it would start it again.
+  # A step that was killed while the kubelet was stopped has left this timer, which would start the kubelet again.
   systemctl stop kubeadm-ha-start-kubelet.timer 2>>"$LOG" || true
   remove_login_kubeconfig
 }

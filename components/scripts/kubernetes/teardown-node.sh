@@ -9,19 +9,19 @@ clean_node() {
     attempt kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock
   fi
   stop_containers
-  # The kubelet creates it, and leaves it.
+  # The kubelet creates this slice, and does not remove it.
   systemctl stop kubepods.slice 2>>"$LOG" || true
   # Mounts are listed under their real paths.
   unmount_below "$(realpath -m /var/lib/kubelet)/"
   unmount_below /run/netns/cni-
-  # The etcd image, after an interrupted preparation.
+  # An interrupted preparation may have left etcd's image mounted.
   unmount_below "$STATE/"
   remove_network
   empty "${ours[@]}"
   FOLDERS+=("${ours[@]}")
   # What was there before is not ours (for example Podman's).
   [[ ! -d /etc/cni/net.d ]] || attempt find /etc/cni/net.d -mindepth 1 -cnewer "$MARKER" -delete
-  # Created by the kubelet and the runtime for optional plugins.
+  # The kubelet and the runtime create these folders for optional plugins.
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
   FOLDERS+=(/etc/cni{/net.d,} /opt/cni{/bin,} /etc/containerd{/certs.d,/conf.d,} /opt/containerd{/bin,/lib,})
@@ -50,7 +50,8 @@ remove_containerd() {
   command -v containerd >/dev/null || return 0
   attempt systemctl daemon-reload
   attempt systemctl stop containerd
-  # Of a pod that was being created while the kubelet ended: containerd leaves its shims when it stops, and does not know this one.
+  # A pod that was being created while the kubelet ended leaves a shim that containerd does not know. containerd does not end shims when it
+  # stops.
   pkill -KILL -f 'containerd-shim[^ ]* -namespace k8s\.io ' || true
   if brought containerd containerd.io; then
     unmount_below "$run/"
@@ -58,19 +59,19 @@ remove_containerd() {
     rm -rf --one-file-system "$run"
     FOLDERS+=(/var/lib/containerd)
   else
-    # It was there before, with its images, and may run other containers (Docker's).
+    # containerd was there before. It keeps its images, and may run other containers, such as Docker's.
     unmount_below "$run/io.containerd.runtime.v2.task/k8s.io/"
     unmount_below "$run/io.containerd.grpc.v1.cri/"
     attempt systemctl start containerd
   fi
 }
 
-# Containers that `kubeadm reset` did not stop, because kubeadm is not installed or failed.
+# stop_containers: ends those that `kubeadm reset` has left, because kubeadm is not installed or has failed.
 stop_containers() {
   command -v ctr >/dev/null && systemctl is-active -q containerd || return 0
   local container
   for container in $(ctr -n k8s.io containers ls -q 2>>"$LOG"); do
-    # Kills it first.
+    # `--force` kills the task first.
     attempt ctr -n k8s.io tasks delete --force "$container"
     attempt ctr -n k8s.io containers delete "$container"
   done

@@ -5,8 +5,8 @@ PROBE=kubeadm-ha-verify
 # The nodes that have no room for a test pod.
 FULL=''
 
-# prove_controllers CONTAINER [NODE]: creates the test pods, with further fields of their container. Sets FAILED to the component that
-# does not do its part.
+# prove_controllers CONTAINER [NODE]: creates the test pods. CONTAINER has further fields of their container, in JSON. If the proof fails,
+# FAILED is the component that does not do its part.
 prove_controllers() {
   PROBE_RUN=$(date +%s%N) FAILED=kube-apiserver
   {
@@ -21,7 +21,8 @@ prove_controllers() {
     cluster_fault "the scheduler places no new pod" "kubectl -n kube-system logs -l component=$FAILED"
 }
 
-# probe_daemon CONTAINER [NODE]: the label `run` tells its pods from those of an earlier proof, which may still be ending.
+# probe_daemon CONTAINER [NODE]: prints the DaemonSet. The label `run` tells its pods from those of an earlier proof, which may still be
+# ending.
 probe_daemon() {
   probe_pod "$(sandbox_image)" | jq --arg app "$PROBE" --arg run "$PROBE_RUN" --argjson more "$1" --arg node "${2:-}" '
     {app: $app, run: $run} as $labels | .containers[0] += $more
@@ -35,8 +36,8 @@ remove_probes() {
   attempt kube -n kube-system delete daemonsets,services -l "app=$PROBE" --wait=false
 }
 
-# read_probes: sets PROBES, a line for each test pod: its node, its state, its address or -, its name, and what holds it back. The states
-# are waiting (for the scheduler), full (its node), stuck, running and ready.
+# read_probes: sets PROBES to a line of the layout `test-pod` for each test pod. The address is - until it has one. The state is `waiting`
+# for the scheduler, `full` if its node has no room, `stuck`, `running` or `ready`.
 read_probes() {
   PROBES=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json | jq -r '.items[]
     | (.status.conditions // [] | map({key: .type, value: .}) | from_entries) as $is
@@ -57,7 +58,7 @@ probes_are_placed() {
   probes_exist && [[ -z $(pick test-pod pod state=waiting <<<"$PROBES") ]]
 }
 
-# probes_are STATES NAMES: sets BEHIND to the nodes whose test pod has none of these states.
+# probes_are STATES NAMES: succeeds if the test pod of each node has one of these states. Sets BEHIND to the other nodes.
 probes_are() {
   read_probes || return 1
   BEHIND=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
@@ -72,7 +73,8 @@ $(probes_behind)" "kubectl -n kube-system describe pods -l app=$PROBE (left ther
   FULL=$(pick test-pod node state=full <<<"$PROBES")
 }
 
-# probes_behind: with the last warning about the pod, which has the error of the kubelet or the pod network. Five nodes are enough.
+# probes_behind: prints why the test pods of the first five nodes in BEHIND do not start. The last warning about a pod has the error of the
+# kubelet or the pod network.
 probes_behind() {
   local node pod why
   for node in $(head -n 5 <<<"$BEHIND"); do

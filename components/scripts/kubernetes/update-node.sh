@@ -21,7 +21,8 @@ update_node() {
   end_cordon
 }
 
-# begin_upgrade VERSION: from there. Before another minor version, Kubernetes requires the node to be drained.
+# begin_upgrade VERSION: prepares the upgrade from this version. Kubernetes requires that a node is drained before it gets another minor
+# version.
 begin_upgrade() {
   UPGRADE=yes
   note "upgrading the kubelet from $1 to $KUBERNETES_VERSION"
@@ -30,7 +31,7 @@ begin_upgrade() {
   install_kubelet
 }
 
-# Sets INTERRUPTED: the node may run with the settings of an interrupted run.
+# write_node_settings: also sets INTERRUPTED, which says whether the node may be running with the settings of an interrupted run.
 write_node_settings() {
   local skipped=preflight,control-plane
   INTERRUPTED=no
@@ -38,7 +39,8 @@ write_node_settings() {
   write_kubelet_arguments
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   if [[ $UPGRADE == yes ]]; then
-    # Other steps do the rest. The preflight would create a Job; newer releases also have a phase that replaces CoreDNS.
+    # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
+    # CoreDNS.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
     run_logged kubeadm upgrade node --skip-phases="$skipped"
     remove_old_kubelet_flag
@@ -58,7 +60,7 @@ change_node() {
   remember_pods
   if restart_node; then return; fi
   if [[ $FAULT =~ $CHECKPOINT_ERROR ]]; then
-    # Only a kubelet that runs can end its pods.
+    # The checkpoints can only be deleted on a drained node. Draining needs a kubelet that runs, so it gets its former settings back first.
     return_former_node
     restart_services || true
     drain_this_node
@@ -79,7 +81,7 @@ change_node() {
     "correct $advice in the stack file, then $RUN_AGAIN; this node has its former settings back, and the next ones were not changed"
 }
 
-# restart_node [without-checkpoints]: succeeds if it works then.
+# restart_node [without-checkpoints]: restarts the services, and succeeds if the node works afterwards.
 restart_node() {
   restart_services "$@" && prove_node
 }
@@ -89,7 +91,7 @@ restart_services() {
   printf -v WATCHED_SINCE '%(%s)T' -1
   if [[ $WITH_CONTAINERD == yes ]]; then
     restart_containerd
-    # A kubelet that does not find it exits.
+    # The kubelet exits if containerd does not serve yet.
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
   fi
   if (($# > 0)); then

@@ -2,7 +2,7 @@
 # (schedule-backups), and so does `npm run backup`. Prints the snapshot's name.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
-# For run_step: a long backup does not delay other steps.
+# A backup has its own lock, so that a long one does not delay other steps.
 export LOCK=/run/kubeadm-ha/backup-lock
 
 main() {
@@ -18,7 +18,7 @@ main() {
     open_repository create
     send_to_repository etcd "$SNAPSHOTS" "$SNAPSHOT"
   fi
-  # For check-backups. A full etcd does not accept it, and the backup is good all the same.
+  # check-backups reads this record. A full etcd does not accept it, and the backup is good all the same.
   etcdctl_at "$ADDRESS" put "kubeadm-ha/backup/$HOST_NAME" "$(date +%s) $SNAPSHOT" >>"$LOG" 2>&1 || true
   if has_repository; then forget_old_copies etcd --prune; fi
   printf '%s\n' "$SNAPSHOT"

@@ -1,7 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
 # Warns if the newest backup of etcd is older than three intervals, and repeats the warnings of this host's last backup. Every run that
-# verifies the cluster runs this step.
-# MEMBERS has a line for each host with an etcd member: name address.
+# verifies the cluster runs this step. MEMBERS lists the hosts with an etcd member, in the layout `host`.
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
 main() {

@@ -1,7 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# The first step of a restore, on the host whose etcd member is restored. It changes nothing: it refuses the restore while etcd works, and
-# gets the snapshot, so that nothing is stopped without one. MEMBERS has a line for each host with an etcd member: name address;
-# RESTORE identifies the restore: each host takes part in it once.
+# The first step of a restore, on the host whose etcd member is restored. It refuses the restore while etcd works, and gets the snapshot, so
+# that nothing is stopped without one. It does not change etcd. MEMBERS lists the hosts with an etcd member, in the layout `host`. RESTORE
+# identifies the restore, in which each host takes part once.
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}"
 
 main() {
@@ -29,7 +29,8 @@ main() {
   write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(revisions_of_members))"
 }
 
-# refuse_another_source: each reason restores once, so another `from` alone would do nothing.
+# refuse_another_source: ends the step if only restore.from has changed. Each restore.reason restores once, so that change would silently do
+# nothing.
 refuse_another_source() {
   local id from
   [[ -f $RESTORED_DATA ]] || return 0

@@ -4,7 +4,7 @@
 
 export LOCK=/run/kubeadm-ha/rehearsal-lock
 FOLDER=$STATE/rehearsal
-# Only this host's root can connect to it, with etcd's client certificate.
+# A client needs etcd's client certificate to connect here, which only this host's root can read.
 CLIENT=127.0.0.1:12379 PEER=127.0.0.1:12380
 
 main() {

@@ -1,5 +1,5 @@
-# Restores one control plane: with stacked etcd its etcd member, which is a cluster of one then, and the API server. The other control
-# planes join it. With an external etcd, which was restored before, a control plane is only started if none is left.
+# Restores one control plane, which the others then join. With stacked etcd its member becomes a cluster of one, and its API server is
+# started. An external etcd was restored before, and then a control plane is only started if none is left.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}"
 
@@ -44,29 +44,31 @@ start_control_plane() {
     start_static_pods etcd kube-apiserver
     return
   fi
-  # A new machine. Everything that kubeadm would create in the cluster is in etcd's data.
+  # This is a new machine. Everything that kubeadm would create in the cluster is already in etcd's data.
   install_pki
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   : >"$KUBEADM_RUNS"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
   rm -f "$KUBEADM_RUNS"
-  # kubeadm has set the taint of a dedicated control plane: reconcile-members applies the stack file's setting.
+  # kubeadm has set the taint of a dedicated control plane. Without the annotation, reconcile-members applies the stack file's setting
+  # again.
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-
 }
 
-# record_settings: nodes that join read them in the cluster. The snapshot may be older than a change of settings, or than the last upgrade.
+# record_settings: writes kubeadm's record, which nodes read when they join. The snapshot may be older than a change of settings, or than
+# the last upgrade.
 record_settings() {
   local version part=all
-  # Those of the kubelets need this host's Node.
+  # Uploading the kubelets' settings needs this host's Node.
   [[ -e /etc/kubernetes/kubelet.conf ]] || part=kubeadm
-  # Of the API server that runs: the stack file may have the version of the next upgrade.
+  # The version is that of the running API server, because the stack file may already have the version of the next upgrade.
   version=$(kube get --raw /version | jq -r .gitVersion)
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config "$part" --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
     < <(sed "s/^kubernetesVersion: .*/kubernetesVersion: $version/" <<<"$KUBEADM_CONFIG")
 }
 
-# accept_replaced_machines: those that were replaced since the snapshot join again.
+# accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again.
 accept_replaced_machines() {
   local recorded name
   recorded=$(cluster_record members)

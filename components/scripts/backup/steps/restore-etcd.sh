@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# Restores one member of an external etcd, which is a cluster of one then. The others join it. MEMBERS has a line for each wanted member:
-# name address identity; FROM is the stack file's, RESTORE the restore's id.
+# Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members in the
+# layout `member`. FROM is restore.from, and RESTORE identifies the restore.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}"
 
@@ -26,7 +26,7 @@ $(last_errors)" "journalctl -u etcd"
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
-  # Machines that were replaced since the snapshot are no surprise.
+  # The record gets today's machines, so that the next check does not take those that were replaced since the snapshot for new replacements.
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"

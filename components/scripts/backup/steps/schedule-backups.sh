@@ -1,5 +1,5 @@
-# Lets systemd create backups on this host at the times of CALENDAR; never, if it is empty. The first one starts now, so that mistakes in
-# the settings show at once. They came with the certificates.
+# Lets systemd create backups on this host at the times of CALENDAR, or never if that is empty. The first one starts now, so that mistakes
+# in the settings, which came with the certificates, show at once.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CALENDAR?}"
 
 SERVICE=kubeadm-ha-backup
@@ -13,7 +13,7 @@ main() {
   schedule backup "$CALENDAR" "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
   run_logged systemctl start --no-block "$SERVICE"
-  # A large one, or a slow connection, takes longer: it continues.
+  # A large backup, or one over a slow connection, takes longer, and continues after this step.
   wait_until 180 "the first backup" first_backup_ended || return 0
   [[ $(systemctl show -p Result --value "$SERVICE") != success ]] || return 0
   said=$(journalctl -u "$SERVICE" -n 20 -o cat --no-pager 2>>"$LOG" | sed -n "/^$HOST_NAME: backup: /,/^  fix: /p" | tail -n 20)

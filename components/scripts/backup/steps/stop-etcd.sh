@@ -1,6 +1,7 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# During a restore, on every etcd member but the one that is restored: stops etcd, and puts its data aside. With stacked etcd the API server
-# is stopped, too. The member's join starts them again. RESTORE is the restore's id, MEMBERS has a line for each host with an etcd member: name address.
+# Runs during a restore on every etcd member but the one that is restored. It stops etcd, with stacked etcd also the API server, and puts
+# the data aside. The member's join starts them again. RESTORE identifies the restore. MEMBERS lists the hosts with an etcd member, in the
+# layout `host`.
 : "${HOST_NAME:?}" "${RESTORE:?}" "${MEMBERS:?}"
 
 main() {

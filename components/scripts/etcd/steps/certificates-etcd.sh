@@ -15,6 +15,6 @@ main() {
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   local name
   for name in server peer client; do wait_for_clock "$PKI/etcd/$name.crt"; done
-  # With expired ones no member reaches the others: there is no majority to wait for, and all get the new ones at once.
+  # Members with expired certificates do not reach each other. There is no majority to wait for then, so all get the new ones at once.
   [[ ! -f $ETCD_PKI/peer.crt ]] || openssl x509 -in "$ETCD_PKI/peer.crt" -noout -checkend 0 >>"$LOG" || install_certificates
 }

@@ -1,6 +1,6 @@
-# Before any member joins an external etcd: refuses what would cost it its majority, and removes what replaced machines have left
-# in it. Runs on one etcd host, which need not be a member yet. MEMBERS has a line for each wanted member: name address identity;
-# the identity is - for a host in maintenance. Prints the time, and the names of removed members.
+# Runs before any member joins an external etcd, on one etcd host, which need not be a member yet. It refuses what would cost etcd its
+# majority, and removes what replaced machines have left in it. MEMBERS lists the wanted members in the layout `member`. It prints the time,
+# and the names of removed members.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${KUBERNETES_VERSION:?}" "${MEMBERS:?}"
 
 main() {
@@ -20,13 +20,13 @@ main() {
   remove_entries "$replaced" "$recorded" "$members"
   remove_entries "$(not_serving "$removed" "$recorded")" "$recorded" "$members"
   record_etcd_members "$recorded"
-  # What compares the members with the stack file later runs again after each check: a run that failed may have removed some that are wanted
+  # The time makes reconcile-etcd-members run again after each check, because a run that failed may have removed members that are wanted
   # again.
   printf '%(%s)T%s' -1 "${removed:+ ${removed//$'\n'/ }}"
 }
 
-# entries_of NAMES RECORD MEMBERS: the entries in etcd that belong to recorded names, by their peer URL: a member that has
-# never started has no name.
+# entries_of NAMES RECORD ETCD-MEMBERS: prints the ids in etcd that belong to these recorded names. They are found by their peer URL,
+# because a member that has never started has no name.
 entries_of() {
   local name
   for name in $1; do
@@ -53,17 +53,17 @@ refuse_another_release() {
       "set etcd.version to the newest 3.$was first; nothing was changed"
 }
 
-# Before an upgrade of Kubernetes, whose control planes are on other hosts.
+# keep_snapshot_of_version: takes the snapshot before an upgrade of Kubernetes. The control planes cannot, because etcd is on other hosts.
 keep_snapshot_of_version() {
   local recorded
   recorded=$(etcd_record version)
   [[ $recorded != "$KUBERNETES_VERSION" ]] || return 0
-  # A new cluster has neither.
+  # A new cluster has recorded neither a version nor members, and needs no snapshot.
   [[ -z $recorded$(etcd_record members) ]] || snapshot_before "the upgrade to Kubernetes $KUBERNETES_VERSION"
   write_etcd_record version "$KUBERNETES_VERSION"
 }
 
-# The versions of the members that answer, the oldest first.
+# running_versions: prints the versions of the members that answer, the oldest first.
 running_versions() {
   local client
   for client in $(etcd_members | pick etcd client client!=-); do
@@ -72,7 +72,7 @@ running_versions() {
   done | sort -V -u
 }
 
-# A machine that was replaced no longer serves.
+# refuse_running_machines NAMES RECORD ETCD-MEMBERS: ends the step if the old machine of one of these replaced members still serves.
 refuse_running_machines() {
   local name client
   for name in $1; do
@@ -84,7 +84,7 @@ refuse_running_machines() {
   done
 }
 
-# Members join one after the other, and none joins now: a learner was left by an interrupted join.
+# remove_learners ETCD-MEMBERS: removes all learners. No member joins while this step runs, so an interrupted join has left them.
 remove_learners() {
   local id name
   while read -r id name; do
@@ -92,7 +92,8 @@ remove_learners() {
   done < <(pick etcd 'id name' learner=true <<<"$1")
 }
 
-# Those of the names that do not serve: nobody can join while etcd waits for them.
+# not_serving NAMES RECORD: prints those of the names whose member does not serve. These must leave first, because no member can join while
+# etcd waits for them.
 not_serving() {
   local name
   for name in $1; do serves "$(recorded_address "$name" "$2")" || printf '%s\n' "$name"; done
@@ -102,7 +103,7 @@ remove_entries() {
   local name id members
   for name in $1; do
     for id in $(entries_of "$name" "$2" "$3"); do
-      # A learner's was removed before.
+      # If it was a learner, remove_learners has already removed it.
       members=$(etcd_members)
       if [[ -n $(pick etcd id id="$id" <<<"$members") ]]; then remove_etcd_member "$id" "$name"; fi
     done

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2034 # etcdctl.sh uses HEALTHY_MEMBER
-# Initializes an external etcd, once: its first member starts alone. This must never create a second cluster: only here does a
-# member start without others, and only where no other answers.
+# Initializes an external etcd, once, by starting its first member alone. This must never create a second cluster, so no other step starts a
+# member without others, and this one only does if no other member answers.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}"
 
@@ -30,7 +30,7 @@ main() {
   complete_etcd
 }
 
-# Whatever listens on another host of the stack is either a member or unknown.
+# others_answer: succeeds if a member of this stack runs on another host. If anything else listens there, the step ends.
 others_answer() {
   local name address found=no
   while read -r name address; do
@@ -68,7 +68,7 @@ $(last_errors)" "journalctl -u etcd"
   rm -f "$ETCD_START"
 }
 
-# Did the initialization get as far as its record?
+# etcd_is_recorded: succeeds if an interrupted initialization got as far as writing its record.
 etcd_is_recorded() {
   serves "$ADDRESS" || return 1
   HEALTHY_MEMBER=$ADDRESS
@@ -78,7 +78,7 @@ etcd_is_recorded() {
 complete_etcd() {
   HEALTHY_MEMBER=$ADDRESS
   write_etcd_record members ""
-  # The record's last line says that everything before it is done.
+  # The cluster's id is written last, because it says that everything before it is done.
   write_etcd_record cluster "$CLUSTER_ID"
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd

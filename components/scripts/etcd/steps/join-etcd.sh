@@ -44,8 +44,8 @@ start_if_down() {
   fi
 }
 
-# wait_for_etcd WHAT COMMAND...: gigabytes of data take minutes to load or to arrive. An etcd that ends at each start is not waited
-# for.
+# wait_for_etcd WHAT COMMAND...: waits for up to five minutes, because gigabytes of data take that long to load or to arrive. It gives up
+# early on an etcd that ends at each start.
 wait_for_etcd() {
   local restarts
   restarts=$(count_restarts)
@@ -56,12 +56,13 @@ has_outcome() {
   "${@:2}" || (($(count_restarts) >= $1 + 3))
 }
 
-# By systemd, because etcd had ended.
+# count_restarts: prints how often systemd has started etcd again after it had ended.
 count_restarts() {
   systemctl show -p NRestarts --value etcd
 }
 
-# A member uses renewed certificates at once, and everything else after a restart.
+# update_member: gives a member its certificates and settings. etcd uses renewed certificates at once, and everything else only after a
+# restart.
 update_member() {
   install_certificates
   if contains "$ETCD_SETTINGS" "$ETCD_ENVIRONMENT" && contains "$ETCD_SERVICE" "$ETCD_UNIT"; then
@@ -94,12 +95,12 @@ restart_etcd() {
   wait_for_etcd "the restart" is_fresh
 }
 
-# One that waits for a leader is activating.
+# is_running: also counts an etcd that waits for a leader, whose service is still activating.
 is_running() {
   [[ $(systemctl show -p ActiveState --value etcd) == *activ* && $(systemctl show -p MainPID --value etcd) != 0 ]]
 }
 
-# Does it run with older settings than those on disk? The unit names the release.
+# is_stale: succeeds if etcd was started before its settings or its unit, which names the release, were written.
 is_stale() {
   local started file
   started=$(date -d "$(TZ=UTC systemctl show -p ExecMainStartTimestamp --value etcd)" +%s)
@@ -113,14 +114,14 @@ is_fresh() {
   systemctl is-active -q etcd && ! is_stale && serves "$ADDRESS"
 }
 
-# join_as_learner: through another member, as a learner, which has no vote until it has all data.
+# join_as_learner: joins through another member. A learner has no vote until it has all data.
 join_as_learner() {
   find_healthy_member "$ADDRESS" || die "no other etcd member answers; nothing was started" \
     "bring back enough etcd members for a majority, then $RUN_AGAIN"
   refuse_another_etcd
   refuse_unknown_data
   stop_external_etcd
-  # What this host was before: an interrupted join's learner, or the member of a machine that was wiped.
+  # etcd may still have a member with this address: the learner of an interrupted join, or the member of a machine that was wiped.
   remove_members_at "$ADDRESS" "$HOST_NAME"
   delete_data
   install_certificates
@@ -140,14 +141,14 @@ $(last_errors)" "journalctl -u etcd"
   finish_learner "$id" || die "the learner is not promoted: $(tail -n 1 "$LOG" | cut -c 1-300)" "journalctl -u etcd"
 }
 
-# finish_learner ID: with much data this takes minutes. A learner that an earlier run left behind is finished, too.
+# finish_learner ID: waits until the learner has all data, which may take minutes, and promotes it.
 finish_learner() {
   wait_until 300 "the learner to have all data" promote "$1" || return 1
   note "promoted"
 }
 
-# etcd keeps each request that it refuses (docs/adr/0024). So it is only asked when there is no learner, and when it does not have
-# this member, which may have been added although etcdctl did not report it.
+# add_learner: only asks etcd when it has no learner, because etcd keeps each request that it refuses (docs/design.md). It does not ask
+# again if etcd has this member, which may have been added although etcdctl failed.
 add_learner() {
   local members learner
   members=$(etcd_members) || return 1
@@ -160,7 +161,7 @@ add_learner() {
   etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="$PEER_URL" --learner
 }
 
-# etcd reads its certificates at every handshake: it must serve those on disk.
+# verify_certificates: checks that etcd serves the certificates on disk, which it should read at every handshake.
 verify_certificates() {
   wait_until 20 "the new certificates to be served" serves_new_certificates ||
     die "etcd still serves an old certificate" \

@@ -16,7 +16,7 @@ main() {
   link_programs
 }
 
-# link_programs: for the steps, where the links do not lead there already.
+# link_programs: lets the steps find the programs of the wanted release.
 link_programs() {
   local name program
   for name in etcd etcdctl etcdutl; do
@@ -25,7 +25,7 @@ link_programs() {
   done
 }
 
-# The file comes first: the teardown removes a user that we created, and leaves one that was there before.
+# system_user: creates the user etcd. The file that says so is written first, because the teardown removes only a user that we have created.
 system_user() {
   if getent passwd etcd >/dev/null; then return; fi
   write_if_changed "$STATE/etcd-user" 0600 etcd
@@ -56,7 +56,7 @@ install_release() {
   unpack "$work" "$name" "$url"
 }
 
-# unpack FOLDER NAME URL: the three programs of the archive.
+# unpack FOLDER NAME URL: installs the three programs of the archive.
 unpack() {
   local programs=$1/programs version
   mkdir -m 0755 "$programs"

@@ -1,6 +1,5 @@
-# After the joins, on one etcd host: makes etcd's members equal to the stack file, verifies them, and prints their ids, with the
-# name behind the id of one that is down or in maintenance. MEMBERS has a line for each wanted member: name address id mode; the id
-# is - for a host in maintenance that has never joined.
+# Runs after the joins, on one etcd host. It makes etcd's members equal to the stack file, verifies them, and prints them
+# (report_etcd_members). MEMBERS lists the wanted members in the layout `joined-etcd`.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
 
 main() {
@@ -18,7 +17,7 @@ all_healthy() {
   [[ -z $(unhealthy) ]]
 }
 
-# Members that run and are not healthy. One whose host is down does no harm: there is a majority without it.
+# unhealthy: prints the members that run and are not healthy. One whose host is down does no harm, because there is a majority without it.
 unhealthy() {
   local name address
   while read -r name address; do
@@ -30,6 +29,8 @@ reports_health() {
   etcdctl_at "$1" endpoint health >>"$LOG" 2>&1
 }
 
+# report_etcd_members: prints the layout `etcd-report`. A healthy member has only its id, one that is down also its name, and one in
+# maintenance also its mode.
 report_etcd_members() {
   local name address id mode
   while read -r name address id mode; do
@@ -43,7 +44,8 @@ report_etcd_members() {
   done < <(pick joined-etcd 'name address id mode' id!=- <<<"$MEMBERS")
 }
 
-# Members that the stack file no longer has. One that somebody else added is not in the record: verify_members reports it.
+# remove_unwanted_members: removes the recorded members that the stack file no longer has. One that somebody else has added is not in the
+# record, and verify_members reports it.
 remove_unwanted_members() {
   local recorded removed name address
   recorded=$(etcd_record members)

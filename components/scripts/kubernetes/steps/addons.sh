@@ -1,9 +1,9 @@
-# After the control planes: what the cluster itself runs. The pod network, kube-proxy and CoreDNS get the version and the settings of the
-# stack file, and kubelets may drain and prove their own nodes.
+# Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
+# nodes. It runs after the control planes are updated.
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${OTHER_NETWORKS?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}"
 
-# While it is updated: kube-proxy's configuration before.
+# While kube-proxy is updated, this file has its former configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
@@ -16,7 +16,8 @@ main() {
   ignore_nodes_that_are_down
 }
 
-# A DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one: no other would be replaced.
+# A DaemonSet replaces one pod at a time, and the pod of a node that is down counts as that one. Without a higher limit no other pod would
+# be replaced.
 ignore_nodes_that_are_down() {
   local down daemons daemon
   down=$(nodes_down | grep -c .) || return 0
@@ -44,21 +45,22 @@ install_pod_network() {
   apply_objects "$CNI_MANIFEST"
 }
 
-# A cluster may do without kube-proxy, because its pod network replaces it. kubeadm replaces the whole DaemonSet, with the annotation of its
-# last restart, which would restart it again: so this is only done for other settings than those in the cluster's record.
+# update_kube_proxy: does nothing in a cluster without kube-proxy, whose pod network replaces it. It only acts if the settings differ from
+# those in the cluster's record: kubeadm replaces the whole DaemonSet, and the loss of the annotation of its last restart would restart it
+# again.
 update_kube_proxy() {
   local installed wanted manifest
   installed=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
   [[ -n $installed ]] || return 0
   wanted=$(sha256sum <<<"$(image kube-proxy)$KUBE_PROXY_CONFIG")
   [[ $(cluster_record kubeProxy) != "${wanted%% *}" ]] || return 0
-  # After an interrupted run it is there already.
+  # An interrupted run has already kept the former configuration.
   [[ -f $FORMER_KUBE_PROXY_CONFIG ]] || write_if_changed "$FORMER_KUBE_PROXY_CONFIG" 0600 "$(kube_proxy_config)"
   manifest=$(kube_proxy_manifest 2>"$ANSWER") ||
     die "kubeadm rejects the settings of kube-proxy: $(tail -n 2 "$ANSWER")" "correct kubernetes.kubeProxy in the stack file, then $RUN_AGAIN"
   try_on_this_node kube-proxy kubernetes.kubeProxy "$manifest"
   install_addon kube-proxy
-  # It reads its configuration only when it starts.
+  # kube-proxy reads its configuration only when it starts.
   [[ $(kube_proxy_config) == "$(<"$FORMER_KUBE_PROXY_CONFIG")" ]] || run_logged kube -n kube-system rollout restart daemonset/kube-proxy
   write_cluster_record kubeProxy "${wanted%% *}"
   rm -f "$FORMER_KUBE_PROXY_CONFIG"
@@ -79,7 +81,7 @@ kube_proxy_config() {
   kube -n kube-system get configmap kube-proxy -o 'jsonpath={.data.config\.conf}'
 }
 
-# Only for another version: the user may have changed the rest of the Deployment.
+# update_coredns: only acts for another version, because the user may have changed the rest of the Deployment.
 update_coredns() {
   local installed wanted
   installed=$(kube -n kube-system get deployment coredns --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
@@ -87,7 +89,7 @@ update_coredns() {
   [[ -z $installed || -z $wanted || $installed == "$wanted" ]] || install_addon coredns
 }
 
-# image NAME: of the wanted version; nothing for an addon that the stack file disables.
+# image NAME: prints its image in the wanted version, or nothing for an addon that the stack file disables.
 image() {
   kubeadm_images | grep "/$1:" || true
 }

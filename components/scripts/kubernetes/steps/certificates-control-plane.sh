@@ -1,5 +1,5 @@
-# Installs the cluster's keys and certificates on a control plane, and the files that settings of its components need, in folders of ours:
-# `kubeadm reset` empties its own. After a restore the host may have to join again.
+# Installs the cluster's keys and certificates on a control plane, and the files that the settings of its components name. They go into our
+# own folders, because `kubeadm reset` empties kubeadm's. The step runs again after a restore, because the host may have to join again.
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${CA_KEY:?}" "${FRONT_PROXY_CA_CERTIFICATE:?}" "${FRONT_PROXY_CA_KEY:?}"
 : "${ETCD_CA_CERTIFICATE:?}" "${ETCD_CA_KEY?}" "${ETCD_CLIENT_CERTIFICATE:?}" "${ETCD_CLIENT_KEY:?}"
 : "${SERVICE_ACCOUNT_KEY:?}" "${SERVICE_ACCOUNT_PUBLIC_KEY:?}"
@@ -35,11 +35,11 @@ write_wanted_files() {
   done < <(jq -r 'keys[]' <<<"$FILES")
 }
 
-# A running API server reads its certificate for an external etcd at each handshake: a renewed one only has to be there.
+# A running API server reads its certificate for an external etcd at each handshake, so a renewed one needs no restart.
 renew_etcd_client() {
   local file=/etc/kubernetes/pki/apiserver-etcd-client part
   [[ -f $file.crt ]] && ! cmp -s "$PKI/etcd/client.crt" "$file.crt" || return 0
   note "renewing the API server's certificate for etcd"
-  # The key is the same: the pair matches at every moment.
+  # A renewed certificate has the same key, so the pair matches at every moment.
   for part in key crt; do write_file "$file.$part" 0600 <"$PKI/etcd/client.$part" || true; done
 }

@@ -1,4 +1,5 @@
-# Installs the join credential on a worker, and prints the time: the join runs after each time, and deletes it. A worker never has a CA's key.
+# Installs the join credential on a worker, which never gets a CA's key. It prints the time, so that the join, which deletes the credential,
+# runs again after each run of this step.
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${JOIN_KUBECONFIG:?}"
 
 main() {

@@ -1,6 +1,5 @@
-# Before any join: refuses what would break the cluster, and removes what replaced machines have left in it. Runs on one control
-# plane, which need not be a member yet. MEMBERS has a line for each wanted node: name address identity role; the identity is -
-# for a host in maintenance. Prints the time.
+# Runs before any join, on one control plane, which need not be a member yet. It refuses what would break the cluster, and removes what
+# replaced machines have left in it. MEMBERS lists the wanted nodes in the layout `member`. It prints the time.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}"
 
@@ -24,14 +23,14 @@ main() {
   fi
   for name in $replaced; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$removed"; fi
-  # Now, because machines that this run replaces or removes are no obstacles.
-  # Not in front of the call: that would export it, and a large cluster's list is too long for the environment.
+  # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. MEMBERS is not set in front of the
+  # call: that would export it, and a large cluster's list is too long for the environment.
   local wanted=$MEMBERS
   MEMBERS=$in_stack_file
   check_upgrade
   MEMBERS=$wanted
   record_members "$recorded"
-  # So later steps run again after each check: a run that failed may have removed members that are wanted again.
+  # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1
 }
 
@@ -48,12 +47,12 @@ refuse_changed_settings() {
     "set them back, or create a new cluster"
 }
 
-# addresses_of_leaving RECORD NAMES: of the control planes among them.
+# addresses_of_leaving RECORD NAMES: prints the recorded addresses of the control planes among these names.
 addresses_of_leaving() {
   among member name "$2" <<<"$1" | pick member address role=control-plane
 }
 
-# check_stacked_etcd ADDRESS...: of the members that are to leave.
+# check_stacked_etcd ADDRESS...: ends the step if etcd would lose its majority without the members at these addresses.
 check_stacked_etcd() {
   local leaving voters
   (($# > 0)) || return 0
@@ -64,7 +63,8 @@ check_stacked_etcd() {
   refuse_majority_loss $voters
 }
 
-# remove_old_machine NAME RECORD: kubeadm would take the old machine's etcd member for the new one's, which has no data.
+# remove_old_machine NAME RECORD: removes its Node and its etcd member. kubeadm would take that member for the new machine's, which has no
+# data.
 remove_old_machine() {
   local name=$1 address role
   address=$(recorded_address "$name" "$2")
@@ -86,8 +86,8 @@ is_same_machine() {
   [[ ${now%%/*} != unknown && ${now%%/*}/${now##*/} == "${before%%/*}/${before##*/}" ]]
 }
 
-# remove_dead_members LINES: etcd accepts no new member while a voter is not connected, nor while another one is a learner. So a
-# removed control plane that is down leaves etcd before the joins. One that still serves is removed after them.
+# remove_dead_members RECORD-LINES: takes the removed control planes that are down out of etcd before the joins, because etcd accepts no new
+# member while a voter is not connected, or while there is a learner. One that still serves leaves after the joins.
 remove_dead_members() {
   local name address
   while read -r name address; do
@@ -96,8 +96,8 @@ remove_dead_members() {
   done < <(pick member 'name address' role=control-plane <<<"$1")
 }
 
-# refuse_running_machine NAME RECORD: a kubelet that still renews its lease belongs to a machine that runs. A lease that ended long ago is
-# not waited for.
+# refuse_running_machine NAME RECORD: ends the step if the old machine's kubelet still renews its lease. It does not wait for a lease that
+# ended long ago.
 refuse_running_machine() {
   local lease renewed holds
   lease=$(lease_of "$1")

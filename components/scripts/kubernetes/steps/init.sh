@@ -3,14 +3,14 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
 : "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}"
 
-# kubeadm init has ended; what follows it may be missing.
+# This file says that `kubeadm init` has ended. What follows it may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
 # The version of the kubeadm that has created the cluster's roles in this run. With it in the record, the first update does not create
 # them again (update_kubeadm_rbac).
 RBAC_VERSION=''
 
 main() {
-  # Without an answer of the API it would look like an interrupted initialization.
+  # This comes first, because a member whose API does not answer would look like an interrupted initialization.
   if joined_before; then
     note "already a member"
     return
@@ -39,12 +39,12 @@ main() {
   complete_cluster
 }
 
-# An API server with our own CA answers: did an earlier run initialize the cluster, without Pulumi recording it? Only an answer of the
-# API shows that there is no record: without one, this host may be a member.
+# cluster_is_recorded: succeeds if an earlier run has initialized the cluster that answers with our CA, although Pulumi has not recorded
+# that. Only an answer of the API proves that there is no record, so the step ends if none comes.
 cluster_is_recorded() {
   local id begin=$SECONDS error=$STATE/record-error
   until id=$(cluster_record clusterId 2>"$error"); do
-    # Forbidden: kubeadm init was interrupted before it gave the administrator's group its rights.
+    # The answer is Forbidden if `kubeadm init` was interrupted before it gave the administrator's group its rights.
     if grep -qE '\((NotFound|Forbidden)\)' "$error"; then return 1; fi
     ((SECONDS - begin < 60)) || die "the API at $ENDPOINT does not answer whether the cluster is initialized: $(tail -n 1 "$error")" \
       "see that a majority of the control planes is up, then $RUN_AGAIN; nothing was changed"
@@ -54,7 +54,7 @@ cluster_is_recorded() {
     "choose another endpoint for this stack"
 }
 
-# endpoint_answers CURL-OPTION...: healthy or not.
+# endpoint_answers CURL-OPTION...: succeeds for any answer, even that of an unhealthy server.
 endpoint_answers() {
   curl -s -o /dev/null -m 3 "$@" "https://$ENDPOINT/version"
 }
@@ -76,7 +76,8 @@ initialize_cluster() {
   fi
   install_pki
   [[ $ETCD_TOPOLOGY == external ]] || create_etcd_data
-  # If this host loses power now, another control plane may initialize the cluster: this one must not come back with a second one.
+  # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
+  # would come back with a second one.
   run_logged systemctl disable kubelet
   note "kubeadm init"
   local advice=
@@ -88,18 +89,19 @@ initialize_cluster() {
   write_if_changed "$KUBEADM_ENDED" 0600 "$CLUSTER_ID"
 }
 
-# with_one_reconnection KUBEADM-INIT...: when HAProxy finds the API server ready, it closes the connections that it has let through before,
-# and kubeadm does not repeat every request. Its phases that use the API can run again.
+# with_one_reconnection KUBEADM-INIT...: repeats the phases that use the API if a connection was closed. When HAProxy finds the API server
+# ready, it closes the connections that it has let through before, and kubeadm does not repeat every request.
 with_one_reconnection() {
   "$@" && return
   [[ $(tail -n 3 "$LOG") =~ EOF|"reset by" ]] || return 1
   "$@" --skip-phases=preflight,certs,kubeconfig,etcd,control-plane,kubelet-start
 }
 
-# create_etcd_data: kubeadm's etcd can only join a cluster, so that it never starts a second one if its disk is replaced (docs/adr/0035).
+# create_etcd_data: creates the first member's data before kubeadm runs. The static pod is set up to only join a cluster, so that it never
+# starts a second one if its disk is replaced (docs/design.md).
 create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
-  # Left by an interrupted run.
+  # An interrupted run may have left it running.
   systemctl stop "$unit" 2>>"$LOG" || true
   run_logged systemd-run --collect --unit="$unit" --service-type=notify --property=PrivateNetwork=yes --property=RuntimeMaxSec=60 \
     "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url"
@@ -117,7 +119,7 @@ complete_cluster() {
   run_logged kube -n kube-system delete secrets --field-selector type=bootstrap.kubernetes.io/token --ignore-not-found
   run_logged kube apply -f - <<<"$JOIN_RBAC"
   run_logged systemctl enable kubelet
-  # The record last: it says that everything before it is done.
+  # The record is written last, because it says that everything before it is done.
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
     --from-literal=clusterId="$CLUSTER_ID" --from-literal=settings="$SETTINGS" --from-literal=members= \
     --from-literal=kubeadmRbac="$RBAC_VERSION" >"$STATE/record.yaml"

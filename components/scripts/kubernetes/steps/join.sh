@@ -3,13 +3,13 @@
 : "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}"
 
 main() {
-  # Before it asks the API, which a control plane does through its own API server.
+  # This comes before the first request, because a control plane's kubelet asks its own API server, which needs its etcd member.
   if [[ $ROLE == control-plane ]] && is_set_up && joined_before; then return_to_etcd; fi
   if is_member; then
     note "already a member"
     [[ $ROLE == worker ]] || mark_control_plane
   else
-    # kubeadm would wait without a message.
+    # Without the API, kubeadm would wait without a message.
     reach_api 60 /readyz
     join_cluster $SECONDS
   fi
@@ -29,8 +29,8 @@ reach_api() {
       "check the load balancer's journal, the route and firewalls${HAIRPIN:+; $HAIRPIN}"
 }
 
-# A host that was a member stays one, unless the API says that its Node is gone: an API that does not answer, or rejects the kubelet's
-# credential, is no reason to reset it. Only a worker's may have expired: a control plane renews it.
+# is_member: succeeds for a former member unless the API says that its Node is gone. An API that does not answer, or rejects the kubelet's
+# credential, is no reason to reset the host. The exception is a worker whose credential has expired; a control plane renews its own.
 is_member() {
   local answer
   is_set_up || return 1
@@ -63,8 +63,8 @@ clear_interrupted_join() {
   if [[ $ROLE == control-plane ]]; then run_logged kube delete node "$HOST_NAME" --ignore-not-found; fi
 }
 
-# join_cluster BEGIN: retried for a minute when an API server that is not ready interrupts it, which alone can refuse kubeadm a connection. The Node
-# of a worker that was down may still count as Ready.
+# join_cluster BEGIN: tries again for a minute if an API server that is not ready interrupts the join; nothing else refuses kubeadm a
+# connection. It also tries again while the old Node of a worker that was down still counts as Ready.
 join_cluster() {
   local said
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
@@ -87,7 +87,8 @@ join_cluster() {
   fi
 }
 
-# kubeadm_join: a control plane's kubelet needs its own API server. It asks before that serves, and would wait for up to half a minute then.
+# kubeadm_join: restarts a control plane's kubelet as soon as its own API server serves. The kubelet has asked it in vain before, and would
+# wait for up to half a minute until its next attempt.
 kubeadm_join() {
   run_logged kubeadm join --config "$STATE/kubeadm-join.yaml" &
   while [[ $ROLE == control-plane ]] && kill -0 $! 2>>"$LOG"; do

@@ -1,6 +1,5 @@
-# After the joins, on one control plane: makes Nodes and stacked etcd's members equal to the stack file.
-# NODES has a line for each wanted node: name uid labels taints; labels and taints as comma-separated lists, - for none. The uid
-# is - for a host in maintenance that has never joined.
+# Runs after the joins, on one control plane. It makes Nodes and stacked etcd's members equal to the stack file. NODES lists the wanted
+# nodes in the layout `node-metadata`, and CONTROL_PLANES has the layout `scheduling`.
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 
 # Our annotations of the Nodes, each under `NODE KEY`.
@@ -17,12 +16,13 @@ main() {
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}"
   done < <(pick node-metadata 'name labels taints' uid!=- <<<"$NODES")
-  # Now the others accept the pods of those that are drained.
+  # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
   spread_coredns
 }
 
-# refuse_missing_nodes: a run that failed may have removed some that are in the stack file again.
+# refuse_missing_nodes: ends the step if a wanted node is no member. A run that failed may have removed nodes that are in the stack file
+# again.
 refuse_missing_nodes() {
   local states missing
   states=$(node_states)
@@ -31,14 +31,15 @@ refuse_missing_nodes() {
     "run all steps of each again: \`pulumi up --replace '**Command::*-NAME-*'\`"
 }
 
-# Nodes that the stack file no longer has. A Node that somebody else joined is not in the record: it stays.
+# remove_unwanted_nodes: removes the recorded nodes that the stack file no longer has. A Node that somebody else has joined is not in the
+# record, and stays.
 remove_unwanted_nodes() {
   local recorded removed name address role failed=no
   local -A drains=()
   recorded=$(cluster_record members)
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
-  # All at once: none waits for another's slow pods.
+  # All are drained at once, so that none waits for another's slow pods.
   for name in $(pick member name <<<"$removed"); do
     drain "$name" &
     drains[$name]=$!
@@ -46,7 +47,7 @@ remove_unwanted_nodes() {
   while read -r name address role; do
     if wait "${drains[$name]}"; then remove_member "$name" "$address" "$role"; else failed=yes; fi
   done <<<"$(pick member 'name address role' <<<"$removed")"
-  # Each has said why.
+  # Each drain that failed has printed its own message.
   [[ $failed == no ]] || exit 1
 }
 
@@ -63,8 +64,8 @@ remove_member() {
   write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"
 }
 
-# apply_metadata NODE KIND WANTED: labels or taints as the stack file has them. An annotation records which are ours, so that one
-# that left the stack file is removed, and one that somebody else set stays.
+# apply_metadata NODE KIND WANTED: sets its labels or taints as the stack file has them. An annotation records which are ours, so that one
+# that has left the stack file is removed, and one that somebody else has set stays.
 apply_metadata() {
   local name=$1 kind=$2 wanted=$3 annotation=kubeadm-ha/$2s before needed arguments
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -85,7 +86,8 @@ read_annotations() {
   done <<<"$lines"
 }
 
-# still_needed NODE KIND: without the removal of taints that are already gone, for which kubectl would fail. (For labels it does not.)
+# still_needed NODE KIND < ARGUMENTS: leaves out the removal of taints that are already gone, for which kubectl would fail. For labels it
+# does not fail.
 still_needed() {
   local present
   [[ $2 == taint ]] || exec cat
@@ -93,8 +95,7 @@ still_needed() {
   awk 'NR == FNR { present[$0 "-"] = 1; next } !/-$/ || $0 in present' <(printf '%s\n' "$present") -
 }
 
-# set_scheduling NODE schedulable|dedicated: a schedulable one has neither the taint nor the label of control planes. An annotation keeps what
-# was set.
+# set_scheduling NODE SCHEDULING: removes or sets the taint and the label of control planes. An annotation records what was set last.
 set_scheduling() {
   local name=$1 scheduling=$2 before present annotation=kubeadm-ha/control-plane
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -109,8 +110,8 @@ set_scheduling() {
   run_logged kube annotate node "$name" --overwrite "$annotation=$scheduling"
 }
 
-# metadata_changes OLD NEW KIND: kubectl's arguments that lead from one list to the other: all of the new, and `key-` for what is
-# only in the old. A label is identified by its key, a taint by its key and effect (`key=value:effect`).
+# metadata_changes OLD NEW KIND: prints kubectl's arguments that lead from one list to the other: all of the new list, and `key-` for what
+# only the old one has. A label is identified by its key, and a taint (`key=value:effect`) by its key and effect.
 metadata_changes() {
   local entry key
   local -A wanted=()
@@ -128,7 +129,8 @@ key_of() {
   if [[ $2 == taint ]]; then printf '%s:%s' "${1%%[=:]*}" "${1##*:}"; else printf '%s' "${1%%=*}"; fi
 }
 
-# kubeadm's two CoreDNS replicas are scheduled while there is only one node: without that node the cluster would have no DNS.
+# spread_coredns: restarts CoreDNS if all its pods are on one node. kubeadm's two replicas are scheduled while there is only one, and
+# without that node the cluster would have no DNS.
 spread_coredns() {
   local nodes joined
   nodes=$(kube -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')

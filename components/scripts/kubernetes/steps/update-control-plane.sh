@@ -1,5 +1,5 @@
-# Brings a control plane to the Kubernetes version and the settings of the stack file, one control plane after the other. kubeadm renders the
-# manifests of the static pods; those that differ are replaced together, during one stop of the kubelet (docs/adr/0032).
+# Brings a control plane to the Kubernetes version and the settings of the stack file, one control plane after the other. kubeadm renders
+# the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 
@@ -13,7 +13,7 @@ main() {
     return
   fi
   renew_kubelet_certificate
-  # An interrupted run may have left it stopped.
+  # An interrupted run may have left the kubelet stopped.
   run_logged systemctl start kubelet
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
@@ -29,13 +29,14 @@ main() {
   add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  # An upgrade renews all, as kubeadm's own does. The cluster's record does not have a new validity yet.
+  # An upgrade renews all certificates, as kubeadm's own does. kubeadm gets the settings as a file, because the cluster's record does not
+  # have a changed validity yet.
   version=$(kubelet_version)
   if [[ $version == "$KUBERNETES_VERSION" ]]; then limit=$(date -d "$CERTIFICATES_UNTIL" +%s); fi
   renew_certificates "${limit:-1e12}" --config "$SETTINGS_FILE"
   update_static_pods
   restart_with_renewed_certificates "${RESTARTED[@]}"
-  # kubeadm's own record: nodes that join later read it.
+  # Nodes that join later read the settings from kubeadm's own record.
   upload_config kubeadm
   [[ $version == "$KUBERNETES_VERSION" ]] || use_own_api_server
   update_node_and_record
@@ -45,7 +46,7 @@ main() {
   rm -rf "$RENDERED" "$SETTINGS_FILE"
 }
 
-# remove_former_kubeconfig: of a user who gets none any more.
+# remove_former_kubeconfig: deletes that of a login user who no longer gets one.
 remove_former_kubeconfig() {
   local former
   former=$(cat "$KUBECONFIG_USER_FILE" 2>>"$LOG") || return 0
@@ -58,8 +59,8 @@ upload_config() {
   run_logged kubeadm init phase upload-config "$1" --config "$SETTINGS_FILE" --kubeconfig "$ADMIN_CONF"
 }
 
-# restore_api: all that follows needs the API. An interrupted run may have left the only control plane with an API server that does not
-# work.
+# restore_api: brings the API back, which everything that follows needs. An interrupted run may have left the only control plane with an API
+# server that does not work.
 restore_api() {
   local failed
   if wait_until 60 "the API" cluster_record clusterId; then return; fi
@@ -72,17 +73,18 @@ restore_api() {
     "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME*, and the load balancer's journal"
 }
 
-# The kubelet reads its settings from the cluster's record. If it does not work with them, no other node may get them.
+# The kubelet reads its settings from the cluster's record. If it does not work with them, the record is set back, so that no other node
+# gets them.
 update_node_and_record() {
   FORMER_RECORD=$(kube -n kube-system get configmap kubelet-config -o json | jq '{ data }')
-  # Not `if ! (update_node)`: bash would ignore errors in it.
+  # This is a trap because bash would ignore errors inside `if ! (update_node)`.
   trap 'run_logged kube -n kube-system patch configmap kubelet-config --type merge -p "$FORMER_RECORD"' EXIT
   upload_config kubelet
   update_node
   trap - EXIT
 }
 
-# A join that was interrupted after its last step counts.
+# has_joined: also succeeds for a join that was interrupted after its last step.
 has_joined() {
   is_set_up && { joined_before || is_complete_control_plane; }
 }
@@ -106,12 +108,13 @@ render() {
     kubeadm init phase "$@" --dry-run --config "$SETTINGS_FILE"
 }
 
-# keep_initial_cluster: kubeadm renders this host as the only member, and a change of the list would restart etcd.
+# keep_initial_cluster: copies etcd's list of members from the running manifest. kubeadm renders this host as the only member, and a change
+# of the list would restart etcd.
 keep_initial_cluster() {
   sed -i "s|.*--initial-cluster=.*|$(grep -e '--initial-cluster=' "$MANIFESTS/etcd.yaml")|" "$RENDERED/etcd.yaml"
 }
 
-# Sets RESTARTED.
+# update_static_pods: replaces those that have changed, and sets RESTARTED to their names.
 update_static_pods() {
   local name changed=()
   RESTARTED=()
@@ -129,19 +132,19 @@ update_static_pods() {
   else
     install_files "$WANTED_FILES"
   fi
-  # Also after an interrupted run, which has replaced them and not seen them work.
+  # The proof also runs after an interrupted run, which has replaced the static pods and not seen them work.
   [[ -d $FORMER_MANIFESTS ]] || return 0
   prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
   rm -rf "$FORMER_MANIFESTS"
 }
 
-# has_changed NAME: its manifest, or the files that it reads.
+# has_changed NAME: succeeds if the static pod's manifest has changed, or the files that it reads.
 has_changed() {
   ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" ||
     { grep -qF "$USED_FILES" "$RENDERED/$1.yaml" && files_changed; }
 }
 
-# prepare_restart NAME...: the API and etcd must go on without this host.
+# prepare_restart NAME...: makes sure that the API and etcd go on while these static pods restart.
 prepare_restart() {
   local others
   # Only the first control plane finds the old versions in kubeadm's record.

@@ -1,7 +1,6 @@
-# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-proof.sh).
-# NODES has a line for each wanted node: name address role uid mode; the uid is - for a host in maintenance that has never joined.
-# Nodes that are down or in maintenance are left out: if this run had to change one, it has failed before.
-# Prints a small JSON summary, and warnings.
+# Verifies that Nodes, API servers and etcd members are those of the stack file, and that the cluster works (cluster-proof.sh). NODES lists
+# the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
+# or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
 : "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}"
 
@@ -37,7 +36,7 @@ summarize() {
   printf '{"nodes":%d,"controlPlanes":%d,"etcdMembers":%d,"podNetwork":%s,"verifiedAt":"%s","unavailable":%s}\n' "$@" "$network" \
     "$(date -u +%FT%TZ)" \
     "$(jq -Rsc 'split("\n") | map(select(. != ""))' <<<"$unavailable")"
-  # The stack file says of the others that they are in maintenance, and so does Pulumi.
+  # Hosts in maintenance need no warning here, because the stack file and Pulumi already say so.
   down=$(grep -vxF "$(in_maintenance)" <<<"$unavailable" | paste -sd ' ') || true
   [[ -z $down ]] || warn "down, and so not verified: $down" \
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
@@ -53,7 +52,7 @@ in_maintenance() {
   pick etcd-report name mode=maintenance <<<"$ETCD_MEMBERS"
 }
 
-# left_out: the names of nodes that are in maintenance or down. Kubernetes does not know whether a node that is down is Ready.
+# left_out: prints the names of the nodes that are in maintenance or down.
 left_out() {
   in_maintenance
   nodes_down
@@ -117,7 +116,7 @@ nodes_ready() {
   kube wait --for=condition=Ready --timeout=10s "${nodes[@]/#/node/}"
 }
 
-# A Ready node may still have a kube-proxy that crashes.
+# A Ready node may still have a kube-proxy or a pod of the network that crashes.
 verify_daemons() {
   local daemons daemon
   daemons=$(network_daemons)
@@ -128,7 +127,8 @@ $(pod_states "$daemon")" \
   done
 }
 
-# pod_states NAMESPACE/DAEMONSET: the nodes that its pods are for, each with its phase and what keeps it from running, such as a full disk.
+# pod_states NAMESPACE/DAEMONSET: prints the node of each of its pods, with the pod's phase and what keeps it from running, such as a full
+# disk.
 pod_states() {
   local columns=':.metadata.name'
   columns+=',:.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchFields[0].values[0]'
@@ -150,7 +150,7 @@ count_names() {
   printf '%s\n' "$@" | pick host name | sort -u | wc -l
 }
 
-# ready_pods NAMESPACE/DAEMONSET: the names of the nodes where its pod is Ready.
+# ready_pods NAMESPACE/DAEMONSET: prints the names of the nodes on which its pod is Ready.
 ready_pods() {
   kube -n "${1%/*}" get pods -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.nodeName} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}' |
     awk -v name="${1#*/}-" 'index($1, name) == 1 && $3 == "True" { print $2 }'
@@ -169,7 +169,8 @@ $(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remo
   done
 }
 
-# etcd_equals NAMES AWAY: the peer URLs of hosts in maintenance.
+# etcd_equals NAMES AWAY: succeeds if exactly these are etcd's members, all started and voting. AWAY has the peer URLs of hosts in
+# maintenance, which are not compared.
 etcd_equals() {
   local members
   members=$(etcd_members | except etcd peer "$2") || return 1
