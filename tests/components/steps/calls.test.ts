@@ -70,6 +70,10 @@ it("no two scripts have the same name, because hosts have no folders by subject"
   expect(twice(scriptNames())).toEqual([]);
 });
 
+it("no function but a step's main is defined twice, so a name has one meaning", () => {
+  expect(twice(definedIn(names)).filter((name) => name !== "main")).toEqual([]);
+});
+
 describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => {
   const { shared, steps } = scriptsOf(roles);
 

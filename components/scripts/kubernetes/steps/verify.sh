@@ -90,7 +90,7 @@ verify_kubelet_clients() {
   # prove_kubelets leaves out a node that is down.
   while read -r name address; do
     through_api_server "$address" prove_kubelets "$name" || die "through $name: $FAULT" "$FIX"
-  done < <(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')
+  done <<<"$(except host name "$(in_maintenance)" <<<"$1" | pick host 'name address')"
 }
 
 # wait_in_api SECONDS WHAT COMMAND...: wait_until for a command that asks the API. If the API has failed meanwhile, that is the error.
