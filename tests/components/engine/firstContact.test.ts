@@ -63,7 +63,7 @@ it.each(["Exceeded MaxStartups\r\n", "Not allowed at this time\r\n", ""])(
 
 it("a server that accepts a later attempt is used", async () => {
   const { login } = await serve((client, nth) => client.end(nth < 3 ? "" : greeting));
-  await untilItAnswers(login, patience);
+  await expect(untilItAnswers(login, patience)).resolves.toBeUndefined();
 });
 
 it("a run waits for a host that still boots", async () => {
