@@ -12,7 +12,7 @@ export function stateDirectory(lab: Lab): string {
 }
 
 /** The file with a stack's state, in the layout of Pulumi's file backend. */
-function stateFile(lab: Lab): string {
+export function stateFile(lab: Lab): string {
   return path.join(stateDirectory(lab), ".pulumi", "stacks", "kubeadm-ha", `${lab.stack}.json`);
 }
 

@@ -1,20 +1,19 @@
 import { readFileSync } from "node:fs";
-import { cpus, release, totalmem } from "node:os";
+import { cpus, totalmem } from "node:os";
 
 import { listHosts } from "../hosts/containers";
 import { checkout } from "../lab";
 import { attempt } from "../process";
+import { findPrograms } from "../searchPath";
 
-/** "2 cores (AMD EPYC …), 23 GiB of memory, Linux 6.1.0, Node.js 20.20.0". */
+/** "2 cores (AMD EPYC …), 23 GiB". */
 export function machine(): string {
   const cores = cpus();
   const model = cores[0]?.model.trim() ?? "";
   const memory = Math.round(totalmem() / 2 ** 30);
   return [
     `${cores.length} cores${model === "" || model === "unknown" ? "" : ` (${model})`}`,
-    `${memory} GiB of memory`,
-    `Linux ${release()}`,
-    `Node.js ${process.versions.node}`,
+    `${memory} GiB`,
   ].join(", ");
 }
 
@@ -34,9 +33,9 @@ export async function commit(): Promise<string> {
  * @returns an empty text where nothing does.
  */
 export async function disturbance(own: string): Promise<string> {
-  const others = (await listHosts()).filter(
-    ({ stack, state }) => stack !== own && state === "running",
-  );
+  // The part `scale` also runs on a machine without containers.
+  const hosts = findPrograms("podman").length > 0 ? await listHosts() : [];
+  const others = hosts.filter(({ stack, state }) => stack !== own && state === "running");
   const stacks = [...new Set(others.map(({ stack }) => stack))].join(", ");
   const load = Number(readFileSync("/proc/loadavg", "utf8").split(" ")[0]);
   return [

@@ -1,74 +1,63 @@
 import { table } from "../output";
 
-/** How far a measurement may go: what the project promises, and what it aims for. */
-export interface Goal {
-  readonly most: number;
-  readonly aim?: number;
-}
-
 /** One line of a part's table. */
 export interface Measurement {
   readonly what: string;
   readonly value: number;
-  /** "s", "×", "KB" …; empty for a count. */
+  /** "s", "×", "KB" … */
   readonly unit: string;
-  /** How it came about, such as the single runs. */
+  /** How it came about, such as the single runs. Only the terminal shows it. */
   readonly from?: string;
-  readonly goal?: Goal;
+  /** The highest value that the project aims for. */
+  readonly goal?: number;
 }
+
+/** The cells of a table, the heading first. */
+export type Rows = readonly (readonly string[])[];
 
 /** What a part of the benchmark has found. */
 export interface PartResult {
+  /** A table in front of the measurements, for values that depend on two things. */
+  readonly grid?: Rows;
   readonly measurements: readonly Measurement[];
-  /** Further text for the document, in Markdown. */
-  readonly remarks?: string;
+  /** Further text, for the terminal only. */
+  readonly details?: string;
+  /** What ran when on which host, as SVG. */
+  readonly picture?: string;
 }
 
 /** "1.23 ×", "84.2 s", "1024 MB". */
 export function amount({ value, unit }: Pick<Measurement, "value" | "unit">): string {
-  const digits = unit === "×" ? 2 : Math.abs(value) >= 100 || unit === "" ? 0 : 1;
-  return `${value.toFixed(digits)}${unit === "" ? "" : ` ${unit}`}`;
+  const digits = unit === "×" ? 2 : Math.abs(value) >= 100 ? 0 : 1;
+  return `${value.toFixed(digits)} ${unit}`;
 }
 
-/** "met, the aim too", "met", "missed"; nothing where there is no goal. */
+/** "≤1.15, met" or "≤1.15, missed"; nothing where there is no goal. */
 export function verdict({ value, goal }: Measurement): string {
-  if (goal === undefined) return "";
-  if (value > goal.most) return "missed";
-  if (goal.aim === undefined) return "met";
-  return value <= goal.aim ? "met, the aim too" : "met";
+  return goal === undefined ? "" : `≤${goal}, ${value <= goal ? "met" : "missed"}`;
 }
 
-function goalText({ goal, unit }: Measurement): string {
-  if (goal === undefined) return "";
-  const most = `at most ${goal.most} ${unit}`;
-  return goal.aim === undefined ? most : `${most}, aim ${goal.aim} ${unit}`;
+const heading = ["what", "measured", "goal"];
+const cells = (one: Measurement): string[] => [one.what, amount(one), verdict(one)];
+
+/** A part's tables as plain text. */
+export function plainTable({ grid, measurements }: PartResult): string {
+  const rows = [
+    [...heading, "from"],
+    ...measurements.map((one) => [...cells(one), one.from ?? ""]),
+  ];
+  return [...(grid ? [grid] : []), rows].map(table).join("\n");
 }
 
-const heading = ["what", "measured", "goal", "", "from"] as const;
-
-function rows(result: PartResult): string[][] {
-  return result.measurements.map((one) => [
-    one.what,
-    amount(one),
-    goalText(one),
-    verdict(one),
-    one.from ?? "",
-  ]);
+/** A part's tables in Markdown. */
+export function markdownTable({ grid, measurements }: PartResult): string {
+  return [...(grid ? [grid] : []), [heading, ...measurements.map(cells)]].map(markdown).join("\n");
 }
 
-/** A part's table as plain text. */
-export function plainTable(result: PartResult): string {
-  return table([heading, ...rows(result)]);
-}
-
-/** A part's table in Markdown, in columns as prettier would have them. */
-export function markdownTable(result: PartResult): string {
-  const all = [[...heading], ...rows(result)].map((row) =>
-    row.map((cell) => cell.replaceAll("|", "\\|")),
-  );
-  const widths = heading.map((_, i) => Math.max(3, ...all.map((row) => row[i]?.length ?? 0)));
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |\n`;
-  const padded = all.map((row) => line(row.map((cell, i) => cell.padEnd(widths[i] ?? 0))));
-  const rule = line(widths.map((width) => "-".repeat(width)));
-  return [padded[0], rule, ...padded.slice(1)].join("");
+/** The columns are padded as prettier would pad them. */
+function markdown([head = [], ...body]: Rows): string {
+  const widths = head.map((_, i) => Math.max(3, ...[head, ...body].map((r) => r[i]?.length ?? 0)));
+  const line = (row: readonly string[]): string =>
+    `| ${widths.map((width, i) => (row[i] ?? "").padEnd(width)).join(" | ")} |\n`;
+  return [head, widths.map((width) => "-".repeat(width)), ...body].map(line).join("");
 }

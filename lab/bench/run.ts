@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 
 import { Failure } from "../failure";
 import { lines } from "../output";
@@ -11,6 +11,14 @@ import { bench } from "./suite";
 interface Options {
   readonly write?: boolean;
   readonly keep?: boolean;
+  readonly workers: readonly number[];
+}
+
+function counts(text: string): number[] {
+  if (!/^[1-9]\d{0,2}(,[1-9]\d{0,2})*$/.test(text)) {
+    throw new InvalidArgumentError("Give numbers from 1 to 999 with commas between them: 10,100.");
+  }
+  return [...new Set(text.split(",").map(Number))].sort((a, b) => a - b);
 }
 
 async function main(names: readonly string[], options: Options): Promise<void> {
@@ -23,30 +31,24 @@ async function main(names: readonly string[], options: Options): Promise<void> {
   const all = Object.keys(parts) as PartName[];
   const chosen = names.length === 0 ? all : all.filter((name) => names.includes(name));
   const report = lines();
-  const began = new Date();
-  const circumstances = {
-    machine: machine(),
-    date: `${began.toISOString().slice(0, 16).replace("T", " ")} UTC`,
-    commit: await commit(),
-    disturbance: await disturbance(bench.lab.stack),
-  };
+  const circumstances = { machine: machine(), disturbance: await disturbance(bench.lab.stack) };
+  report.line(`commit ${await commit()}, on ${circumstances.machine}`);
   if (circumstances.disturbance !== "") {
     report.line(`these numbers will be worse than the machine's: ${circumstances.disturbance}`);
   }
-  const shared = {};
+  const shared = { workers: options.workers };
   try {
     for (const name of chosen) {
       const { title, run } = parts[name];
       report.line(title);
       const result: PartResult = await run(report, shared);
-      process.stdout.write(`\n${title}\n${plainTable(result)}${result.remarks ?? ""}\n`);
+      process.stdout.write(`\n${title}\n${plainTable(result)}${result.details ?? ""}\n`);
       // Written after each part: a later one that fails takes nothing away.
       if (options.write === true) writeDocument(name, result, circumstances);
     }
   } finally {
-    if (options.keep !== true) await bench.removeHosts();
+    if (options.keep !== true && chosen.some((name) => name !== "scale")) await bench.removeHosts();
   }
-  process.stdout.write(`${Object.values(circumstances).filter(Boolean).join("\n")}\n`);
 }
 
 new Command("npm run bench --")
@@ -54,6 +56,7 @@ new Command("npm run bench --")
   .argument("[part...]", Object.keys(parts).join(", "))
   .option("--write", "also into docs/performance.md")
   .option("--keep", "leave the hosts as they are at the end")
+  .option("--workers <counts>", "the sizes of the part scale", counts, [10, 100, 400])
   .action(main)
   .parseAsync()
   .catch((error: unknown) => {

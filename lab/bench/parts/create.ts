@@ -1,8 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
-import path from "node:path";
-
-import { checkout } from "../../lab";
-import { duration, type Progress } from "../../output";
+import { duration, table, type Progress } from "../../output";
 import { median } from "../arithmetic";
 import { createManually, type LimitRun } from "../limit";
 import type { PartResult } from "../report";
@@ -14,9 +10,6 @@ import type { Shared } from "./shared";
 
 const trials = 3;
 const hosts = ["lb", "cp1", "cp2", "cp3", "w1", "w2"] as const;
-
-/** The picture of the last run, relative to the checkout. */
-export const pictureFile = "docs/performance/timeline.svg";
 
 /** `pulumi up` against the same cluster created with plain kubeadm, in turns; the last cluster stays. */
 export async function create(report: Progress, shared: Shared): Promise<PartResult> {
@@ -35,7 +28,6 @@ export async function create(report: Progress, shared: Shared): Promise<PartResu
   }
   shared.creation = median(byPulumi);
   const limit = median(manual.map(({ seconds }) => seconds));
-  const best = Math.min(...byPulumi) / Math.min(...manual.map(({ seconds }) => seconds));
   const list = (all: readonly number[]): string =>
     `median of ${all.map((one) => one.toFixed(1)).join(", ")}`;
   return {
@@ -47,54 +39,31 @@ export async function create(report: Progress, shared: Shared): Promise<PartResu
         value: shared.creation / limit,
         unit: "×",
         from: `each pair: ${byPulumi.map((s, i) => (s / (manual[i]?.seconds ?? s)).toFixed(2)).join(", ")}`,
-        goal: { most: 1.3, aim: 1.15 },
-      },
-      {
-        what: "the best run of each, likewise",
-        value: best,
-        unit: "×",
-        from: "what disturbs a run makes it longer only",
+        goal: 1.15,
       },
     ],
-    remarks: remarks(byPulumi, steps, manual.at(-1)),
+    details: details(steps, manual.at(-1)),
+    picture: picture(byPulumi.at(-1) ?? 0, steps.at(-1) ?? []),
   };
 }
 
-/** Draws the last run, and tells the critical path of each: where a run took longer than the others, it shows in which step. */
-function remarks(
-  byPulumi: readonly number[],
-  steps: readonly PlannedRun[][],
-  hand: LimitRun | undefined,
-): string {
-  const last = steps.at(-1) ?? [];
-  const critical = criticalPath(last);
-  draw(byPulumi.at(-1) ?? 0, last, critical);
-  const lines = critical.map(({ name, begin, end }, i) => {
-    const idle = begin - (critical[i - 1]?.end ?? 0);
-    return `- ${name}: ${begin.toFixed(1)} to ${end.toFixed(1)} s (${(end - begin).toFixed(1)} s; ${idle.toFixed(1)} s between it and what it waited for)`;
-  });
-  const each = steps.map((run, i) => `- ${String(i + 1)}: ${briefly(criticalPath(run))}`);
+/** The critical path of each run shows in which step a run took longer than the others. */
+function details(steps: readonly PlannedRun[][], hand: LimitRun | undefined): string {
+  const paths = steps.map((run, i) => `The critical path of run ${i + 1}:\n${pathOf(run)}`);
   const manual = (hand?.steps ?? []).map(({ name, seconds }) => `${name} ${seconds.toFixed(1)} s`);
-  return `
-The critical path of the last run of \`pulumi up\`, from its start:
-
-${lines.join("\n")}
-
-The critical path of each run, how long each step took:
-
-${each.join("\n")}
-
-The last manual run: ${manual.join(", ")}.
-`;
+  return `${paths.join("")}The last manual run: ${manual.join(", ")}\n`;
 }
 
-function draw(seconds: number, runs: readonly PlannedRun[], critical: readonly PlannedRun[]): void {
-  const file = path.join(checkout, pictureFile);
-  mkdirSync(path.dirname(file), { recursive: true });
+function pathOf(run: readonly PlannedRun[]): string {
+  const rows = criticalPath(run).map(({ name, begin, end }, i, all) => [
+    `  ${name}`,
+    `${(end - begin).toFixed(1)} s`,
+    `after ${(begin - (all[i - 1]?.end ?? 0)).toFixed(1)} s of waiting`,
+  ]);
+  return table(rows);
+}
+
+function picture(seconds: number, run: readonly PlannedRun[]): string {
   const title = `pulumi up of 3 control planes and 2 workers: ${seconds.toFixed(1)} s`;
-  writeFileSync(file, timeline(title, hosts, runs, critical));
-}
-
-function briefly(critical: readonly PlannedRun[]): string {
-  return critical.map(({ name, begin, end }) => `${name} ${(end - begin).toFixed(1)} s`).join(", ");
+  return timeline(title, hosts, run, criticalPath(run));
 }

@@ -2,11 +2,12 @@ import type { Progress } from "../../output";
 import { stackedFaults } from "../../../tests/e2e/support/faults/stackedFaults";
 import { tryFault } from "../../../tests/e2e/support/faults/trials";
 import type { Trial } from "../../../tests/e2e/support/writes/writes";
-import type { Measurement, PartResult } from "../report";
+import { plainTable, type Measurement, type PartResult } from "../report";
 import { bench, ensureCluster, healthy } from "../suite";
 import type { Shared } from "./shared";
 
-const goal = { most: 3, aim: 1 } as const;
+/** The longest gap that is accepted, in seconds. */
+const goal = 3;
 
 /** How many trials the worst gap is taken of. */
 const trialsOfAFault = 3;
@@ -26,7 +27,11 @@ export async function gaps(report: Progress, shared: Shared): Promise<PartResult
     );
     measurements.push(...measured(fault.name, trials));
   }
-  return { measurements };
+  const longest = measurements.reduce((one, other) => (other.value > one.value ? other : one));
+  return {
+    measurements: [{ ...longest, what: `the worst: ${longest.what}` }],
+    details: plainTable({ measurements }),
+  };
 }
 
 const worst = (trials: readonly Trial[]): number => Math.max(...trials.map(({ gap }) => gap));

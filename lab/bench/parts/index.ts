@@ -15,11 +15,11 @@ export interface Part {
 
 /** All parts, in their order: what comes later uses the cluster that the first has left. */
 export const parts = {
-  create: { title: "(a) Creating three control planes and two workers", run: create },
-  unchanged: { title: "(b) Nothing has changed", run: unchanged },
-  worker: { title: "(c) A worker is added", run: worker },
-  scale: { title: "(d) Many workers", run: scale },
-  gaps: { title: "(e) Gaps in the API while something fails", run: gaps },
+  create: { title: "Creating three control planes and two workers", run: create },
+  unchanged: { title: "Nothing has changed", run: unchanged },
+  worker: { title: "A worker is added", run: worker },
+  scale: { title: "Many workers", run: scale },
+  gaps: { title: "Gaps in the API while something fails", run: gaps },
 } as const satisfies Record<string, Part>;
 
 /** A part's word on the command line. */

@@ -1,138 +1,128 @@
-import { readFileSync } from "node:fs";
-import path from "node:path";
-import { gzipSync } from "node:zlib";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 
-import { duration, type Progress } from "../../output";
-import { pulumi } from "../../pulumi";
-import { dropState, stateDirectory } from "../../state";
-import type { Lab } from "../../lab";
-import { bend, slope, type Point } from "../arithmetic";
-import { watchMemory, type MemoryPeak } from "../memory";
-import type { Measurement, PartResult } from "../report";
+import { Failure } from "../../failure";
+import type { Progress } from "../../output";
+import { ensureStack, pulumi } from "../../pulumi";
+import { dropState, stateFile } from "../../state";
+import { watchMemory } from "../memory";
+import type { PartResult } from "../report";
+import { costText, figures, limitMinutes } from "../scale/figures";
+import type { Cost, Runs, SizeCosts, StateSizes } from "../scale/figures";
+import { openGreeters } from "../scale/greeters";
 import { noopEnvironment } from "../scale/noopPulumi";
-import { imaginaryStack } from "../scale/stack";
+import {
+  imaginaryLab as lab,
+  mostControlPlanes,
+  portsFor,
+  writeImaginaryStack,
+} from "../scale/stack";
+import type { Shared } from "./shared";
 
-const previewed = [10, 100, 1000] as const;
-const brought = [10, 100] as const;
-
-/** What is promised for the largest stack, and for each node. Growth: what counts as linear on a machine that is not quiet. */
-const goals = { seconds: 90, mebibytes: 2048, kilobytes: 250, growth: 1.25 } as const;
-
-interface Run {
-  readonly count: number;
-  readonly seconds: number;
-  readonly memory: MemoryPeak;
+/** One run of Pulumi on the imaginary stack. */
+interface Trial {
+  readonly workers: number;
+  /** Default: 3. */
+  readonly controlPlanes?: number;
+  /** Sets `PULUMI_SKIP_CHECKPOINTS`: the state is written once, at the end. */
+  readonly skip?: boolean;
+  /** Default: {@link up}. */
+  readonly args?: readonly string[];
 }
 
-/** Preview of stacks with many workers that do not exist, and the state that they make. */
-export async function scale(report: Progress): Promise<PartResult> {
-  const previews: Run[] = [];
-  for (const count of previewed) {
-    const lab = await imaginaryStack(count);
-    dropState(lab);
-    previews.push(await report.step(`preview, ${count} workers`, () => timed(lab, count), time));
-  }
-  const states: Point[] = [];
-  const packed: Point[] = [];
-  for (const count of brought) {
-    const lab = await imaginaryStack(count);
-    dropState(lab);
-    const noop = await noopEnvironment(lab);
-    await report.step(`up with no commands, ${count} workers`, () => timed(lab, count, noop), time);
-    const state = readFileSync(stateFile(lab));
-    states.push({ count, value: state.length / 1000 });
-    packed.push({ count, value: gzipSync(state).length / 1000 });
-    dropState(lab);
-  }
-  return { measurements: [...ofPreviews(previews), ...ofStates(states, packed)] };
-}
+type Measure = (what: string, trial: Trial) => Promise<Cost>;
 
-const time = ({ seconds }: Run): string => duration(seconds);
+const up = ["up", "--yes", "--skip-preview"];
 
-/** A preview; with the environment of the plugin without commands, `up`. */
-async function timed(lab: Lab, count: number, noop?: Record<string, string>): Promise<Run> {
-  const verb = noop === undefined ? ["preview"] : ["up", "--yes", "--skip-preview"];
-  const began = performance.now();
-  const watch = watchMemory();
-  const result = await pulumi(lab, [...verb, "--non-interactive", "--color", "never"], {
-    env: noop ?? {},
-  });
-  const memory = watch.stop();
-  if (result.code !== 0) throw new Error(`pulumi ${verb[0]} of ${count} failed:\n${result.tail}`);
-  return { count, seconds: (performance.now() - began) / 1000, memory };
-}
-
-function ofPreviews(runs: readonly Run[]): Measurement[] {
-  const last = runs.at(-1);
-  const mebi = (bytes: number): number => bytes / 2 ** 20;
-  const rows = runs.flatMap((run): Measurement[] => {
-    const what = `preview, ${run.count} workers`;
-    const largest = run === last;
-    return [
-      {
-        what: `${what}: time`,
-        value: run.seconds,
-        unit: "s",
-        ...(largest && { goal: { most: goals.seconds } }),
-      },
-      {
-        what: `${what}: memory, all processes together`,
-        value: mebi(run.memory.together),
-        unit: "MiB",
-        from: `engine ${mebi(run.memory.engine).toFixed(0)}, program ${mebi(run.memory.program).toFixed(0)}`,
-        ...(largest && { goal: { most: goals.mebibytes } }),
-      },
-    ];
-  });
-  const growth = (what: string, value: (run: Run) => number): Measurement[] => {
-    const ratio = bend(runs.map((run) => ({ count: run.count, value: value(run) })));
-    if (ratio === undefined) return [];
-    const from = "cost of a further worker between 100 and 1,000, over that between 10 and 100";
-    return [
-      {
-        what: `growth of ${what} (1 is linear)`,
-        value: ratio,
-        unit: "×",
-        from,
-        goal: { most: goals.growth },
-      },
-    ];
+/** What Pulumi itself costs with many workers: the hosts do not exist, and the plugin runs nothing. */
+export async function scale(report: Progress, { workers }: Shared): Promise<PartResult> {
+  const noop = await noopEnvironment(lab);
+  const greeters = await openGreeters(portsFor(Math.max(...workers) + 1));
+  const measure: Measure = async (what, trial) => {
+    const { workers: count, controlPlanes = 3, skip = false, args = up } = trial;
+    await writeImaginaryStack({ controlPlanes, workers: count }, greeters.ports);
+    const env = { ...noop, PULUMI_SKIP_CHECKPOINTS: String(skip) };
+    const name = `${controlPlanes}+${count}, ${what}${skip ? " (skip)" : ""}`;
+    return report.step(name, () => timed(args, env), costText);
   };
-  return [
-    ...rows,
-    ...growth("time", ({ seconds }) => seconds),
-    ...growth("memory", ({ memory }) => memory.together),
-  ];
+  try {
+    const state = await stateSizes(measure);
+    const sizes: SizeCosts[] = [];
+    for (const count of workers) sizes.push(await ofSize(measure, count));
+    return figures(sizes, state);
+  } finally {
+    greeters.close();
+    dropState(lab);
+  }
 }
 
-function ofStates(states: readonly Point[], packed: readonly Point[]): Measurement[] {
-  const [small, large] = states;
-  const [smallPacked, largePacked] = packed;
-  if (small === undefined || large === undefined) return [];
-  if (smallPacked === undefined || largePacked === undefined) return [];
-  return [
-    ...states.map(({ count, value }): Measurement => ({
-      what: `state, ${count} workers`,
-      value,
-      unit: "KB",
-      from: `${(value / (count + 4)).toFixed(1)} KB a host, the cluster's own part included`,
-    })),
-    {
-      what: "state of each further worker",
-      value: slope(small, large),
-      unit: "KB",
-      from: "between 10 and 100",
-      goal: { most: goals.kilobytes },
-    },
-    {
-      what: "the same, packed by gzip",
-      value: slope(smallPacked, largePacked),
-      unit: "KB",
-      from: "as a backend on disk has it with PULUMI_SELF_MANAGED_STATE_GZIP=true",
-    },
-  ];
+/** By how much the state's file grows with further hosts. That includes their lines in the resources of the whole cluster. */
+async function stateSizes(measure: Measure): Promise<StateSizes> {
+  const bytes = async (controlPlanes: number, workers: number): Promise<number> => {
+    dropState(lab);
+    await measure("size of the state", { controlPlanes, workers, skip: true });
+    return statSync(stateFile(lab)).size;
+  };
+  const base = await bytes(3, 2);
+  return {
+    worker: ((await bytes(3, 12)) - base) / 10,
+    controlPlane: ((await bytes(mostControlPlanes, 2)) - base) / (mostControlPlanes - 3),
+  };
 }
 
-function stateFile(lab: Lab): string {
-  return path.join(stateDirectory(lab), ".pulumi", "stacks", "kubeadm-ha", `${lab.stack}.json`);
+async function ofSize(measure: Measure, workers: number): Promise<SizeCosts> {
+  dropState(lab);
+  const preview = await measure("preview", { workers, args: ["preview"] });
+  const create = await measure("create", { workers });
+  dropState(lab);
+  const createSkipping = await createSafely(measure, workers);
+  if (createSkipping.stopped) {
+    throw new Failure(`${workers} workers take too long even without checkpoints; measure fewer`);
+  }
+  // Both settings go on from this state, because the default's creation may have been stopped.
+  const created = readFileSync(stateFile(lab));
+  const later = async (skip: boolean): Promise<Omit<Runs, "create">> => {
+    dropState(lab);
+    await ensureStack(lab);
+    writeFileSync(stateFile(lab), created);
+    const args = [...up, "--expect-no-changes"];
+    return {
+      unchanged: await measure("no change", { workers, skip, args }),
+      added: await measure("add one", { workers: workers + 1, skip }),
+    };
+  };
+  return {
+    workers,
+    preview,
+    byDefault: { create, ...(await later(false)) },
+    skipping: { create: createSkipping, ...(await later(true)) },
+  };
+}
+
+/** Creates the cluster with one worker and with checkpoints, which save its keys and CAs at once, and adds the rest without. */
+async function createSafely(measure: Measure, workers: number): Promise<Cost> {
+  const first = await measure("create, first run", { workers: 1 });
+  const second = await measure("create, second run", { workers, skip: true });
+  return {
+    seconds: first.seconds + second.seconds,
+    memory: Math.max(first.memory, second.memory),
+    stopped: first.stopped || second.stopped,
+  };
+}
+
+async function timed(args: readonly string[], env: Record<string, string>): Promise<Cost> {
+  await ensureStack(lab);
+  const timeout = limitMinutes * 60;
+  const began = performance.now();
+  const seconds = (): number => (performance.now() - began) / 1000;
+  const peak = watchMemory();
+  try {
+    const all = [...args, "--non-interactive", "--color", "never"];
+    const { code, tail } = await pulumi(lab, all, { env, timeout });
+    if (code !== 0) throw new Failure(`pulumi ${args.join(" ")} failed:\n${tail}`);
+    return { seconds: seconds(), memory: peak(), stopped: false };
+  } catch (error) {
+    const memory = peak();
+    if (seconds() < timeout) throw error;
+    return { seconds: timeout, memory, stopped: true };
+  }
 }

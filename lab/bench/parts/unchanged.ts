@@ -1,7 +1,7 @@
 import type { Progress } from "../../output";
 import type { PulumiRun } from "../../../tests/e2e/support/suite/pulumiRun";
 import { median } from "../arithmetic";
-import type { Goal, Measurement, PartResult } from "../report";
+import type { Measurement, PartResult } from "../report";
 import { bench, ensureCluster } from "../suite";
 import type { Shared } from "./shared";
 
@@ -10,16 +10,9 @@ const trials = 3;
 /** `up` and `preview` of a cluster in which nothing has changed. */
 export async function unchanged(report: Progress, shared: Shared): Promise<PartResult> {
   if (shared.creation === undefined) await ensureCluster();
-  const up = await several(report, "up", () => bench.pulumiUp(["--expect-no-changes"]), {
-    most: 10,
-    aim: 5,
-  });
-  const preview = await several(
-    report,
-    "preview",
-    () => bench.pulumiPreview(["--expect-no-changes"]),
-    { most: 7, aim: 4 },
-  );
+  const same = ["--expect-no-changes"];
+  const up = await several(report, "up", () => bench.pulumiUp(same), 10);
+  const preview = await several(report, "preview", () => bench.pulumiPreview(same), 7);
   return { measurements: [up, preview] };
 }
 
@@ -27,7 +20,7 @@ async function several(
   report: Progress,
   what: string,
   run: () => Promise<PulumiRun>,
-  goal: Goal,
+  goal: number,
 ): Promise<Measurement> {
   const seconds: number[] = [];
   for (let i = 0; i < trials; i++) {

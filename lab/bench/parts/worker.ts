@@ -28,13 +28,13 @@ export async function worker(report: Progress, shared: Shared): Promise<PartResu
   await bench.removeSurplus();
   return {
     measurements: [
-      { what: "creation in the same run", value: all, unit: "s" },
       { what: "a worker added", value: run.seconds, unit: "s" },
       {
         what: "a worker added / creation",
         value: run.seconds / all,
         unit: "×",
-        goal: { most: 0.33 },
+        from: `the creation in the same run took ${all.toFixed(1)} s`,
+        goal: 0.33,
       },
     ],
   };

@@ -1,52 +1,66 @@
-import path from "node:path";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 
-import { openLab, type Lab } from "../../lab";
-import { ensureKeyPair } from "../../hosts/ssh";
+import yaml from "js-yaml";
+
 import { updateKnownHosts } from "../../hosts/knownHosts";
+import { ensureKeyPair } from "../../hosts/ssh";
+import { committedStackFile, openLab, type Lab } from "../../lab";
 import { readStack } from "../../stack";
-import {
-  committed,
-  save,
-  type HostEntry,
-  type Origin,
-} from "../../../tests/e2e/support/suite/stackFile";
 
-/** Never dialled: neither preview nor the plugin without commands does. */
-const origin: Origin = {
-  stack: "bench-scale",
-  from: "dev",
-  network: ["198.18.0", "198.18.25"],
-  ports: ["22", "28"],
-};
+const name = "bench-scale";
 
-/** Where the addresses of the many workers begin: 198.18.64.0. */
-const workersFrom = 64 * 256;
+/** The stack whose hosts do not exist. */
+export const imaginaryLab: Lab = openLab(name, `.lab/${name}/Pulumi.${name}.yaml`);
 
-/** Workers on machines that do not exist. @param count up to 10,000. */
-export function imaginaryWorkers(count: number): HostEntry[] {
-  return Array.from({ length: count }, (_, i) => {
-    const last = workersFrom + Math.floor(i / 250) * 256 + (i % 250) + 1;
-    return {
-      name: `w${i + 1}`,
-      address: `198.18.${last >> 8}.${last & 255}`,
-      ssh: { host: "127.0.0.1", port: 30_000 + i },
-    };
-  });
+/** How many nodes a stack has, beside its load balancer. */
+export interface Size {
+  readonly controlPlanes: number;
+  readonly workers: number;
 }
 
-/** A stack of three control planes, a balancer and so many workers, none of which exists. */
-export async function imaginaryStack(workers: number): Promise<Lab> {
-  const file = path.join(".lab", origin.stack, `Pulumi.${origin.stack}.yaml`);
-  const lab = openLab(origin.stack, file);
-  const stack = committed(origin);
-  stack.config["kubeadm-ha:workers"] = imaginaryWorkers(workers);
-  // Room for more than the default's 256 nodes.
-  stack.config["kubeadm-ha:network"] = { podSubnet: "10.128.0.0/12" };
-  save(lab.stackFile, stack);
-  const wanted = readStack(lab);
+/** The most control planes that a {@link Size} may have. */
+export const mostControlPlanes = 5;
+
+/** How many ports the hosts of a stack with so many workers need. */
+export const portsFor = (workers: number): number => 1 + mostControlPlanes + workers;
+
+/** A host's entry in a stack file. */
+export interface Entry {
+  readonly name: string;
+  readonly address: string;
+  readonly ssh: { readonly host: string; readonly port: number | undefined };
+}
+
+/** The settings that name the hosts. A host has the same address and port in every size, so a larger size only adds hosts. */
+export function imaginaryHosts(
+  size: Size,
+  ports: readonly number[],
+): { loadBalancer: { kind: string; hosts: Entry[] }; controlPlanes: Entry[]; workers: Entry[] } {
+  const entries = (prefix: string, count: number, first: number): Entry[] =>
+    Array.from({ length: count }, (_, i) => ({
+      name: `${prefix}${i + 1}`,
+      address: `198.18.${64 + Math.floor((first + i) / 250)}.${((first + i) % 250) + 1}`,
+      ssh: { host: "127.0.0.1", port: ports[first + i] },
+    }));
+  return {
+    loadBalancer: { kind: "haproxy", hosts: entries("lb", 1, 0) },
+    controlPlanes: entries("cp", size.controlPlanes, 1),
+    workers: entries("w", size.workers, portsFor(0)),
+  };
+}
+
+/** Writes the stack file of {@link imaginaryLab}: the settings of the stack `dev`, with imaginary hosts. */
+export async function writeImaginaryStack(size: Size, ports: readonly number[]): Promise<void> {
+  const dev = readFileSync(committedStackFile("dev"), "utf8");
+  const stack = yaml.load(dev.replaceAll(".lab/dev/", `.lab/${name}/`)) as { config: object };
+  // The default subnet has room for 256 nodes only.
+  const network = { podSubnet: "10.128.0.0/12" };
+  const config = { ...stack.config, ...imaginaryHosts(size, ports), network };
+  mkdirSync(imaginaryLab.directory, { recursive: true, mode: 0o700 });
+  writeFileSync(imaginaryLab.stackFile, yaml.dump({ ...stack, config }));
+  const wanted = readStack(imaginaryLab);
+  // Any host key will do, because nothing logs in.
   const key = (await ensureKeyPair(wanted)).split(" ").slice(0, 2).join(" ");
-  // Any key will do: the hosts do not exist.
   const known = wanted.hosts.map(({ port }) => ({ port, key }));
   updateKnownHosts(wanted.knownHosts, known, { only: true });
-  return lab;
 }

@@ -1,13 +1,32 @@
-import { sectionsOf } from "../../bench/document";
+import { readFileSync } from "node:fs";
+import path from "node:path";
 
-describe("docs/performance.md", () => {
-  it("keeps the sections of parts that are not measured again", () => {
-    const text =
-      "# Performance\n\nwords\n\n<!-- part: create -->\n\n## A\n\ntext\n\n<!-- part: gaps -->\n\n## E\n";
-    expect(sectionsOf(text)).toEqual([
-      ["create", "<!-- part: create -->\n\n## A\n\ntext\n"],
-      ["gaps", "<!-- part: gaps -->\n\n## E\n"],
-    ]);
-    expect(sectionsOf("")).toEqual([]);
+import { withResult } from "../../bench/document";
+import { checkout } from "../../lab";
+
+const at = { machine: "2 cores", disturbance: "" };
+const result = (value) => ({ measurements: [{ what: "a run", value, unit: "s" }] });
+
+describe("a result in the page", () => {
+  const page = "before\n\n<!--create-->\n\nold\n\n<!--/create-->\n\nafter\n";
+
+  it("replaces the former one, names command and machine, and leaves the rest", () => {
+    const written = withResult(withResult(page, "create", result(1), at), "create", result(2), at);
+    expect(written).toMatch(/^before\n\n<!--create-->\n\n`npm run bench -- create` on 2 cores\./);
+    expect(written).toMatch(/\| 2\.0 s .*\n\n<!--\/create-->\n\nafter\n$/);
+    expect(written).not.toMatch(/old|1\.0 s/);
+  });
+
+  it("says what has disturbed the run", () =>
+    expect(withResult(page, "create", result(1), { ...at, disturbance: "load" })).toContain(
+      "Disturbed: load",
+    ));
+
+  it("is refused without a place for it", () =>
+    expect(() => withResult(page, "scale", result(1), at)).toThrow("add <!--scale-->"));
+
+  it.each(["create", "unchanged", "worker", "scale", "gaps"])("of %s has a place", (part) => {
+    const real = readFileSync(path.join(checkout, "docs/performance.md"), "utf8");
+    expect(withResult(real, part, result(1), at)).toContain("| a run |");
   });
 });

@@ -1,17 +1,11 @@
-import { amount, markdownTable, plainTable, verdict, type Measurement } from "../../bench/report";
+import { amount, markdownTable, plainTable, verdict } from "../../bench/report";
 
-const measured: Measurement = {
-  what: "pulumi up, compared with a manual installation",
-  value: 1.2,
-  unit: "×",
-  goal: { most: 1.3, aim: 1.15 },
-};
+const measured = { what: "pulumi up", value: 1.2, unit: "×", goal: 1.15, from: "three runs" };
 
 describe("a measurement", () => {
-  it("says whether it meets the goal, and the aim", () => {
-    expect(verdict(measured)).toBe("met");
-    expect(verdict({ ...measured, value: 1.15 })).toBe("met, the aim too");
-    expect(verdict({ ...measured, value: 1.31 })).toBe("missed");
+  it("says whether it meets its goal", () => {
+    expect(verdict(measured)).toBe("≤1.15, missed");
+    expect(verdict({ ...measured, value: 1.15 })).toBe("≤1.15, met");
     expect(verdict({ what: "a", value: 1, unit: "s" })).toBe("");
   });
 
@@ -21,15 +15,17 @@ describe("a measurement", () => {
     expect(amount({ value: 1023.6, unit: "MB" })).toBe("1024 MB");
   });
 
-  it("is a row in both tables", () => {
-    const result = { measurements: [measured] };
-    expect(plainTable(result)).toMatch(
-      /^pulumi up, compared with a manual installation +1.20 × +at most 1.3 ×, aim 1.15 × +met$/m,
-    );
-    const [head, rule, row] = markdownTable(result).split("\n");
-    expect(head).toMatch(/^\| what +\| measured \| goal +\|/);
-    expect(rule).toMatch(/^(\| -+ )+\|$/);
-    expect(row).toContain("| 1.20 ×   | at most 1.3 ×, aim 1.15 × | met |");
-    expect(new Set([head?.length, rule?.length, row?.length]).size).toBe(1);
+  it("is a row in the terminal and in Markdown, after the grid", () => {
+    const result = { grid: [["workers", "10"]], measurements: [measured] };
+    expect(plainTable(result)).toMatch(/^pulumi up +1.20 × +≤1.15, missed +three runs$/m);
+    expect(markdownTable(result).split("\n")).toEqual([
+      "| workers | 10  |",
+      "| ------- | --- |",
+      "",
+      "| what      | measured | goal          |",
+      "| --------- | -------- | ------------- |",
+      "| pulumi up | 1.20 ×   | ≤1.15, missed |",
+      "",
+    ]);
   });
 });

@@ -1,29 +1,57 @@
-import { kindOf } from "../../bench/memory";
-import { imaginaryWorkers } from "../../bench/scale/stack";
+import { untilItAnswers } from "../../../components/engine/firstContact";
+import { figures } from "../../bench/scale/figures";
+import { openGreeters } from "../../bench/scale/greeters";
+import { imaginaryHosts, portsFor } from "../../bench/scale/stack";
 
-describe("simulated workers", () => {
-  const all = imaginaryWorkers(1000);
+describe("imaginary hosts", () => {
+  const ports = Array.from({ length: portsFor(1000) }, (_, i) => 30_000 + i);
+  const hosts = (controlPlanes, workers) => {
+    const all = imaginaryHosts({ controlPlanes, workers }, ports);
+    return [...all.loadBalancer.hosts, ...all.controlPlanes, ...all.workers];
+  };
 
-  it("have unique names, addresses and ports", () => {
-    for (const values of [
-      all.map(({ name }) => name),
-      all.map(({ address }) => address),
-      all.map(({ ssh }) => String(ssh.port)),
-    ])
-      expect(new Set(values).size).toBe(1000);
+  it("have a name, an address and a port of their own", () => {
+    for (const field of [(one) => one.name, (one) => one.address, (one) => one.ssh.port])
+      expect(new Set(hosts(5, 1000).map(field).filter(Boolean)).size).toBe(1006);
   });
 
-  it("have valid host addresses", () => {
-    for (const { address } of all)
-      expect(address).toMatch(/^198\.18\.(6[4-7])\.([1-9]\d?|1\d\d|2[0-4]\d|250)$/);
+  it("stay as they are in a larger stack", () =>
+    expect(hosts(5, 11)).toEqual(expect.arrayContaining(hosts(3, 10))));
+
+  it("greet as the program expects", async () => {
+    const greeters = await openGreeters(2);
+    const once = { attempts: 1, pause: 0, answer: 10_000 };
+    try {
+      expect(new Set(greeters.ports).size).toBe(2);
+      for (const port of greeters.ports)
+        await expect(untilItAnswers({ host: "127.0.0.1", port }, once)).resolves.toBeUndefined();
+    } finally {
+      greeters.close();
+    }
   });
 });
 
-describe("a process", () => {
-  it.each([
-    ["/cache/bin/pulumi preview --config-file x", "engine"],
-    ["/usr/bin/node /w/node_modules/@pulumi/pulumi/cmd/run/index.js --monitor 1", "program"],
-    ["/home/plugins/resource-tls-v5.6.1/pulumi-resource-tls 127.0.0.1:1", "plugins"],
-    ["node /cache/bin/pulumi-language-nodejs", "other"],
-  ])("%s is %s", (command, kind) => expect(kindOf(command)).toBe(kind));
+describe("the figures of many workers", () => {
+  const cost = (seconds, stopped = false) => ({ seconds, memory: 6e8, stopped });
+  const runs = (create) => ({ create, unchanged: cost(10), added: cost(15) });
+  const size = (workers, byDefault, skipping) => ({
+    workers,
+    preview: cost(1),
+    byDefault: runs(byDefault),
+    skipping: runs(skipping),
+  });
+  const { grid, measurements } = figures(
+    [size(10, cost(20), cost(10)), size(100, cost(1800, true), cost(40))],
+    { worker: 50_000, controlPlane: 90_000 },
+  );
+
+  it("show a stopped run as stopped", () =>
+    expect(grid).toContainEqual(["create", "20 s, 0.6 GB", "stopped, 0.6 GB"]));
+
+  it("have the ratios of runs that ended, and of no others", () =>
+    expect(measurements.filter(({ unit }) => unit === "×").map((m) => [m.what, m.value])).toEqual([
+      ["add one/no change, at 100", 1.5],
+      ["create 100/10 (skip)", 4],
+      ["add one/no change, at 100 (skip)", 1.5],
+    ]));
 });

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"strings"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
@@ -18,11 +17,17 @@ import (
 // version is the npm package's; the build sets it.
 var version = "0.0.0"
 
+// copyToRemote is the type whose outputs are its inputs.
+const copyToRemote = "command:remote:CopyToRemote"
+
 func main() {
 	real := provider.New()
 	noop := real
 	noop.Create = func(ctx context.Context, req p.CreateRequest) (p.CreateResponse, error) {
 		given := req.Properties
+		if req.Urn.Type() == copyToRemote && !req.DryRun {
+			return p.CreateResponse{ID: digest(req.Urn.Name())[:8], Properties: given}, nil
+		}
 		// Without commands the real plugin contacts no host.
 		req.Properties = given.Delete("create", "update")
 		resp, err := real.Create(ctx, req)
@@ -34,6 +39,9 @@ func main() {
 	}
 	noop.Update = func(ctx context.Context, req p.UpdateRequest) (p.UpdateResponse, error) {
 		given := req.Inputs
+		if req.Urn.Type() == copyToRemote && !req.DryRun {
+			return p.UpdateResponse{Properties: given}, nil
+		}
 		req.Inputs = given.Delete("create", "update")
 		resp, err := real.Update(ctx, req)
 		if err != nil || req.DryRun {
@@ -57,16 +65,4 @@ func kept(state, given property.Map, stdout string) property.Map {
 		}
 	}
 	return state.Set("stdout", property.New(stdout)).Set("stderr", property.New(""))
-}
-
-// printed is an output that other resources use, with a realistic length.
-func printed(name string) string {
-	switch {
-	case strings.HasSuffix(name, "-join"):
-		return "00000000-0000-4000-8000-000000000000"
-	case strings.HasSuffix(name, "-verify"):
-		return `{"nodes":5,"controlPlanes":3,"etcdMembers":3,"podNetwork":true,"verifiedAt":"2026-12-17T08:00:00Z"}`
-	default:
-		return ""
-	}
 }

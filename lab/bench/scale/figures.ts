@@ -1,0 +1,91 @@
+import type { Measurement, PartResult } from "../report";
+
+/** A run that takes longer is stopped. */
+export const limitMinutes = 30;
+
+/** What one run of Pulumi has cost. */
+export interface Cost {
+  readonly seconds: number;
+  /** The peak of all its processes together, in bytes. */
+  readonly memory: number;
+  /** It had not ended after {@link limitMinutes}. */
+  readonly stopped: boolean;
+}
+
+/** The runs of `pulumi up` with one setting of the engine. */
+export interface Runs {
+  readonly create: Cost;
+  readonly unchanged: Cost;
+  readonly added: Cost;
+}
+
+/** All runs with one number of workers. */
+export interface SizeCosts {
+  readonly workers: number;
+  readonly preview: Cost;
+  readonly byDefault: Runs;
+  /** With `PULUMI_SKIP_CHECKPOINTS`. */
+  readonly skipping: Runs;
+}
+
+/** What one more host adds to the state, in bytes. */
+export interface StateSizes {
+  readonly worker: number;
+  readonly controlPlane: number;
+}
+
+const settings = [
+  ["byDefault", ""],
+  ["skipping", " (skip)"],
+] as const;
+
+const runs = [
+  ["create", "create"],
+  ["unchanged", "no change"],
+  ["added", "add one"],
+] as const;
+
+/** "28 s, 0.6 GB", or "stopped, 1.8 GB". */
+export function costText({ seconds, memory, stopped }: Cost): string {
+  return `${stopped ? "stopped" : `${seconds.toFixed(0)} s`}, ${(memory / 1e9).toFixed(1)} GB`;
+}
+
+/** The tables of the part `scale`. */
+export function figures(sizes: readonly SizeCosts[], state: StateSizes): PartResult {
+  const grid = [
+    ["workers", ...sizes.map(({ workers }) => String(workers))],
+    ["preview", ...sizes.map(({ preview }) => costText(preview))],
+    ...settings.flatMap(([setting, mark]) =>
+      runs.map(([run, what]) => [what + mark, ...sizes.map((one) => costText(one[setting][run]))]),
+    ),
+  ];
+  const [ten, hundred] = [10, 100].map((count) => sizes.find(({ workers }) => workers === count));
+  const ratios = settings.flatMap(([setting, mark]) => [
+    ...ratio(`create 100/10${mark}`, hundred?.[setting].create, ten?.[setting].create, 12),
+    ...ratio(
+      `add one/no change, at 100${mark}`,
+      hundred?.[setting].added,
+      hundred?.[setting].unchanged,
+      2,
+    ),
+  ]);
+  return {
+    grid,
+    measurements: [
+      { what: "state per worker", value: state.worker / 1000, unit: "KB", goal: 60 },
+      { what: "state per control plane", value: state.controlPlane / 1000, unit: "KB", goal: 100 },
+      ...ratios,
+    ],
+  };
+}
+
+/** A run that was stopped has no duration, and so no ratio. */
+function ratio(
+  what: string,
+  one: Cost | undefined,
+  other: Cost | undefined,
+  goal: number,
+): Measurement[] {
+  if (one === undefined || other === undefined || one.stopped || other.stopped) return [];
+  return [{ what, value: one.seconds / other.seconds, unit: "×", goal }];
+}
