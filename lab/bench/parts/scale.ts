@@ -33,10 +33,13 @@ type Measure = (what: string, trial: Trial) => Promise<Cost>;
 
 const up = ["up", "--yes", "--skip-preview"];
 
+/** The numbers of workers whose states are compared. */
+const weighed = { fewest: 2, most: 12 } as const;
+
 /** What Pulumi itself costs with many workers: the hosts do not exist, and the plugin runs nothing. */
 export async function scale(report: Progress, { workers }: Shared): Promise<PartResult> {
   const noop = await noopEnvironment(lab);
-  const greeters = await openGreeters(portsFor(Math.max(...workers) + 1));
+  const greeters = await openGreeters(portsFor(Math.max(...workers, weighed.most) + 1));
   const measure: Measure = async (what, trial) => {
     const { workers: count, controlPlanes = 3, skip = false, args = up } = trial;
     await writeImaginaryStack({ controlPlanes, workers: count }, greeters.ports);
@@ -62,10 +65,11 @@ async function stateSizes(measure: Measure): Promise<StateSizes> {
     await measure("size of the state", { controlPlanes, workers, skip: true });
     return statSync(stateFile(lab)).size;
   };
-  const base = await bytes(3, 2);
+  const base = await bytes(3, weighed.fewest);
   return {
-    worker: ((await bytes(3, 12)) - base) / 10,
-    controlPlane: ((await bytes(mostControlPlanes, 2)) - base) / (mostControlPlanes - 3),
+    worker: ((await bytes(3, weighed.most)) - base) / (weighed.most - weighed.fewest),
+    controlPlane:
+      ((await bytes(mostControlPlanes, weighed.fewest)) - base) / (mostControlPlanes - 3),
   };
 }
 
