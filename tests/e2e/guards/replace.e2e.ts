@@ -1,4 +1,4 @@
-import { expectCorednsReady } from "../support/cluster/coredns";
+import { spreadCoredns } from "../support/cluster/coredns";
 import { ctrlCDuringUp } from "../support/faults/interruption";
 import { moments } from "../support/faults/moments";
 import { changedBetween, footprintOf, type Footprint } from "../support/hosts/footprint";
@@ -20,7 +20,7 @@ async function footprint(): Promise<Footprint> {
 let before: Footprint;
 beforeAll(async () => {
   await pair.ensureCluster();
-  await expectCorednsReady(pair);
+  await spreadCoredns(pair);
   await pair.kubectl("create configmap kept --from-literal=by=etcd");
   before = await footprint();
 });

@@ -228,10 +228,10 @@ describe("a removed node", () => {
 });
 
 describe("CoreDNS", () => {
-  const restart = "kubectl -n kube-system rollout restart deployment/coredns";
+  const restart = "kubectl -n kube-system delete pod coredns-1 --ignore-not-found --wait=false";
   const restarts = (): string[] => machine.calls("kubectl").filter((call) => call === restart);
 
-  it("is restarted at once if all its pods are on one node, and three nodes can take them", () => {
+  it("gets one new pod at once if all its pods are on one node, and another node can take it", () => {
     machine.write("/cluster/coredns", "cp1\ncp1\n");
     cluster.addNode("w2", { ready: "False" });
     expect(reconcile([...all, { name: "w2" }])).toEqual(succeeded);
@@ -242,9 +242,10 @@ describe("CoreDNS", () => {
   it.each([
     ["is not Ready", "False", "-"],
     ["has a taint", "True", "dedicated=db:NoSchedule"],
-  ] as const)("is restarted after a wait for all nodes if the third %s", (_, ready, taints) => {
+  ] as const)("gets it after a wait for all nodes if every other one %s", (_, ready, taints) => {
     machine.write("/cluster/coredns", "cp1\ncp1\n");
     cluster.addNode("w1", { ready });
+    cluster.addNode("cp2", { ready: "False" });
     reconcile(withWorker({ taints }));
     const nodes = all.map(({ name }) => `node/${name}`).join(" ");
     const calls = machine.calls("kubectl");
@@ -254,7 +255,7 @@ describe("CoreDNS", () => {
     expect(restarts()).toHaveLength(1);
   });
 
-  it("is restarted even if a node does not become Ready, which verify reports", () => {
+  it("gets it even if a node does not become Ready, which verify reports", () => {
     machine.write("/cluster/coredns", "cp1\ncp1\n");
     cluster.addNode("w1", { ready: "False" });
     expect(reconcile(all)).toEqual(succeeded);
@@ -265,13 +266,13 @@ describe("CoreDNS", () => {
     ["its pods are on several nodes", "cp1\nw1\n"],
     ["it has one pod", "cp1\n"],
     ["it has none", ""],
-  ])("is not restarted if %s", (_, pods) => {
+  ])("keeps its pods if %s", (_, pods) => {
     machine.write("/cluster/coredns", pods);
     reconcile(all);
     expect(restarts()).toEqual([]);
   });
 
-  it("is not restarted if there is only one node", () => {
+  it("keeps its pods if there is only one node", () => {
     machine.write("/cluster/coredns", "cp1\ncp1\n");
     cluster.setRecord("members", members[0] ?? "");
     reconcile([{ name: "cp1" }]);

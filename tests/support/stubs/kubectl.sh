@@ -181,8 +181,8 @@ case "$namespace $*" in
   *' get pods -A --field-selector spec.nodeName='*' -o json') cat /cluster/pods ;;
   *' get poddisruptionbudgets -A -o json') cat /cluster/budgets ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
+  *' get pods -l k8s-app=kube-dns '*metadata.name*) echo coredns-1 ;;
   *' get pods -l k8s-app=kube-dns '*) show /cluster/coredns ;;
-  *' rollout restart deployment/coredns') ;;
   *' rollout restart daemonset/kube-proxy') echo "restartedAt: $RANDOM" | tee -a /cluster/kube-proxy >>/cluster/kube-proxy-restarts ;;
   *' get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}') cat /cluster/kubeadm-config ;;
   *' get configmap kubelet-config -o json') jq -Rs '{data: {kubelet: .}}' </cluster/kubelet-config ;;

@@ -129,19 +129,19 @@ key_of() {
   if [[ $2 == taint ]]; then printf '%s:%s' "${1%%[=:]*}" "${1##*:}"; else printf '%s' "${1%%=*}"; fi
 }
 
-# spread_coredns: restarts CoreDNS if all its pods are on one node. kubeadm's two replicas are scheduled while there is only one, and
-# without that node the cluster would have no DNS.
+# spread_coredns: replaces one of CoreDNS's pods if all are on one node. kubeadm's two replicas are scheduled while there is only one, and
+# without that node the cluster would have no DNS. The new pod avoids the node of the other; two new ones could both go to a second node.
 spread_coredns() {
-  local nodes joined
-  nodes=$(kube -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
+  local nodes joined pod list=(kube -n kube-system get pods -l k8s-app=kube-dns)
+  nodes=$("${list[@]}" -o 'jsonpath={range .items[*]}{.spec.nodeName}{"\n"}{end}' | sed '/^$/d')
   mapfile -t joined < <(pick node-metadata name uid!=- <<<"$NODES")
   [[ $(wc -l <<<"$nodes") -gt 1 && $(sort -u <<<"$nodes" | wc -l) -eq 1 && ${#joined[@]} -gt 1 ]] || return 0
-  # While the nodes that have just joined are not Ready, both pods would go to the first one that is. Three are enough: one has the old
-  # pods, and each new pod avoids the nodes that have one.
-  (($(ready_untainted_nodes | wc -l) >= 3)) ||
+  # Nodes that have just joined are not Ready yet.
+  grep -qvxF -e "$nodes" -e '' <<<"$(ready_untainted_nodes)" ||
     wait_until 60 "the nodes" kube wait --for=condition=Ready --timeout=10s "${joined[@]/#/node/}" || true
   note "spreading CoreDNS over the nodes"
-  run_logged kube -n kube-system rollout restart deployment/coredns
+  pod=$("${list[@]}" -o 'jsonpath={.items[0].metadata.name}')
+  run_logged kube -n kube-system delete pod "$pod" --ignore-not-found --wait=false
 }
 
 # ready_untainted_nodes: prints the Ready nodes that have no taint in the stack file. CoreDNS tolerates the taint of control planes.

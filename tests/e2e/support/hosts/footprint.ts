@@ -82,7 +82,8 @@ async function clusterFootprint(suite: Suite): Promise<Footprint> {
     ),
     ask(
       "daemonsets,deployments --all-namespaces --selector app!=kubeadm-ha-verify",
-      "{.metadata.uid} {.metadata.generation}",
+      // The generation also counts the pause of a DaemonSet's rollout while its settings are compared.
+      "{.metadata.uid} {.spec}",
     ),
     ask(
       "configmaps --namespace kube-system --field-selector metadata.name=kubeadm-ha",
