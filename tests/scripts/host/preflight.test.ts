@@ -68,7 +68,7 @@ it("refuses an address on the loopback interface for flannel only", () => {
       /^has the address 127\.0\.0\.1 on its loopback interface, from which flannel/,
     ),
   ]);
-  expect(host.preflight({ NETWORK_CARD_FOR: "manifest" }).code).toBe(0);
+  expect(host.preflight({ NETWORK_CARD_FOR: "" }).code).toBe(0);
 });
 
 it("refuses another endpoint for a member, whose API server has no certificate for it, and another address", () => {
