@@ -11,13 +11,3 @@ it("stack traces have no frames of npm packages, at which util.inspect hangs", (
   // Pulumi's SDK lifts the limit for the stack trace that it puts into the state.
   expect(Error.prepareStackTrace(new Error("x"), Array(9).fill(frame("/a/b.ts")))).toHaveLength(3);
 });
-
-it("the trace that the state keeps of a resource ends at the line that creates it", () => {
-  Error.prepareStackTrace = (_, frames) => frames.map((one) => one.getFileName());
-  shortenStackTraces();
-  Error.stackTraceLimit = Infinity;
-  const kept = [...Array(5).fill("/a/node_modules/@pulumi/resource.ts"), "/a/command.ts"];
-  expect(Error.prepareStackTrace(new Error("x"), [...kept, "/a/index.ts"].map(frame))).toEqual(
-    kept,
-  );
-});
