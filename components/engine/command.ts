@@ -71,7 +71,7 @@ export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "tea
   });
 }
 
-/** The only place that makes a remote Command: what holds for all of them stands here (docs/design.md). */
+/** The only place that makes a remote Command: what holds for all of them stands here (docs/design.md#steps-and-their-input). */
 export function command(
   name: string,
   step: Step,

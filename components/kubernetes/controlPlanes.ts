@@ -42,7 +42,7 @@ export class ControlPlanes {
     );
   }
 
-  /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/design.md). */
+  /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/design.md#one-learner-at-a-time). */
   join(updated: remote.Command): readonly JoinedNode[] {
     const inTurn = this.cluster.etcd === undefined;
     const nodes: JoinedNode[] = [];
