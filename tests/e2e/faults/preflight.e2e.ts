@@ -103,10 +103,11 @@ describe("hosts that fail the preflight", () => {
     for (const host of hosts) expect(await uploadsOn(small, host)).toBe("");
   });
 
-  it("join when the problems are fixed", async () => {
+  it("join when the problems are fixed, also with one step at a time", async () => {
     await small.outputOf("w2", "cat /root/own > /etc/machine-id; rm /usr/local/bin/systemd-det*");
     await small.outputOf("w2", `ip route del prohibit ${small.addressOf("cp1")}`);
-    await small.pulumiUp();
+    // A hook that waited for the engine would occupy its only operation forever.
+    await small.pulumiUp(["--parallel", "1"]);
     expect(await touched()).toEqual(hosts);
     expect((await small.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
   });
