@@ -4,6 +4,7 @@ import path from "node:path";
 import { checkout } from "../../../lab/lab";
 import { attempt, run } from "../../../lab/process";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
+import { expectCorednsReady } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
 import { succeed } from "../support/suite/pulumiRun";
 import { moved, save } from "../support/suite/stackFile";
@@ -71,8 +72,7 @@ beforeAll(async () => {
   await succeed({ ...cluster.lab, root: release }, ["up", "--yes", "--skip-preview"]);
   await cluster.kubectl("create configmap marker --from-literal=by=last-release");
   kubeconfig = await cluster.stackOutput<string>("kubeconfig");
-  // The containers of new pods show in the API a little after they have started.
-  await cluster.kubectl("-n kube-system rollout status deployment/coredns --timeout=100s");
+  await expectCorednsReady(cluster);
   before = await running();
 });
 
