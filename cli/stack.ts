@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 
 import { load } from "js-yaml";
 
-import type { ClientAccess } from "../components/kubernetes/render/kubeconfig";
+import type { ClientAccess } from "../components/pki/render/kubeconfig";
 import { readLocalFile } from "../config/sources/readLocalFile";
 import {
   InvalidStackFile,

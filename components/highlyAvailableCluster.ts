@@ -16,7 +16,7 @@ import { ControlPlanes } from "./kubernetes/controlPlanes";
 import { parseHealth, type Health } from "./kubernetes/health";
 import { initializeCluster } from "./kubernetes/initialize";
 import { checkMembers, reconcileMembers } from "./kubernetes/members";
-import type { ClientAccess } from "./kubernetes/render/kubeconfig";
+import type { ClientAccess } from "./pki/render/kubeconfig";
 import { restoreCluster } from "./kubernetes/restore";
 import { protectCluster, verifyCluster } from "./kubernetes/verify";
 import { addWorkers } from "./kubernetes/workerNode";

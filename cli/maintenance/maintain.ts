@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { loadBalancerVerification } from "../../components/steps/loadBalancerSteps";
+import { loadBalancerVerification } from "../../components/loadBalancer/render/parameters";
 import type { StepParameters } from "../../components/steps/steps";
 import type { Spec } from "../../config/schema/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";

@@ -13,7 +13,7 @@ import type { JoinedNode } from "../kubernetes/join";
 import type { ClusterPki } from "../pki/clusterPki";
 import { isInState } from "../engine/existingResources";
 import { runStep } from "../engine/command";
-import { loadBalancerVerification, virtualIpParameters } from "../steps/loadBalancerSteps";
+import { loadBalancerVerification, virtualIpParameters } from "./render/parameters";
 import { loadBalancerCheck } from "./render/loadBalancerCheck";
 import { haproxyConfig } from "./render/haproxy";
 import { keepalivedConfig } from "./render/keepalived";

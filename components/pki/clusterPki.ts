@@ -12,7 +12,7 @@ import {
 import type { StepInputs } from "../engine/command";
 import type { CertificatesStep } from "../steps/steps";
 import { joinGroup } from "../kubernetes/render/joinRbac";
-import { kubeconfig, type ClientAccess } from "../kubernetes/render/kubeconfig";
+import { kubeconfig, type ClientAccess } from "./render/kubeconfig";
 
 /** The keys and certificates that a step installs on a host (secret). */
 export type HostCertificates<S extends CertificatesStep> = Omit<

@@ -1,7 +1,4 @@
-import { loadBalancerHostsOf } from "../../config/facts/topology";
-import type { ManagedLoadBalancerSpec, Spec } from "../../config/schema/spec";
-import { haproxyBackend } from "../loadBalancer/render/haproxy";
-import { hostLines } from "./records";
+import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
 
 /** The load balancer in front of the API servers. */
 export interface LoadBalancerSteps {
@@ -35,32 +32,4 @@ export interface VirtualIpParameters {
   VRRP_HOSTS: string;
   /** How long keepalived waits for advertisements before it takes the virtual IP, in whole seconds. */
   TAKEOVER_SECONDS: string;
-}
-
-/** What the steps of a load balancer are told about the virtual IP. */
-export function virtualIpParameters(
-  { virtualIp, vrrp }: ManagedLoadBalancerSpec,
-  spec: Spec,
-): VirtualIpParameters {
-  if (virtualIp === undefined) return { VIRTUAL_IP: "", VRRP_HOSTS: "", TAKEOVER_SECONDS: "" };
-  return {
-    VIRTUAL_IP: virtualIp,
-    VRRP_HOSTS: hostLines(loadBalancerHostsOf(spec)),
-    // keepalived takes the address when almost four advertisements were missed.
-    TAKEOVER_SECONDS: String(Math.floor((4 * vrrp.advertIntervalMs) / 1000)),
-  };
-}
-
-/** What the verification of a load balancer needs beside its host's name. */
-export function loadBalancerVerification(
-  balancer: ManagedLoadBalancerSpec,
-  spec: Spec,
-): Omit<LoadBalancerSteps["verify-load-balancer"], "HOST_NAME"> {
-  return {
-    KIND: balancer.kind,
-    PORT: String(balancer.port),
-    BACKEND: haproxyBackend,
-    SERVERS: hostLines(spec.controlPlanes.filter(({ maintenance }) => !maintenance)),
-    ...virtualIpParameters(balancer, spec),
-  };
 }

@@ -99,6 +99,9 @@ it("a preview, in which no preflight runs, shows the uploads", async () => {
 });
 
 describe("a host in maintenance", () => {
+  // Without an engine Pulumi prints the program's warning about such a host.
+  beforeAll(() => void jest.spyOn(console, "warn").mockImplementation(() => undefined));
+
   it("keeps the upload that it has", async () => {
     const product = await plan(withWorker({ maintenance: true }), { inState: ["w1-upload"] });
     expect(uploadOf(product, "w1").options).toMatchObject({
