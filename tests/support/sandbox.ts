@@ -51,7 +51,19 @@ const recordCall = 'call="${0##*/} $*"\nprintf "%s\\n" "${call//$\'\\n\'/ }" >>/
 const clock = `unset SECONDS
 SECONDS=0
 sleep() { SECONDS=$((SECONDS + 10)); }
-date() { if [[ $* == +%s%N ]]; then echo >>/.ids && wc -l </.ids; else command date "$@"; fi; }
+date() {
+  local second=0
+  case $* in
+    +%s%N) echo >>/.ids && wc -l </.ids ;;
+    # Backups and restores are named after their second, and here two of them may begin within one.
+    '-u +%Y%m%dT%H%M%SZ')
+      [[ ! -f /.second ]] || second=$(</.second)
+      echo $((second < EPOCHSECONDS ? EPOCHSECONDS : second + 1)) >/.second
+      command date -d "@$(</.second)" "$@"
+      ;;
+    *) command date "$@" ;;
+  esac
+}
 `;
 
 /** A limit of a few real seconds could end a program that only waits for a busy machine. */
