@@ -1,3 +1,5 @@
+import { existsSync, readFileSync } from "node:fs";
+
 import { z } from "zod";
 
 import { Failure } from "../failure";
@@ -39,6 +41,7 @@ export interface NetworkOptions {
 export async function ensureNetwork(options: NetworkOptions = {}): Promise<void> {
   const { egress = false, secondCards = false } = options;
   const device = await createNetwork(network);
+  await keepGatewayAddress(device);
   await keepPodAddresses(device);
   await setEgress(device, egress);
   if (!secondCards) return;
@@ -60,6 +63,16 @@ async function createNetwork({ name, subnet }: { name: string; subnet: string })
   const [inspected] = networks.parse(JSON.parse(await podman(["network", "inspect", name])));
   if (inspected === undefined) throw new Failure(`podman network ${name} cannot be inspected`);
   return inspected.network_interface;
+}
+
+/**
+ * Fixes the MAC address of a bridge, which exists once the mirror or a host runs. Linux otherwise gives it the lowest address of its
+ * ports, so it changes when a host starts or stops, and the other hosts' answers to SSH connections are lost until their ARP entries expire.
+ */
+async function keepGatewayAddress(device: string): Promise<void> {
+  const file = `/sys/class/net/${device}/address`;
+  if (!existsSync(file)) return;
+  await run("ip", ["link", "set", device, "address", readFileSync(file, "utf8").trim()]);
 }
 
 /** All second cards, which are identified by the prefix of their addresses. */
