@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError } from "commander";
 
-import { Failure } from "../failure";
+import { endWithError, Failure } from "../failure";
 import { lines } from "../output";
 import { writeDocument } from "./document";
 import { commit, disturbance, machine } from "./machine";
@@ -59,9 +59,4 @@ new Command("npm run bench --")
   .option("--workers <counts>", "the sizes of the part scale", counts, [10, 100, 400])
   .action(main)
   .parseAsync()
-  .catch((error: unknown) => {
-    const text =
-      error instanceof Failure ? error.message : error instanceof Error ? error.stack : "unknown";
-    process.stderr.write(`error: ${text ?? ""}\n`);
-    process.exitCode = 1;
-  });
+  .catch(endWithError);

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
 
-import { Failure } from "../../lab/failure";
+import { endWithError, Failure } from "../../lab/failure";
 import { duration, lines } from "../../lab/output";
 import { layers, type Layer } from "./layers";
 import { ensureTestPackages } from "./packages";
@@ -110,9 +110,4 @@ new Command("npm test --")
   )
   .action(main)
   .parseAsync()
-  .catch((error: unknown) => {
-    const text =
-      error instanceof Failure ? error.message : error instanceof Error ? error.stack : "unknown";
-    process.stderr.write(`error: ${text ?? ""}\n`);
-    process.exitCode = 1;
-  });
+  .catch(endWithError);
