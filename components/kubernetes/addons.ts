@@ -3,7 +3,7 @@ import type { remote } from "@pulumi/command";
 import { runStep } from "../engine/command";
 import { firstAvailable } from "../hosts/host";
 import { otherNetworks } from "../network/footprints";
-import { podNetworkManifest } from "../network/podNetwork";
+import { podNetworkOf } from "../network/podNetwork";
 import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
@@ -22,7 +22,7 @@ export function installAddons(
   const { name, spec, config } = cluster;
   const { host, joined } = firstAvailable(controlPlanes);
   const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP } = clusterProofParameters(spec);
-  const manifest = podNetworkManifest(spec, config.cniManifest) ?? "";
+  const manifest = podNetworkOf(spec).manifest(config.cniManifest) ?? "";
   return runStep(
     `${name}-addons`,
     "addons",

@@ -7,7 +7,7 @@ import * as random from "@pulumi/random";
 import { runStep } from "../engine/command";
 import { outputOf } from "../engine/printed";
 import type { Host } from "../hosts/host";
-import { podNetworkManifest } from "../network/podNetwork";
+import { podNetworkOf } from "../network/podNetwork";
 import { joinedNodeLines } from "../steps/records";
 import type { Cluster } from "./cluster";
 import { membershipOf, type Members } from "./members";
@@ -88,7 +88,7 @@ export function protectCluster(
 function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): string {
   return createHash("sha256")
     .update(containerdConfig(spec.containerd.settings))
-    .update(podNetworkManifest(spec, config.cniManifest) ?? "")
+    .update(podNetworkOf(spec).manifest(config.cniManifest) ?? "")
     .update(initConfiguration(kubeadm, first))
     .update(kubeletArguments(spec.kubernetes.kubeletArguments))
     .digest("hex");

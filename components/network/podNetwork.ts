@@ -121,15 +121,3 @@ export function podNetworkOf(spec: Spec): PodNetwork {
     plugins[plugin].network(cni, spec);
   return networkOf(spec.network.cni.plugin, spec.network.cni);
 }
-
-/**
- * The manifest of the pod network; `undefined` if the user installs one later.
- *
- * @param ownManifest the user's manifest, for `network.cni.plugin: manifest`.
- */
-export function podNetworkManifest(
-  spec: Spec,
-  ownManifest: string | undefined,
-): string | undefined {
-  return podNetworkOf(spec).manifest(ownManifest);
-}

@@ -1,12 +1,12 @@
 import { otherNetworks } from "../../../components/network/footprints";
-import { footprints, podNetworkManifest } from "../../../components/network/podNetwork";
+import { footprints, podNetworkOf } from "../../../components/network/podNetwork";
 import type { SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
 it.each(footprints)("the footprint of $name fits its manifest", ({ name, daemonSet }) => {
   const network = { cni: { plugin: name } } as NonNullable<SpecInput["network"]>;
-  const manifest = podNetworkManifest(specOf(stackFile({}, { network })), undefined) ?? "";
+  const manifest = podNetworkOf(specOf(stackFile({}, { network }))).manifest(undefined) ?? "";
   expect(manifest).toContain(`name: ${daemonSet.name}\n  namespace: ${daemonSet.namespace}\n`);
   expect(manifest).toContain(daemonSet.selector.replace("=", ": "));
   expect(otherNetworks(manifest)).not.toContain(daemonSet.name);
