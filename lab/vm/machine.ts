@@ -21,6 +21,8 @@ export interface VirtualMachine {
   outputOf(command: string): Promise<string>;
   /** Restarts it and waits until the stack's user can log in. */
   reboot(): Promise<void>;
+  /** Resolves with the reason when it has ended. A panic of its kernel ends it. */
+  readonly ended: Promise<string>;
   /** Stops it and deletes its data. */
   stop(): Promise<void>;
 }
@@ -43,6 +45,14 @@ export async function startVirtualMachine(
   const [type = "", key = ""] = readFileSync(path.join(image, "host-key.pub"), "utf8").split(" ");
   const learnt = [{ port: host.port, key: `${type} ${key}` }];
   updateKnownHosts(stack.knownHosts, learnt, { only: false });
+  let panic: string | undefined;
+  const log = path.join(path.dirname(stack.knownHosts), `${host.name}.console`);
+  // The emulator's port stays open when the kernel is gone, so a connection to the machine would wait forever.
+  const endAtPanic = (line: string): void => {
+    if (!line.includes("Kernel panic")) return;
+    panic = `had a kernel panic: see ${log}`;
+    void emulator.stop();
+  };
   const emulator = start(
     "timeout",
     [
@@ -50,10 +60,10 @@ export async function startVirtualMachine(
       "qemu-system-x86_64",
       ...hardware(host, image, await ensureKeyPair(stack), stack.user),
     ],
-    { log: path.join(path.dirname(stack.knownHosts), `${host.name}.console`) },
+    { log, onLine: endAtPanic },
   );
   let ended: string | undefined;
-  void emulator.ended.then((how) => (ended = how));
+  const ending = emulator.ended.then((how) => (ended = panic ?? how));
   // The SSH handshake takes several seconds.
   const onMachine = (command: string, input = ""): Promise<Result> =>
     attempt("ssh", ["-o", "ConnectTimeout=60", ...sshArguments(stack, host), command], { input });
@@ -87,6 +97,7 @@ export async function startVirtualMachine(
       await onMachine("sudo systemctl reboot");
       boot = await booted(boot);
     },
+    ended: ending,
     stop: () => emulator.stop(),
   };
 }

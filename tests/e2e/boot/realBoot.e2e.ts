@@ -60,16 +60,22 @@ it("has swap enabled, like machines after their installation", async () => {
 it("becomes a control plane", async () => {
   const begin = performance.now();
   // Where a machine is this slow, pods may start later than the verification waits for them: the next run goes on from there.
-  await eventually(limits.up, () => up());
+  await whileRunning(eventually(limits.up, () => up()));
   console.log(`one control plane, emulated: ${((performance.now() - begin) / 1000).toFixed(0)} s`);
-  await expectNode();
+  await whileRunning(expectNode());
 });
 
 it("is a Ready node again after a restart", async () => {
   await cp1.reboot();
-  await expectNode();
+  await whileRunning(expectNode());
   await up("--expect-no-changes");
 });
+
+/** Fails as soon as the machine ends, because the time limits are longer than CI's. */
+async function whileRunning(work: Promise<void>): Promise<void> {
+  const reason = await Promise.race([work, cp1.ended]);
+  if (reason !== undefined) throw new Error(`cp1: the virtual machine ${reason}`);
+}
 
 async function up(...flags: string[]): Promise<void> {
   const args = ["up", "--yes", "--skip-preview", "--non-interactive", "--color", "never", ...flags];
