@@ -119,7 +119,9 @@ describe("a stack file as people type it", () => {
     const planOf = async (text: string): Promise<Record<string, unknown>> => {
       const { code, stdout, tail } = await preview(text, "--json");
       if (code !== 0) throw new Error(`the preview failed:\n${tail}`);
-      const { steps } = JSON.parse(stdout) as {
+      // Each run writes the uploads into a temporary folder of its own. Pulumi compares their digests.
+      const plan = stdout.replace(/"[^"]*\/prepare\.sh"/g, '"prepare.sh"');
+      const { steps } = JSON.parse(plan) as {
         steps: readonly { urn: string; newState?: { inputs?: unknown } }[];
       };
       return Object.fromEntries(steps.map(({ urn, newState }) => [urn, newState?.inputs]));

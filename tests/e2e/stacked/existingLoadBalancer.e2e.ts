@@ -1,5 +1,4 @@
 import { nodes } from "../support/cluster/nodes";
-import { kubernetes } from "../support/suite/stackFile";
 import { suite, unmanaged } from "../support/suite/suites";
 
 const cluster = suite("special");
@@ -40,11 +39,8 @@ describe("an existing load balancer", () => {
   });
 
   it("is used by a new cluster, whose stack does not contact it", async () => {
-    cluster.writeStackFile((stack) => {
-      const { config } = stack;
+    cluster.writeStackFile(({ config }) => {
       config["kubeadm-ha:workers"].splice(1);
-      // Nobody approves the kubelets' certificates: no step may need `kubectl logs` or `exec`.
-      kubernetes({ kubelet: { serverTLSBootstrap: true } })(stack);
       config["kubeadm-ha:loadBalancer"] = {
         kind: "existing",
         endpoint: unmanaged.addressOf("lb"),
