@@ -8,6 +8,7 @@ import {
   linuxUser,
   machineAddress,
   port,
+  sshHostKey,
 } from "./values";
 
 /** How to log in to one host, where that differs from the stack's `ssh`. */
@@ -24,12 +25,7 @@ const hostSsh = z.strictObject({
     .optional()
     .describe("Login user. Default: `user` in the stack's section `ssh`.")
     .meta({ examples: ["root"] }),
-  hostKey: z
-    .string()
-    .regex(
-      /^ssh-ed25519 [A-Za-z0-9+/=]+$/,
-      "must be one line such as `ssh-ed25519 AAAA…`, without a comment at its end",
-    )
+  hostKey: sshHostKey
     .optional()
     .describe("The host's public ed25519 key. Default: the key in `ssh.knownHosts`.")
     .meta({ examples: ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI…"] }),
@@ -53,6 +49,14 @@ const hostShape = {
   ssh: hostSsh
     .optional()
     .describe("How to log in to this host, where that differs from the stack's `ssh`."),
+  machineId: z
+    .string()
+    .regex(/^[!-~]{1,512}$/, "must be at most 512 characters of ASCII, without spaces")
+    .optional()
+    .describe(
+      "Whatever names the machine at its provider, such as a server's id. When it changes, all steps run again, so a new machine is noticed even if it has the old address and host key.",
+    )
+    .meta({ examples: ["i-0123456789abcdef0"] }),
   generation: z
     .int()
     .min(1)

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { hostOrAddress, linuxUser, localPath, port } from "./values";
+import { hostOrAddress, linuxUser, localPath, port, sshHostKey } from "./values";
 
 /** How Pulumi logs in to the hosts. */
 export const ssh = z.strictObject({
@@ -29,6 +29,12 @@ export const ssh = z.strictObject({
     .describe(
       "With `false`, any host key is accepted. Whoever answers at a host's address then gets the cluster's keys.",
     ),
+  trustOnFirstUse: z
+    .boolean()
+    .default(false)
+    .describe(
+      "Take the host key of a machine without a `hostKey` from the first connection to it, instead of from `knownHosts`. The state pins that key until the host's address, SSH port, `machineId` or `generation` changes. Whoever answers at that first connection gets the cluster's keys.",
+    ),
   sftp: z
     .boolean()
     .default(true)
@@ -45,6 +51,10 @@ export const ssh = z.strictObject({
         .optional()
         .describe("Login user on the jump host. Default: `ssh.user`.")
         .meta({ examples: ["jumper"] }),
+      hostKey: sshHostKey
+        .optional()
+        .describe("The jump host's public ed25519 key. Default: the key in `ssh.knownHosts`.")
+        .meta({ examples: ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI…"] }),
     })
     .optional()
     .describe("A jump host for the connections to all hosts. It uses the same SSH key."),

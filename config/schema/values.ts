@@ -130,3 +130,11 @@ function specialKindOf(address: string): string | undefined {
 function hasControlCharacter(text: string): boolean {
   return [...text].some((character) => character < " " || character === "\u007f");
 }
+
+/** The public key of an SSH server. */
+export const sshHostKey = z
+  .string()
+  .regex(
+    /^ssh-ed25519 [A-Za-z0-9+/=]+$/,
+    "must be one line such as `ssh-ed25519 AAAA…`, without a comment at its end",
+  );
