@@ -67,7 +67,7 @@ export default tseslint.config(
       ],
     },
   },
-  layer(["index.ts", "{cli,components,tools}/**/*.ts"], forbidden.commands),
+  layer(["index.ts", "{cli,components,library,tools}/**/*.ts"], forbidden.commands),
   layer(["components/engine/**/*.ts"]),
   layer(["components/{*/render,network,steps,text}/**/*.ts"], forbidden.pulumi),
   layer(["config/**/*.ts"], forbidden.components),

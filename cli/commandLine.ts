@@ -1,22 +1,35 @@
-import { parseArgs, type ParseArgsConfig } from "node:util";
+import { Command } from "commander";
 
-import { Failure } from "./failure";
+/** An example in a command's help. */
+export type Example = readonly [commandLine: string, whatItDoes: string];
 
-/** The options that all commands have. */
-export const commonOptions = {
-  stack: { type: "string", short: "s" },
-  "config-file": { type: "string" },
-  help: { type: "boolean", short: "h" },
-} as const;
+/** What a command's help says. */
+export interface Help {
+  /** Its line in the list of all commands. */
+  readonly summary: string;
+  /** The text above its options. Default: the summary. */
+  readonly description?: string;
+  /** Each command line without the program's name. */
+  readonly examples: readonly Example[];
+  /** What its exit statuses mean, unless there are only 0 and 1. */
+  readonly exitStatus?: string;
+}
 
-/** Reads a command's arguments. @throws Failure with the usage if they are wrong. */
-export function parseCommandLine<T extends ParseArgsConfig>(
-  config: T,
-  usage: string,
-): ReturnType<typeof parseArgs<T>> {
-  try {
-    return parseArgs(config);
-  } catch (error) {
-    throw new Failure(`${(error as Error).message}\n${usage.trimEnd()}`);
-  }
+/** A command with its help. */
+export function documentedCommand(name: string, help: Help): Command {
+  const { summary, description = summary, examples, exitStatus } = help;
+  const lines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
+  const exits = exitStatus === undefined ? "" : `\n\nExit status: ${exitStatus}`;
+  return new Command(name)
+    .summary(summary)
+    .description(description)
+    .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
+}
+
+/** The same with the options that choose a cluster, which `readStack` takes. */
+export function stackCommand(name: string, help: Help): Command {
+  return documentedCommand(name, help)
+    .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
+    .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
+    .option("--cluster <name>", "the component's name, if the program has several clusters");
 }

@@ -1,4 +1,3 @@
-import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 
 import { load } from "js-yaml";
@@ -13,13 +12,17 @@ import {
 import { stackFileOf, type StackFile } from "../config/sources/stackFile";
 import { parseStackText } from "../config/sources/stackText";
 import { Failure } from "./failure";
+import { runPulumi } from "./pulumi";
+import { clusterIn, type ClusterState } from "./state";
 
 /** Which stack a command is for: its options. */
 export interface StackOptions {
   /** Default: the selected stack. */
   readonly stack?: string | undefined;
   /** Default: `Pulumi.<stack>.yaml`. */
-  readonly "config-file"?: string | undefined;
+  readonly configFile?: string | undefined;
+  /** The component's name. Default: that of the only cluster. */
+  readonly cluster?: string | undefined;
 }
 
 /** A stack, as Pulumi has it on this machine. */
@@ -32,6 +35,8 @@ export interface Stack {
   readonly file: string;
   /** What `pulumi stack export` prints. Its secrets are encrypted. */
   exportState(): Promise<string>;
+  /** The cluster's resources in the state, with decrypted secrets. @throws Failure if no run has registered any. */
+  state(): Promise<ClusterState>;
   /** What `pulumi stack history --json` prints: the last runs, the newest first. */
   history(): Promise<string>;
   /** The administrator's kubeconfig: a secret output of the stack. */
@@ -45,10 +50,7 @@ export interface Stack {
  *
  * @throws Failure if Pulumi does not know the stack, or if the stack file is invalid.
  */
-export async function readStack({
-  stack,
-  "config-file": configFile,
-}: StackOptions): Promise<Stack> {
+export async function readStack({ stack, configFile, cluster }: StackOptions): Promise<Stack> {
   const selected = stack === undefined ? [] : ["--stack", stack];
   // `--stack` may have an organization and a project in front of the name.
   const name = stack?.split("/").pop() ?? (await runPulumi(["stack", "--show-name"])).trim();
@@ -81,6 +83,15 @@ export async function readStack({
     file: readFileSync(fileName, "utf8"),
     settings: resolve(stackFile),
     exportState: () => runPulumi(["stack", "export", ...selected]),
+    state: async () => {
+      const state = clusterIn(
+        await runPulumi(["stack", "export", "--show-secrets", ...selected]),
+        cluster,
+      );
+      if (state === undefined)
+        throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
+      return state;
+    },
     history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
     kubeconfig: () => output("kubeconfig"),
     monitoringAccess: async () =>
@@ -100,17 +111,4 @@ function resolve(file: StackFile): StackSettings {
   } catch (error) {
     throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
   }
-}
-
-function runPulumi(args: readonly string[]): Promise<string> {
-  const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" };
-  const options = { maxBuffer: 1024 ** 3, env };
-  return new Promise((resolve, reject) => {
-    execFile("pulumi", [...args, "--non-interactive"], options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else if (error.code === "ENOENT")
-        reject(new Failure("pulumi is not installed, or not in $PATH"));
-      else reject(new Failure(stderr.trim() || `pulumi ${args[0] ?? ""} failed`));
-    });
-  });
 }
