@@ -1,23 +1,39 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import { Argument, type Command } from "commander";
+
 import type { Step, StepParameters } from "../../components/steps/steps";
 import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { HostSpec } from "../../config/schema/spec";
 import { etcdMembersOf } from "../../config/facts/topology";
-import { commonOptions, parseCommandLine } from "../commandLine";
+import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
 import { backupsIn, backupTable } from "./backupList";
-import { readStack, type Stack } from "../stack";
+import { readStack, type Stack, type StackOptions } from "../stack";
 import { stateCopyWarning } from "./stateCopy";
 
-const usage = `usage: npm run backup -- [list | rehearse] [--stack NAME] [--config-file FILE]
+const actions = ["create", "list", "rehearse"] as const;
 
-  (no command)  creates a snapshot of etcd now, keeps a copy of Pulumi's state and of the stack file, and lists all backups
-  list          only lists the backups that there are
-  rehearse      restores the newest backup into a temporary etcd on an etcd member, and counts the objects in it
-`;
+/** `kubeadm-ha backup`. */
+export function createCommand(): Command {
+  return stackCommand("backup", {
+    summary: "create, list or rehearse backups of etcd",
+    description: `Works with the backups of etcd.
+
+  create    creates a snapshot now, keeps a copy of Pulumi's state and of the stack file, and lists all backups
+  list      only lists the backups that there are
+  rehearse  restores the newest backup into a temporary etcd on an etcd member, and counts the objects in it`,
+    examples: [
+      ["backup --stack prod", "create a backup before an upgrade"],
+      ["backup list", "find the name of a snapshot for restore.from"],
+      ["backup rehearse", "prove that the newest backup can be restored"],
+    ],
+  })
+    .addArgument(new Argument("[action]", "what to do").choices(actions).default("create"))
+    .action(run);
+}
 
 /** The command's output, a line at a time. */
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -36,22 +52,12 @@ async function runStep<S extends Step>(
   return withoutWarnings(printed);
 }
 
-/** Runs `npm run backup` with these arguments. */
-export async function main(args: string[]): Promise<void> {
-  const { values, positionals } = parseCommandLine(
-    { args, allowPositionals: true, options: commonOptions },
-    usage,
-  );
-  const [command = "create", ...more] = positionals;
-  if (values.help) return print(usage.trimEnd());
-  if (!["create", "list", "rehearse"].includes(command) || more.length > 0) {
-    throw new Failure(usage.trimEnd());
-  }
-  const stack = await readStack(values);
+async function run(action: (typeof actions)[number], options: StackOptions): Promise<void> {
+  const stack = await readStack(options);
   const members = etcdMembersOf(stack.settings.spec).filter(({ maintenance }) => !maintenance);
   const hosts = new StackHosts(stack);
-  if (command === "rehearse") return print(await rehearse(hosts, members));
-  if (command === "create") await create(stack, hosts, members);
+  if (action === "rehearse") return print(await rehearse(hosts, members));
+  if (action === "create") await create(stack, hosts, members);
   print(await list(hosts, members));
 }
 

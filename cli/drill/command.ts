@@ -1,41 +1,41 @@
-import { commonOptions, parseCommandLine } from "../commandLine";
+import { Argument, type Command } from "commander";
+
+import { stackCommand } from "../commandLine";
 import { accessOf, Client } from "./client";
 import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
 import { limits, runDrill } from "./runDrill";
-import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
-import { readStack } from "../stack";
+import { readStack, type StackOptions } from "../stack";
 import { requireProof } from "../status/probe";
 import { waitForHealth } from "../status/waitForHealth";
 
-const list = Object.entries(faults).map(([name, what]) => `  ${name.padEnd(14)}  ${what}\n`);
-const usage = `usage: npm run drill -- [--stack NAME] [--config-file FILE] [--yes] FAULT
+/** `kubeadm-ha drill`. */
+export function createCommand(): Command {
+  const list = Object.entries(faults).map(([name, what]) => `  ${name.padEnd(14)}  ${what}`);
+  return stackCommand("drill", {
+    summary: "cause a fault, and measure the downtime",
+    description: `Causes a fault in a healthy cluster, and shows for how long clients could not write to the Kubernetes API.
 
-  causes a fault in a healthy cluster, and shows for how long clients could not write to the Kubernetes API
-${list.join("")}
-In a terminal it names the cluster and asks first; with --yes it does not.
-The fault ends after ${limits.fault} s, also if this command is interrupted.
-exit status: 0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1
-`;
+${list.join("\n")}
 
-/** Runs `npm run drill` with these arguments. */
-export async function main(args: string[]): Promise<void> {
-  const { values, positionals } = parseCommandLine(
-    {
-      args,
-      allowPositionals: true,
-      options: { ...commonOptions, yes: { type: "boolean", short: "y" } },
-    },
-    usage,
-  );
-  if (values.help) return void process.stdout.write(usage);
-  const [fault = "", ...more] = positionals;
-  if (!isFault(fault) || more.length > 0) throw new Failure(usage.trimEnd());
-  const stack = await readStack(values);
+In a terminal it names the cluster and asks first. The fault ends after ${limits.fault} s, also if this command is interrupted.`,
+    examples: [
+      ["drill --stack prod api-server", "kill an API server"],
+      ["drill --yes virtual-ip", "move the virtual IP, without a question"],
+    ],
+    exitStatus: `0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1`,
+  })
+    .addArgument(new Argument("<fault>", "what fails").choices(Object.keys(faults)))
+    .option("-y, --yes", "do not ask")
+    .action(run);
+}
+
+async function run(fault: Fault, options: StackOptions & { readonly yes?: true }): Promise<void> {
+  const stack = await readStack(options);
   const { spec } = stack.settings;
   // Before the cluster is looked at: the answer may take long.
-  if (values.yes !== true)
+  if (options.yes !== true)
     await confirmFault(fault, spec, { input: process.stdin, output: process.stderr });
   const access = accessOf(await stack.kubeconfig());
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
@@ -59,8 +59,4 @@ export async function main(args: string[]): Promise<void> {
   } finally {
     await Promise.all(clients.map((client) => client.stop()));
   }
-}
-
-function isFault(name: string): name is Fault {
-  return Object.hasOwn(faults, name);
 }

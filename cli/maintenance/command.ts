@@ -1,42 +1,52 @@
-import { commonOptions, parseCommandLine } from "../commandLine";
-import { Failure } from "../failure";
+import { Option, type Command } from "commander";
+
+import { stackCommand } from "../commandLine";
 import { StackHosts } from "../stackHosts";
 import { maintain } from "./maintain";
-import { readStack } from "../stack";
+import { readStack, type StackOptions } from "../stack";
 
-const usage = `usage: npm run maintenance -- [--stack NAME] [--config-file FILE] [--packages] [--reboot needed|always] [HOST...]
+interface Options extends StackOptions {
+  readonly packages?: true;
+  readonly reboot: "needed" | "always";
+}
 
-  goes through all hosts, or those that are named, one at a time: drains the node, reboots the host, waits until it is healthy
-  --packages       first installs the updates of the operating system; held packages, such as the kubelet, stay
-  --reboot needed  reboots hosts that need it, for example after a new kernel (default)
-  --reboot always  reboots every host
+/** `kubeadm-ha maintenance`. */
+export function createCommand(): Command {
+  return stackCommand("maintenance", {
+    summary: "update and reboot the hosts, one at a time",
+    description: `Goes through the hosts, one at a time: drains the node, reboots the host, and waits until it is healthy. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
 
-If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not
-rebooted again. When all are done, the next --reboot always reboots all of them.
-In the end, test pods prove that the cluster works.
-Hosts with \`maintenance: true\` in the stack file are left out.
-`;
+If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
+    examples: [
+      ["maintenance --stack prod --packages", "install updates, and reboot where they need it"],
+      ["maintenance --reboot always worker1 worker2", "reboot two hosts"],
+    ],
+  })
+    .argument("[hosts...]", "the names of the hosts (default: all)")
+    .option(
+      "--packages",
+      "first install the updates of the operating system; held packages, such as the kubelet, stay",
+    )
+    .addOption(
+      new Option("--reboot <when>", "reboot hosts that need it, as after a new kernel, or all")
+        .choices(["needed", "always"])
+        .default("needed"),
+    )
+    .action(run);
+}
 
-/** Runs `npm run maintenance` with these arguments. */
-export async function main(args: string[]): Promise<void> {
-  const { values, positionals: names } = parseCommandLine(
-    {
-      args,
-      allowPositionals: true,
-      options: { ...commonOptions, packages: { type: "boolean" }, reboot: { type: "string" } },
-    },
-    usage,
-  );
-  const { packages = false, reboot = "needed" } = values;
-  if (values.help) return void process.stdout.write(usage);
-  if (!["needed", "always"].includes(reboot)) throw new Failure(usage.trimEnd());
-  const stack = await readStack(values);
+async function run(names: string[], options: Options): Promise<void> {
+  const stack = await readStack(options);
   const hosts = new StackHosts(
     stack,
     "stopped; a host may be out of service. The next `npm run maintenance` returns it to service\n",
   );
-  const options = { names, packages, always: reboot === "always" };
-  await maintain(stack.settings.spec, options, hosts, (line) => {
+  const wanted = {
+    names,
+    packages: options.packages === true,
+    always: options.reboot === "always",
+  };
+  await maintain(stack.settings.spec, wanted, hosts, (line) => {
     process.stdout.write(`${line}\n`);
   });
 }

@@ -1,33 +1,47 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { commonOptions, parseCommandLine } from "../commandLine";
+import type { Command } from "commander";
+
+import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { monitoringFiles } from "./files";
-import { readStack } from "../stack";
+import { readStack, type StackOptions } from "../stack";
 
-const usage = `usage: npm run monitoring -- [--stack NAME] [--config-file FILE] --out FOLDER [--runbooks URL]
+interface Options extends StackOptions {
+  readonly out: string;
+  readonly runbooks: string;
+}
 
-  writes what your monitoring needs to know about the cluster:
-    scrape.yml      scrape configuration for Prometheus, with client.key, client.crt and ca.crt
-    rules.yml       alerts for Prometheus
-    dashboard.json  a dashboard for Grafana
-    values.yaml     values for the Helm chart kube-prometheus-stack, which needs none of the other files
-  --runbooks URL  address of your copy of docs/runbooks.md, for the links in the alerts
-`;
+/** `kubeadm-ha monitoring`. */
+export function createCommand(): Command {
+  return stackCommand("monitoring", {
+    summary: "write the files for Prometheus and Grafana",
+    description: `Writes what your monitoring needs to know about the cluster.
 
-/** Runs `npm run monitoring` with these arguments. */
-export async function main(args: string[]): Promise<void> {
-  const options = {
-    ...commonOptions,
-    out: { type: "string" },
-    runbooks: { type: "string", default: "docs/runbooks.md" },
-  } as const;
-  const { values } = parseCommandLine({ args, options }, usage);
-  if (values.help) return void process.stdout.write(usage);
-  const { out: folder } = values;
-  if (folder === undefined) throw new Failure(`--out is missing\n${usage.trimEnd()}`);
-  const stack = await readStack(values);
+  scrape.yml      scrape configuration for Prometheus, with client.key, client.crt and ca.crt
+  rules.yml       alerts for Prometheus
+  dashboard.json  a dashboard for Grafana
+  values.yaml     values for the Helm chart kube-prometheus-stack, which needs none of the other files`,
+    examples: [
+      ["monitoring --stack prod --out monitoring/prod", "write all files"],
+      [
+        "monitoring --out monitoring --runbooks https://wiki.example.com/runbooks",
+        "let the alerts link to your copy of the runbooks",
+      ],
+    ],
+  })
+    .requiredOption("--out <folder>", "where to write the files")
+    .option(
+      "--runbooks <url>",
+      "the address of your copy of the runbooks, for the links in the alerts",
+      "docs/runbooks.md",
+    )
+    .action(run);
+}
+
+async function run({ out: folder, runbooks, ...options }: Options): Promise<void> {
+  const stack = await readStack(options);
   const { spec } = stack.settings;
   if (spec.monitoring === undefined) {
     throw new Failure(
@@ -37,7 +51,7 @@ export async function main(args: string[]): Promise<void> {
   const access = await stack.monitoringAccess();
   if (access === undefined)
     throw new Failure("the last `pulumi up` ran without `monitoring`\n  fix: run `pulumi up`");
-  const files = monitoringFiles(spec, access, values.runbooks);
+  const files = monitoringFiles(spec, access, runbooks);
   mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
     const file = path.join(folder, name);

@@ -1,59 +1,62 @@
 import { styleText } from "node:util";
 
-import { commonOptions, parseCommandLine } from "../commandLine";
+import type { Command } from "commander";
+
+import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { StackHosts } from "../stackHosts";
-import { readStack } from "../stack";
+import { readStack, type StackOptions } from "../stack";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
 import { waitForHealth } from "./waitForHealth";
 
-const usage = `usage: npm run status -- [--stack NAME] [--config-file FILE] [--json | --metrics] [--probe] [--wait TIME]
-
-  shows the state of the cluster, and what is wrong; it changes nothing
-  --json        prints it as JSON
-  --metrics     prints its problems as metrics for Prometheus
-  --probe       also proves that it works, with test pods on all nodes, which it deletes again
-  --wait TIME   waits until the cluster is healthy, for example 90s or 10m
-
-exit status: 0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the command has failed
-`;
+interface Options extends StackOptions {
+  readonly json?: true;
+  readonly metrics?: true;
+  readonly probe?: true;
+  readonly wait?: string;
+}
 
 const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
 /** The exit status after an error. */
 export const failed: number = exitStatus.failed;
 
-/** Runs `npm run status` with these arguments. */
-export async function main(args: string[]): Promise<void> {
-  const { values } = parseCommandLine(
-    {
-      args,
-      options: {
-        ...commonOptions,
-        json: { type: "boolean" },
-        metrics: { type: "boolean" },
-        probe: { type: "boolean" },
-        wait: { type: "string" },
-      },
-    },
-    usage,
-  );
-  if (values.help) {
-    process.stdout.write(usage);
-    return;
-  }
-  if (values.json && values.metrics) throw new Failure("use either --json or --metrics");
-  const wait = values.wait === undefined ? 0 : milliseconds(values.wait);
-  const stack = await readStack(values);
+/** `kubeadm-ha status`. */
+export function createCommand(): Command {
+  return stackCommand("status", {
+    summary: "show the state of the cluster, and what is wrong",
+    description: "Shows the state of the cluster, and what is wrong. It changes nothing.",
+    examples: [
+      ["status --stack prod", "look at a cluster"],
+      ["status --wait 10m --probe", "wait until it is healthy, and prove that it works"],
+      ["status --json", "for scripts"],
+    ],
+    exitStatus:
+      "0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the command has failed",
+  })
+    .option("--json", "print it as JSON")
+    .option("--metrics", "print its problems as metrics for Prometheus")
+    .option(
+      "--probe",
+      "also prove that it works, with test pods on all nodes, which are deleted again",
+    )
+    .option("--wait <time>", "wait until the cluster is healthy, for example 90s or 10m")
+    .action(run);
+}
+
+async function run(options: Options): Promise<void> {
+  if (options.json && options.metrics) throw new Failure("use either --json or --metrics");
+  const wait = options.wait === undefined ? 0 : milliseconds(options.wait);
+  const stack = await readStack(options);
   const hosts = new StackHosts(stack);
   const status = await waitForHealth(stack, hosts, Date.now() + wait, {
     lastRun: true,
-    probe: values.probe === true,
+    probe: options.probe === true,
   });
-  const text = values.json
+  const text = options.json
     ? `${JSON.stringify(status, undefined, 2)}\n`
-    : values.metrics
+    : options.metrics
       ? metricsOf(status)
       : picture(status, new Date(), (color, words) => styleText(color, words));
   // At once: a request to the internet may still be looking for its server.

@@ -1,0 +1,60 @@
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
+import type { Command } from "commander";
+
+import { documentedCommand } from "./commandLine";
+import { packageFolder } from "./packageFolder";
+
+/** All commands, in the order of the help. Each is a folder with a command.ts. */
+export const commandNames: readonly string[] = [
+  "status",
+  "backup",
+  "maintenance",
+  "drill",
+  "monitoring",
+];
+
+/** What the command.ts in each command's folder exports. */
+interface CommandModule {
+  createCommand(): Command;
+  /** The exit status after an error. Default: 1. */
+  readonly failed?: number;
+}
+
+/** Loads one of {@link commandNames}. */
+export function loadCommand(name: string): CommandModule {
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Loading the other commands would slow down every start.
+  return require(`./${name}/command`) as CommandModule;
+}
+
+/** `kubeadm-ha` with these commands. Where commander would end the process, it throws a CommanderError. */
+export function createProgram(names: readonly string[] = commandNames): Command {
+  const manifest = readFileSync(path.join(packageFolder, "package.json"), "utf8");
+  const program = documentedCommand("kubeadm-ha", {
+    summary:
+      "Sets up and operates highly available Kubernetes clusters. Run it in the folder of the Pulumi project; `pulumi up` creates and changes the cluster.",
+    examples: [
+      ["status --stack prod", "show the state of a cluster"],
+      ["backup --help", "explain a command"],
+    ],
+  })
+    .version((JSON.parse(manifest) as { version: string }).version)
+    // What follows a command's name belongs to that command, even `--version`.
+    .enablePositionalOptions();
+  for (const name of names) program.addCommand(loadCommand(name).createCommand());
+  for (const command of commandsIn(program)) {
+    command.exitOverride().showHelpAfterError(`  fix: see \`${pathOf(command)} --help\``);
+  }
+  return program;
+}
+
+/** A command, and all commands below it. */
+export function commandsIn(command: Command): readonly Command[] {
+  return [command, ...command.commands.flatMap(commandsIn)];
+}
+
+/** The words that call a command, such as `kubeadm-ha status`. */
+export function pathOf(command: Command): string {
+  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+}
