@@ -1,3 +1,4 @@
+import { argumentInterfaces } from "./interfaces";
 import { stackFileJsonSchema } from "./jsonSchema";
 import { configurationMarkdown } from "./markdown";
 
@@ -6,5 +7,6 @@ export function documents(): ReadonlyMap<string, string> {
   return new Map([
     ["docs/configuration.md", configurationMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
+    ["library/args.ts", argumentInterfaces()],
   ]);
 }

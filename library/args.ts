@@ -1,0 +1,652 @@
+// Written by `npm run docs:update` from config/schema/.
+import type { Input } from "@pulumi/pulumi";
+
+/** The arguments of a cluster: the keys of a stack file, and its secrets. */
+export interface HighlyAvailableClusterArgs {
+  /** Name of the cluster. Default: the name of the Pulumi stack. It cannot change in a running cluster. */
+  readonly name?: string;
+  /**
+   * Protect the cluster from accidental deletion. `pulumi destroy` then fails until you set this to `false` and run
+   * `pulumi up`. Default: `false`.
+   */
+  readonly protect?: boolean;
+  /** Kubernetes and the configuration of its components. */
+  readonly kubernetes: KubernetesArgs;
+  /** The container runtime of the nodes. */
+  readonly containerd?: ContainerdArgs;
+  /**
+   * DNS name or address of the Kubernetes API. Default: the virtual IP, or the address of the only load balancer. It
+   * cannot change in a running cluster.
+   */
+  readonly endpoint?: Input<string>;
+  /** How Pulumi logs in to the hosts. */
+  readonly ssh: SshArgs;
+  /** The load balancer in front of the API servers. */
+  readonly loadBalancer: HaproxyLoadBalancerArgs | NginxLoadBalancerArgs | ExistingLoadBalancerArgs;
+  /** Where etcd runs: on the control planes or on dedicated hosts. Default: `{"topology":"stacked"}`. */
+  readonly etcd?: StackedEtcdArgs | ExternalEtcdArgs;
+  /** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */
+  readonly backup?: BackupArgs;
+  /**
+   * Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section
+   * afterwards.
+   */
+  readonly restore?: RestoreArgs;
+  /**
+   * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
+   * else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+   */
+  readonly monitoring?: MonitoringArgs;
+  /**
+   * The control planes: 1, 3, 5 or 7 with stacked etcd, 1 to 7 with external etcd. `kubeadm init` runs on the first
+   * one.
+   */
+  readonly controlPlanes: readonly ControlPlaneArgs[];
+  /** The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned. */
+  readonly workers?: readonly WorkerArgs[];
+  /** The cluster's networks. */
+  readonly network?: NetworkArgs;
+  /** Where packages, images and release archives come from, if not from upstream. */
+  readonly mirror?: MirrorArgs;
+  /**
+   * Write a kubeconfig with administrator rights to `~/.kube/config` of the login user on every control plane. An
+   * existing file that contains other clusters is not changed. Default: `true`.
+   */
+  readonly loginUserKubeconfig?: boolean;
+  /** The text of the SSH private key, without a passphrase. Alternatives: `ssh.privateKeyFile` or `ssh.agent`. */
+  readonly sshPrivateKey?: Input<string>;
+  /** The password and the keys of the backup repository, as lines `NAME=value`: see docs/disaster-recovery.md. */
+  readonly backupCredentials?: Input<string>;
+  /**
+   * Secret files on the control planes, such as an EncryptionConfiguration: text by file name. See `kubernetes.files`.
+   */
+  readonly secretFiles?: Input<Readonly<Record<string, Input<string>>>>;
+}
+
+/** Kubernetes and the configuration of its components. */
+export interface KubernetesArgs {
+  /** The exact Kubernetes version, from 1.30 to 1.37. A new value upgrades the cluster, one minor version at a time. */
+  readonly version: string;
+  /**
+   * Merged into kubeadm's ClusterConfiguration: arguments and volumes of the API servers, the controller managers, the
+   * schedulers and a stacked etcd, and further names of the API (`apiServer.certSANs`). `extraArgs` can be a map or a
+   * list with every version. What the stack file has elsewhere, such as `networking`, may be repeated with the same
+   * value. A change restarts what it affects, one control plane after the other.
+   */
+  readonly cluster?: Readonly<Record<string, unknown>>;
+  /**
+   * Files that the settings in `kubernetes.cluster` need, such as an audit policy: text by file name. They are in
+   * `/etc/kubernetes/files/` on all control planes, and the API servers, controller managers and schedulers whose
+   * arguments name that folder can read them there. A change restarts these, one control plane after the other. Secret
+   * files are in the secret `secretFiles`.
+   */
+  readonly files?: Readonly<Record<string, string>>;
+  /**
+   * Merged into the KubeletConfiguration of all nodes. A change restarts the kubelets, those of workers
+   * `rollout.workersAtOnce` at a time; containers keep running.
+   */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
+  /**
+   * Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets,
+   * those of workers `rollout.workersAtOnce` at a time; containers keep running.
+   */
+  readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
+  /** Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes. */
+  readonly kubeProxy?: Readonly<Record<string, unknown>>;
+  /**
+   * Keys, arguments and feature gates of the settings above that kubeadm-ha does not know, and your release of
+   * Kubernetes does, with the path that the preview names. They are passed on as they are; kubeadm checks the keys on a
+   * control plane before the cluster changes. Other unknown ones, and values of a wrong type, are refused in the
+   * preview. The value of an argument is checked by its component, on the first node.
+   */
+  readonly allowUnknownKeys?: readonly string[];
+  /**
+   * kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and
+   * `PodDisruptionBudgets`.
+   */
+  readonly ignorePreflightErrors?: readonly string[];
+  /** The certificates of the control planes. */
+  readonly certificates?: KubernetesCertificatesArgs;
+  /** How changes are applied to nodes that run pods. */
+  readonly rollout?: KubernetesRolloutArgs;
+}
+
+/** The certificates of the control planes. */
+export interface KubernetesCertificatesArgs {
+  /** How long the certificates that kubeadm issues are valid, in hours. Default: `8760`. */
+  readonly validityHours?: number;
+  /**
+   * How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Without a
+   * run, the control planes renew them 30 days before. Default: `2880`.
+   */
+  readonly earlyRenewalHours?: number;
+}
+
+/** How changes are applied to nodes that run pods. */
+export interface KubernetesRolloutArgs {
+  /**
+   * How many workers are updated at the same time. For a new minor version of Kubernetes, each of them is drained.
+   * Default: `1`.
+   */
+  readonly workersAtOnce?: number;
+  /**
+   * How long draining a node may take before it is removed or upgraded, in seconds. It must be longer than the
+   * `terminationGracePeriodSeconds` of your pods. Default: `300`.
+   */
+  readonly drainSeconds?: number;
+}
+
+/** The container runtime of the nodes. */
+export interface ContainerdArgs {
+  /**
+   * The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com.
+   * Default: `"containerd"`.
+   */
+  readonly package?: "containerd" | "containerd.io";
+  /** Merged into the CRI plugin's section of containerd's configuration. */
+  readonly settings?: Readonly<Record<string, unknown>>;
+  /**
+   * Keys of `settings` that kubeadm-ha does not know, and your containerd does. Nothing checks them: containerd ignores
+   * a key that it does not have. Other keys that none of containerd 1.6, 1.7 and 2.2 has are refused in the preview.
+   */
+  readonly allowUnknownKeys?: readonly string[];
+}
+
+/** How Pulumi logs in to the hosts. */
+export interface SshArgs {
+  /** Login user: root, or a user with passwordless sudo. */
+  readonly user: string;
+  /** Port of the hosts' SSH servers. Default: `22`. */
+  readonly port?: number;
+  /** File with the SSH private key, without a passphrase. Alternatives: the secret `sshPrivateKey`, or `agent`. */
+  readonly privateKeyFile?: string;
+  /** Use the keys of the SSH agent at `$SSH_AUTH_SOCK` instead of a private key. Default: `false`. */
+  readonly agent?: boolean;
+  /**
+   * The known_hosts file with the hosts' ed25519 keys. It may be hashed. If it has several keys for a host, the last
+   * one counts. Default: `"~/.ssh/known_hosts"`.
+   */
+  readonly knownHosts?: string;
+  /**
+   * With `false`, any host key is accepted. Whoever answers at a host's address then gets the cluster's keys. Default:
+   * `true`.
+   */
+  readonly checkHostKeys?: boolean;
+  /**
+   * Take the host key of a machine without a `hostKey` from the first connection to it, instead of from `knownHosts`.
+   * The state pins that key until the host's address, SSH port, `machineId` or `generation` changes. Whoever answers at
+   * that first connection gets the cluster's keys. Default: `false`.
+   */
+  readonly trustOnFirstUse?: boolean;
+  /**
+   * Upload the scripts by SFTP to hosts that offer it. Set `false` if a gateway blocks SFTP: the scripts then go with a
+   * command, and Pulumi's state is several times as large. Default: `true`.
+   */
+  readonly sftp?: boolean;
+  /** A jump host for the connections to all hosts. It uses the same SSH key. */
+  readonly bastion?: SshBastionArgs;
+}
+
+/** A jump host for the connections to all hosts. It uses the same SSH key. */
+export interface SshBastionArgs {
+  /** DNS name or address of the jump host. */
+  readonly host: Input<string>;
+  /** Port of the jump host's SSH server. Default: `22`. */
+  readonly port?: number;
+  /** Login user on the jump host. Default: `ssh.user`. */
+  readonly user?: string;
+  /** The jump host's public ed25519 key. Default: the key in `ssh.knownHosts`. */
+  readonly hostKey?: Input<string>;
+}
+
+/** `loadBalancer` with `kind: haproxy`. */
+export interface HaproxyLoadBalancerArgs {
+  /**
+   * `haproxy` or `nginx`: installed on your hosts. `existing`: a load balancer that you already have; nothing is
+   * installed.
+   */
+  readonly kind: "haproxy";
+  /** Dedicated load balancer hosts. Leave it out with `onControlPlanes`. */
+  readonly hosts?: readonly HostArgs[];
+  /**
+   * Run the load balancer on every control plane. `port` must then differ from 6443, which the API servers use. It
+   * cannot change in a running cluster. Default: `false`.
+   */
+  readonly onControlPlanes?: boolean;
+  /** Port of the Kubernetes API on the load balancers. It cannot change in a running cluster. Default: `6443`. */
+  readonly port?: number;
+  /**
+   * A free IPv4 address that keepalived assigns to one of the load balancers. It also works with a single load
+   * balancer, so that you can add others later.
+   */
+  readonly virtualIp?: Input<string>;
+  /** Settings of VRRP, the protocol that moves the virtual IP. */
+  readonly vrrp?: LoadBalancerVrrpArgs;
+  /** Health checks of the API servers (`/readyz` over TLS). */
+  readonly check?: LoadBalancerCheckArgs;
+  /** Where HAProxy serves `/metrics` for Prometheus, over plain HTTP. */
+  readonly metrics?: LoadBalancerMetricsArgs;
+}
+
+/** A host that is not a Kubernetes node. */
+export interface HostArgs {
+  /** The host's name. For a control plane or a worker, also the name of its Node. */
+  readonly name: string;
+  /** The IPv4 address that the other hosts use. For a control plane or a worker, also the Node's internal IP. */
+  readonly address: Input<string>;
+  /**
+   * Where the host is, such as a data center or a rack. `pulumi preview` warns if the failure of one zone would stop
+   * the Kubernetes API. For a control plane or a worker, also the value of the Node's label
+   * `topology.kubernetes.io/zone`.
+   */
+  readonly zone?: string;
+  /** How to log in to this host, where that differs from the stack's `ssh`. */
+  readonly ssh?: HostSshArgs;
+  /**
+   * Whatever names the machine at its provider, such as a server's id. When it changes, all steps run again, so a new
+   * machine is noticed even if it has the old address and host key.
+   */
+  readonly machineId?: Input<string>;
+  /**
+   * Increase this number if the machine was reinstalled and still has the same SSH host key or machine-id. All steps
+   * then run again. Default: `1`.
+   */
+  readonly generation?: number;
+  /**
+   * Set this if the machine is permanently lost. The next `pulumi up` removes it from the cluster without contacting
+   * it. Then delete the entry. Default: `false`.
+   */
+  readonly gone?: boolean;
+  /**
+   * Set this while the machine is down or must not be changed. It stays a member of the cluster, but `pulumi up` does
+   * not contact it. The first `pulumi up` after you remove this setting applies all changes that it missed. Default:
+   * `false`.
+   */
+  readonly maintenance?: boolean;
+}
+
+/** How to log in to this host, where that differs from the stack's `ssh`. */
+export interface HostSshArgs {
+  /** Address or DNS name to connect to. Default: the host's `address`. */
+  readonly host?: Input<string>;
+  /** Port to connect to. Default: `port` in the stack's section `ssh`. */
+  readonly port?: number;
+  /** Login user. Default: `user` in the stack's section `ssh`. */
+  readonly user?: string;
+  /** The host's public ed25519 key. Default: the key in `ssh.knownHosts`. */
+  readonly hostKey?: Input<string>;
+}
+
+/** Settings of VRRP, the protocol that moves the virtual IP. */
+export interface LoadBalancerVrrpArgs {
+  /** The VRRP virtual router ID. It must be unique among the virtual IPs in the same network. Default: `51`. */
+  readonly routerId?: number;
+  /**
+   * Time between VRRP advertisements, in milliseconds. After three missed advertisements another load balancer takes
+   * over the virtual IP. Default: `250`.
+   */
+  readonly advertIntervalMs?: number;
+}
+
+/** Health checks of the API servers (`/readyz` over TLS). */
+export interface LoadBalancerCheckArgs {
+  /** Time between health checks, in milliseconds. Default: `1000`. */
+  readonly intervalMs?: number;
+  /** Number of failed checks after which a server is considered down. Default: `3`. */
+  readonly fall?: number;
+  /** Number of successful checks after which a server is considered up again. Default: `2`. */
+  readonly rise?: number;
+}
+
+/** Where HAProxy serves `/metrics` for Prometheus, over plain HTTP. */
+export interface LoadBalancerMetricsArgs {
+  /** Address to listen on; `0.0.0.0` for all. Access needs no password. Default: `"127.0.0.1"`. */
+  readonly address?: string;
+  /** Port to listen on. It must differ from `loadBalancer.port`. Default: `8405`. */
+  readonly port?: number;
+}
+
+/** `loadBalancer` with `kind: nginx`. */
+export interface NginxLoadBalancerArgs {
+  /**
+   * `haproxy` or `nginx`: installed on your hosts. `existing`: a load balancer that you already have; nothing is
+   * installed.
+   */
+  readonly kind: "nginx";
+  /** Dedicated load balancer hosts. Leave it out with `onControlPlanes`. */
+  readonly hosts?: readonly HostArgs[];
+  /**
+   * Run the load balancer on every control plane. `port` must then differ from 6443, which the API servers use. It
+   * cannot change in a running cluster. Default: `false`.
+   */
+  readonly onControlPlanes?: boolean;
+  /** Port of the Kubernetes API on the load balancers. It cannot change in a running cluster. Default: `6443`. */
+  readonly port?: number;
+  /**
+   * A free IPv4 address that keepalived assigns to one of the load balancers. It also works with a single load
+   * balancer, so that you can add others later.
+   */
+  readonly virtualIp?: Input<string>;
+  /** Settings of VRRP, the protocol that moves the virtual IP. */
+  readonly vrrp?: LoadBalancerVrrpArgs;
+}
+
+/** `loadBalancer` with `kind: existing`. */
+export interface ExistingLoadBalancerArgs {
+  /**
+   * `haproxy` or `nginx`: installed on your hosts. `existing`: a load balancer that you already have; nothing is
+   * installed.
+   */
+  readonly kind: "existing";
+  /** DNS name or address of your load balancer. It cannot change in a running cluster. */
+  readonly endpoint: Input<string>;
+  /** Port of the Kubernetes API on your load balancer. It cannot change in a running cluster. Default: `6443`. */
+  readonly port?: number;
+}
+
+/** `etcd` with `topology: stacked`. */
+export interface StackedEtcdArgs {
+  /**
+   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. It cannot change in a running
+   * cluster.
+   */
+  readonly topology: "stacked";
+}
+
+/** `etcd` with `topology: external`. */
+export interface ExternalEtcdArgs {
+  /**
+   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. It cannot change in a running
+   * cluster.
+   */
+  readonly topology: "external";
+  /** Dedicated etcd hosts: 3, 5 or 7. */
+  readonly hosts: readonly HostArgs[];
+  /** Allow a single etcd host. If that host is lost, all data of the cluster is lost with it. Default: `false`. */
+  readonly allowSingle?: boolean;
+  /**
+   * The exact etcd version. Default: the newest one known to work with the Kubernetes version. kubeadm refuses versions
+   * that are too old: kubeadm 1.37 requires 3.5.24 or later.
+   */
+  readonly version?: string;
+  /**
+   * The file SHA256SUMS that etcd publishes with this version. Without this setting, `pulumi preview` prints the
+   * command that downloads it.
+   */
+  readonly checksumsFile: string;
+  /**
+   * Database size in MiB at which etcd refuses writes (`quota-backend-bytes`). etcd recommends at most 8 GiB. Default:
+   * `8192`.
+   */
+  readonly quotaMib?: number;
+  /**
+   * Time between the leader's heartbeats, in milliseconds: about the round-trip time between members. Default: `100`.
+   */
+  readonly heartbeatIntervalMs?: number;
+  /**
+   * Time without a heartbeat after which the members elect a new leader, in milliseconds: at least five heartbeats.
+   * Default: `1000`.
+   */
+  readonly electionTimeoutMs?: number;
+  /** Directives merged over the section [Service] of etcd's systemd unit. */
+  readonly service?: Readonly<Record<string, string>>;
+  /** Certificates of the members and of etcd's clients. The CA itself is valid for ten years. */
+  readonly certificates?: EtcdCertificatesArgs;
+}
+
+/** Certificates of the members and of etcd's clients. The CA itself is valid for ten years. */
+export interface EtcdCertificatesArgs {
+  /** How long etcd's certificates are valid, in hours. Default: `26280`. */
+  readonly validityHours?: number;
+  /**
+   * How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`. Default:
+   * `8760`.
+   */
+  readonly earlyRenewalHours?: number;
+}
+
+/** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */
+export interface BackupArgs {
+  /**
+   * Create snapshots of etcd on every etcd member: at regular times, and before a member is removed. Default: `true`.
+   */
+  readonly enabled?: boolean;
+  /** Hours between two snapshots on the same member. The members take turns. Default: `6`. */
+  readonly intervalHours?: 1 | 2 | 3 | 4 | 6 | 8 | 12 | 24;
+  /** How many snapshots each member keeps on its disk. Default: `12`. */
+  readonly keep?: number;
+  /**
+   * The most space that these snapshots take on each member, in MiB. Older ones are deleted first. The newest one is
+   * always kept. Default: `8192`.
+   */
+  readonly maxMib?: number;
+  /**
+   * A restic repository that gets an encrypted copy of every snapshot: an S3-compatible store, an SFTP server, or a
+   * folder on a file system that every etcd member has mounted, such as NFS. Its password and keys are in the secret
+   * `backupCredentials`.
+   */
+  readonly repository?: string;
+  /** How many days the repository keeps snapshots. Default: `30`. */
+  readonly keepDays?: number;
+}
+
+/**
+ * Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section
+ * afterwards.
+ */
+export interface RestoreArgs {
+  /**
+   * What to restore. `latest`: the newest snapshot on `host` and in the repository. `member`: the data of the etcd
+   * member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path of a snapshot on `host`.
+   * Default: `"latest"`.
+   */
+  readonly from?: string;
+  /**
+   * The etcd member that is restored first; the others join it. Default: the first one in the stack file that is not in
+   * maintenance.
+   */
+  readonly host?: string;
+  /** A text of your choice. Each text restores once: to restore again, write another one. */
+  readonly reason: string;
+  /** Restore although etcd works. All changes since the snapshot are undone. Default: `false`. */
+  readonly evenIfHealthy?: boolean;
+}
+
+/**
+ * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
+ * else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+ */
+export interface MonitoringArgs {
+  /**
+   * Addresses or networks that may read the metrics: those of your Prometheus servers. For a Prometheus in the cluster,
+   * the network of its nodes.
+   */
+  readonly scrapers: readonly Input<string>[];
+}
+
+/** A control plane. */
+export interface ControlPlaneArgs {
+  /** The host's name. For a control plane or a worker, also the name of its Node. */
+  readonly name: string;
+  /** The IPv4 address that the other hosts use. For a control plane or a worker, also the Node's internal IP. */
+  readonly address: Input<string>;
+  /**
+   * Where the host is, such as a data center or a rack. `pulumi preview` warns if the failure of one zone would stop
+   * the Kubernetes API. For a control plane or a worker, also the value of the Node's label
+   * `topology.kubernetes.io/zone`.
+   */
+  readonly zone?: string;
+  /** How to log in to this host, where that differs from the stack's `ssh`. */
+  readonly ssh?: HostSshArgs;
+  /**
+   * Whatever names the machine at its provider, such as a server's id. When it changes, all steps run again, so a new
+   * machine is noticed even if it has the old address and host key.
+   */
+  readonly machineId?: Input<string>;
+  /**
+   * Increase this number if the machine was reinstalled and still has the same SSH host key or machine-id. All steps
+   * then run again. Default: `1`.
+   */
+  readonly generation?: number;
+  /**
+   * Set this if the machine is permanently lost. The next `pulumi up` removes it from the cluster without contacting
+   * it. Then delete the entry. Default: `false`.
+   */
+  readonly gone?: boolean;
+  /**
+   * Set this while the machine is down or must not be changed. It stays a member of the cluster, but `pulumi up` does
+   * not contact it. The first `pulumi up` after you remove this setting applies all changes that it missed. Default:
+   * `false`.
+   */
+  readonly maintenance?: boolean;
+  /** Labels of the Node. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Taints of the Node, in addition to kubeadm's. */
+  readonly taints?: readonly TaintArgs[];
+  /**
+   * Only for control planes: run your pods on this one too. This removes the taint
+   * `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers. Default:
+   * `false`.
+   */
+  readonly schedulable?: boolean;
+}
+
+/** A taint of a Node. */
+export interface TaintArgs {
+  /** The taint's key. */
+  readonly key: string;
+  /** The taint's value. Default: `""`. */
+  readonly value?: string;
+  /** What happens to pods that do not tolerate the taint. */
+  readonly effect: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
+}
+
+/** A worker. */
+export interface WorkerArgs {
+  /** The host's name. For a control plane or a worker, also the name of its Node. */
+  readonly name: string;
+  /** The IPv4 address that the other hosts use. For a control plane or a worker, also the Node's internal IP. */
+  readonly address: Input<string>;
+  /**
+   * Where the host is, such as a data center or a rack. `pulumi preview` warns if the failure of one zone would stop
+   * the Kubernetes API. For a control plane or a worker, also the value of the Node's label
+   * `topology.kubernetes.io/zone`.
+   */
+  readonly zone?: string;
+  /** How to log in to this host, where that differs from the stack's `ssh`. */
+  readonly ssh?: HostSshArgs;
+  /**
+   * Whatever names the machine at its provider, such as a server's id. When it changes, all steps run again, so a new
+   * machine is noticed even if it has the old address and host key.
+   */
+  readonly machineId?: Input<string>;
+  /**
+   * Increase this number if the machine was reinstalled and still has the same SSH host key or machine-id. All steps
+   * then run again. Default: `1`.
+   */
+  readonly generation?: number;
+  /**
+   * Set this if the machine is permanently lost. The next `pulumi up` removes it from the cluster without contacting
+   * it. Then delete the entry. Default: `false`.
+   */
+  readonly gone?: boolean;
+  /**
+   * Set this while the machine is down or must not be changed. It stays a member of the cluster, but `pulumi up` does
+   * not contact it. The first `pulumi up` after you remove this setting applies all changes that it missed. Default:
+   * `false`.
+   */
+  readonly maintenance?: boolean;
+  /** Labels of the Node. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Taints of the Node, in addition to kubeadm's. */
+  readonly taints?: readonly TaintArgs[];
+}
+
+/** The cluster's networks. */
+export interface NetworkArgs {
+  /**
+   * Network of the pods, /8 to /24. Each node gets a /24 of it. It must not contain the address of a host or of the
+   * API's endpoint. It cannot change in a running cluster. Default: `"10.244.0.0/16"`.
+   */
+  readonly podSubnet?: string;
+  /**
+   * Network of the Services, /12 to /28. It must not overlap with `podSubnet`, nor contain the address of a host or of
+   * the API's endpoint. It cannot change in a running cluster. Default: `"10.96.0.0/12"`.
+   */
+  readonly serviceSubnet?: string;
+  /** DNS domain of the Services. It cannot change in a running cluster. Default: `"cluster.local"`. */
+  readonly dnsDomain?: string;
+  /** The pod network. Default: `{"plugin":"flannel"}`. */
+  readonly cni?: FlannelCniArgs | ManifestCniArgs | NoneCniArgs;
+  /**
+   * Write the names of the API's endpoint and of all nodes to `/etc/hosts` on every host. With an existing load
+   * balancer, the endpoint's name must be in DNS. Default: `false`.
+   */
+  readonly hostsEntries?: boolean;
+}
+
+/** `network.cni` with `plugin: flannel`. */
+export interface FlannelCniArgs {
+  /**
+   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
+   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   */
+  readonly plugin: "flannel";
+  /** `host-gw` is faster, but all nodes must be in the same layer 2 network. Default: `"vxlan"`. */
+  readonly backend?: "vxlan" | "host-gw";
+  /**
+   * The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say.
+   * Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `npm run maintenance -- --reboot always`.
+   */
+  readonly mtu?: number;
+  /**
+   * flannel's image. It must contain the programs `cp` and `test`. Default: `"ghcr.io/flannel-io/flannel:v0.28.10"`.
+   */
+  readonly image?: string;
+  /**
+   * The image that installs flannel's CNI plugin. Default: `"ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3"`.
+   */
+  readonly cniPluginImage?: string;
+}
+
+/** `network.cni` with `plugin: manifest`. */
+export interface ManifestCniArgs {
+  /**
+   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
+   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   */
+  readonly plugin: "manifest";
+  /** File with the manifest of your pod network. */
+  readonly file: string;
+}
+
+/** `network.cni` with `plugin: none`. */
+export interface NoneCniArgs {
+  /**
+   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
+   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   */
+  readonly plugin: "none";
+}
+
+/** Where packages, images and release archives come from, if not from upstream. */
+export interface MirrorArgs {
+  /** An apt repository with all packages: those of Kubernetes and those of the distribution. */
+  readonly apt?: MirrorAptArgs;
+  /** Registry that serves all images under their original paths. */
+  readonly images?: string;
+  /** Web server with release archives: `<files>/etcd/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz`. */
+  readonly files?: string;
+}
+
+/** An apt repository with all packages: those of Kubernetes and those of the distribution. */
+export interface MirrorAptArgs {
+  /** The repository's URL. */
+  readonly url: string;
+  /** The suite. If it ends with a slash, the repository is a flat one. Default: `"./"`. */
+  readonly suite?: string;
+  /** The suite's components, at least one. A flat repository has none. */
+  readonly components?: readonly string[];
+  /** File with the repository's public key, ASCII-armored. */
+  readonly keyFile: string;
+}
