@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -7,12 +6,13 @@ import { installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
 import type { Step, StepParameters } from "../components/steps/steps";
-import { assignments, shellQuote } from "../components/steps/assignments";
+import { assignments } from "../components/steps/assignments";
 import { knownHostsName } from "../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
 import { keyForOpenSsh } from "../config/sources/sshPrivateKey";
 import type { SshLogin } from "../config/facts/logins";
 import { Failure, Unreachable } from "./failure";
+import { runSsh, sshArguments } from "./sshClient";
 import type { Stack } from "./stack";
 
 /** Groups of hosts that can be asked at the same time: a jump host accepts about ten logins at once. */
@@ -65,7 +65,8 @@ export class StackHosts {
     const login = loginOf(this.stack.settings, host);
     const args = [...this.arguments(login), installedStep(step, login.user)];
     const input = assignments(parameters as unknown as Record<string, string>);
-    const { code, stdout, stderr } = await ssh(args, input, timeLimit);
+    const { code, stdout: printed, stderr } = await runSsh(args, input, timeLimit);
+    const stdout = ownOutput(printed);
     if (code === 0) return stdout;
     const message = stderr.trim() || `${step} ended with ${code}`;
     if (code === 255) throw new Unreachable(`${host}: cannot connect by SSH: ${message}`);
@@ -92,50 +93,7 @@ export class StackHosts {
 
   private arguments(login: SshLogin): string[] {
     const { bastion } = this.stack.settings;
-    const jump = bastion && ["ssh", ...this.options(bastion), "-W", "[%h]:%p", bastion.host];
-    return [
-      ...this.options(login),
-      ...(jump === undefined ? [] : ["-o", `ProxyCommand=${jump.map(shellQuote).join(" ")}`]),
-      login.host,
-    ];
+    const knownHosts = path.join(this.folder, "known_hosts");
+    return sshArguments({ knownHosts, key: this.key, bastion }, login);
   }
-
-  private options({ user, port, hostKey }: SshLogin): string[] {
-    return [
-      ...["-F", "none", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "LogLevel=ERROR"],
-      // Steps are silent for minutes, and a host may go down without closing its connections.
-      ...["-o", "ServerAliveInterval=15"],
-      ...["-o", `UserKnownHostsFile="${path.join(this.folder, "known_hosts")}"`],
-      ...["-o", "GlobalKnownHostsFile=none"],
-      ...["-o", `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`],
-      ...(this.key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", this.key]),
-      ...["-p", String(port), "-l", user],
-    ];
-  }
-}
-
-function ssh(
-  args: readonly string[],
-  input: string,
-  timeLimit?: AbortSignal,
-): Promise<{ code: number; stdout: string; stderr: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn("ssh", args);
-    const printed = { stdout: "", stderr: "" };
-    const begin = performance.now();
-    timeLimit?.addEventListener("abort", () => {
-      child.kill();
-      const seconds = Math.round((performance.now() - begin) / 1000);
-      // "close" may come later: ssh's connection to a jump host keeps the outputs open.
-      resolve({ code: 255, stdout: "", stderr: `no answer within ${seconds} s` });
-    });
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (printed.stderr += text));
-    // A host that refuses the login does not read its input.
-    child.stdin.on("error", () => undefined).end(input);
-    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
-    child.on("close", (code) =>
-      resolve({ code: code ?? 128, stdout: ownOutput(printed.stdout), stderr: printed.stderr }),
-    );
-  });
 }

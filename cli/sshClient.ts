@@ -1,0 +1,75 @@
+import { spawn } from "node:child_process";
+
+import { shellQuote } from "../components/steps/assignments";
+import type { SshLogin } from "../config/facts/logins";
+import { Failure } from "./failure";
+
+/** What `ssh` needs besides a login. It does not read the user's configuration, because Pulumi does not either. */
+export interface SshAccess {
+  /** The file with the keys of the hosts. */
+  readonly knownHosts: string;
+  /** The file with the private key; `undefined` with an SSH agent. */
+  readonly key: string | undefined;
+  readonly bastion: SshLogin | undefined;
+}
+
+/** How a run of `ssh` has ended. 255 is its own status for a failed connection. */
+export interface SshResult {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** The arguments of `ssh` for a login, up to the command. */
+export function sshArguments(access: SshAccess, login: SshLogin): string[] {
+  const { bastion } = access;
+  const jump = bastion && ["ssh", ...options(access, bastion), "-W", "[%h]:%p", bastion.host];
+  return [
+    ...options(access, login),
+    ...(jump === undefined ? [] : ["-o", `ProxyCommand=${jump.map(shellQuote).join(" ")}`]),
+    login.host,
+  ];
+}
+
+function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLogin): string[] {
+  return [
+    ...["-F", "none", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "LogLevel=ERROR"],
+    // Steps are silent for minutes, and a host may go down without closing its connections.
+    ...["-o", "ServerAliveInterval=15"],
+    ...["-o", `UserKnownHostsFile="${knownHosts}"`],
+    ...["-o", "GlobalKnownHostsFile=none"],
+    ...["-o", `StrictHostKeyChecking=${hostKey === undefined ? "no" : "yes"}`],
+    ...(key === undefined ? [] : ["-o", "IdentitiesOnly=yes", "-i", key]),
+    ...["-p", String(port), "-l", user],
+  ];
+}
+
+/**
+ * Runs `ssh` with a standard input.
+ *
+ * @param timeLimit ends it, with the status 255.
+ * @throws Failure if it cannot be started.
+ */
+export function runSsh(
+  args: readonly string[],
+  input: string,
+  timeLimit?: AbortSignal,
+): Promise<SshResult> {
+  return new Promise((resolve, reject) => {
+    const child = spawn("ssh", args);
+    const printed = { stdout: "", stderr: "" };
+    const begin = performance.now();
+    timeLimit?.addEventListener("abort", () => {
+      child.kill();
+      const seconds = Math.round((performance.now() - begin) / 1000);
+      // "close" may come later: ssh's connection to a jump host keeps the outputs open.
+      resolve({ code: 255, stdout: "", stderr: `no answer within ${seconds} s` });
+    });
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => (printed.stderr += text));
+    // A host that refuses the login does not read its input.
+    child.stdin.on("error", () => undefined).end(input);
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("close", (code) => resolve({ code: code ?? 128, ...printed }));
+  });
+}
