@@ -1,6 +1,10 @@
+import path from "node:path";
+
+import { packageFolder } from "./packageFolder";
+
 /**
  * What can be wrong with a running cluster: the name of each problem and its meaning, in the order in which they are reported.
- * `npm run status` shows these names, alerts have them, and docs/runbooks.md has a section for each.
+ * `kubeadm-ha status` shows these names, alerts have them, and docs/runbooks.md has a section for each.
  */
 export const clusterProblems = {
   ApiUnavailable: "The Kubernetes API does not answer at its endpoint.",
@@ -29,7 +33,7 @@ export const clusterProblems = {
   ProbeFailed: "Test pods do not start, or do not reach each other, a Service or DNS.",
 } as const;
 
-/** Problems that take some time to see. Only alerts are about them: `npm run status` looks once. */
+/** Problems that take some time to see. Only alerts are about them: `kubeadm-ha status` looks once. */
 export const lastingProblems = {
   ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
   ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
@@ -41,13 +45,16 @@ export const lastingProblems = {
   MetricsOutdated: "A host does not update its metrics about certificates and backups.",
 } as const;
 
-/** The name of a problem that `npm run status` shows. */
+/** The name of a problem that `kubeadm-ha status` shows. */
 export type ClusterProblem = keyof typeof clusterProblems;
 
 /** The name of a problem that has an alert: any. */
 export type AlertName = ClusterProblem | keyof typeof lastingProblems;
 
+/** The path of the runbooks from the current folder: in a user's project, they are below node_modules. */
+export const runbooksFile: string = path.relative("", path.join(packageFolder, "docs/runbooks.md"));
+
 /** The section of a problem in the documentation. */
-export function runbookOf(problem: AlertName, page = "docs/runbooks.md"): string {
+export function runbookOf(problem: AlertName, page = runbooksFile): string {
   return `${page}#${problem.toLowerCase()}`;
 }

@@ -146,13 +146,13 @@ export async function productCommand(
   return { program: process.execPath, args: [...command, ...args, ...own], options };
 }
 
-/** Runs `npm run backup` for the stack, and accepts any exit status. */
+/** Runs `kubeadm-ha backup` for the stack, and accepts any exit status. */
 export async function backup(lab: Lab, args: readonly string[] = []): Promise<Result> {
   const command = await productCommand(lab, "backup", args);
   return attempt(command.program, command.args, { ...command.options, timeout: 600 });
 }
 
-/** Runs `npm run status` for the stack, accepts any exit status, and measures its time. */
+/** Runs `kubeadm-ha status` for the stack, accepts any exit status, and measures its time. */
 export async function clusterStatus(
   lab: Lab,
   args: readonly string[] = [],
@@ -163,7 +163,7 @@ export async function clusterStatus(
   return { ...result, seconds: (performance.now() - begin) / 1000 };
 }
 
-/** Runs `npm run maintenance` for the stack, and accepts any exit status. Hosts that reboot shut down, and have to be started. */
+/** Runs `kubeadm-ha maintenance` for the stack, and accepts any exit status. Hosts that reboot shut down, and have to be started. */
 export async function maintenance(
   lab: Lab,
   args: readonly string[],
@@ -173,13 +173,13 @@ export async function maintenance(
   return attempt(command.program, command.args, { ...command.options, ...options, timeout: 3600 });
 }
 
-/** Runs `npm run backup` with this process's terminal. @returns the exit status. */
+/** Runs `kubeadm-ha backup` with this process's terminal. @returns the exit status. */
 export async function backupAttached(lab: Lab, args: readonly string[]): Promise<number> {
   const command = await productCommand(lab, "backup", args);
   return attached(command.program, command.args, command.options);
 }
 
-/** Runs `npm run status` with this process's terminal. @returns the exit status. */
+/** Runs `kubeadm-ha status` with this process's terminal. @returns the exit status. */
 export async function clusterStatusAttached(lab: Lab, args: readonly string[]): Promise<number> {
   const command = await productCommand(lab, "status", args);
   return attached(command.program, command.args, command.options);

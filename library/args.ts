@@ -28,13 +28,13 @@ export interface HighlyAvailableClusterArgs {
   /** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */
   readonly backup?: BackupArgs;
   /**
-   * Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section
-   * afterwards.
+   * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. You can remove this
+   * section afterwards.
    */
   readonly restore?: RestoreArgs;
   /**
    * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
-   * else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+   * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
    */
   readonly monitoring?: MonitoringArgs;
   /**
@@ -431,8 +431,8 @@ export interface BackupArgs {
 }
 
 /**
- * Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section
- * afterwards.
+ * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. You can remove this
+ * section afterwards.
  */
 export interface RestoreArgs {
   /**
@@ -454,7 +454,7 @@ export interface RestoreArgs {
 
 /**
  * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
- * else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+ * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
  */
 export interface MonitoringArgs {
   /**
@@ -596,7 +596,7 @@ export interface FlannelCniArgs {
   readonly backend?: "vxlan" | "host-gw";
   /**
    * The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say.
-   * Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `npm run maintenance -- --reboot always`.
+   * Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha maintenance --reboot always`.
    */
   readonly mtu?: number;
   /**

@@ -39,7 +39,7 @@ async function run(names: string[], options: Options): Promise<void> {
   const stack = await readStack(options);
   const hosts = new StackHosts(
     stack,
-    "stopped; a host may be out of service. The next `npm run maintenance` returns it to service\n",
+    "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
   );
   const wanted = {
     names,

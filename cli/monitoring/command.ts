@@ -3,6 +3,7 @@ import path from "node:path";
 
 import type { Command } from "commander";
 
+import { runbooksFile } from "../clusterProblems";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { monitoringFiles } from "./files";
@@ -35,7 +36,7 @@ export function createCommand(): Command {
     .option(
       "--runbooks <url>",
       "the address of your copy of the runbooks, for the links in the alerts",
-      "docs/runbooks.md",
+      runbooksFile,
     )
     .action(run);
 }

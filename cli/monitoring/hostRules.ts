@@ -10,7 +10,7 @@ import { problemMetric } from "../status/metrics";
 import { seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
-/** About hosts, load balancers, certificates, backups, and what only `npm run status` knows. */
+/** About hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
 export function hostRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
@@ -64,7 +64,7 @@ export function hostRules(spec: NamedSpec): Rules {
       expr: `${series(problemMetric, 'problem="ProbeFailed"')} == 1`,
       for: "1m",
       severity: "critical",
-      summary: "the test pods of `npm run status -- --probe` do not work",
+      summary: "the test pods of `kubeadm-ha status --probe` do not work",
     },
     DiskSpaceLow: {
       expr: `${series("node_filesystem_avail_bytes", 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series("node_filesystem_size_bytes")} < 0.1 and ${series("node_filesystem_readonly")} == 0`,

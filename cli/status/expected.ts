@@ -1,7 +1,7 @@
 import { argumentValues, argumentsOf } from "../../config/checks/rules/extraArgs";
 import type { Spec } from "../../config/schema/spec";
 
-// What a cluster must have by its stack file: `npm run status` and the alerts expect the same.
+// What a cluster must have by its stack file: `kubeadm-ha status` and the alerts expect the same.
 
 /** A component that elects a leader, and the name of its lease. */
 export type Leader = "kube-controller-manager" | "kube-scheduler";

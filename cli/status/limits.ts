@@ -1,6 +1,6 @@
 import type { Spec } from "../../config/schema/spec";
 
-// When something is a problem: `npm run status` and alerts have the same limits. Times are in milliseconds.
+// When something is a problem: `kubeadm-ha status` and alerts have the same limits. Times are in milliseconds.
 
 const hour = 3_600_000;
 const day = 24 * hour;

@@ -1,7 +1,7 @@
 import { clusterProblems } from "../clusterProblems";
 import type { Status } from "./status";
 
-/** The metric that is 1 for each problem that `npm run status` has found. */
+/** The metric that is 1 for each problem that `kubeadm-ha status` has found. */
 export const problemMetric = "kubeadm_ha_status_problem";
 
 /** A status in the text format of Prometheus. */
@@ -12,5 +12,5 @@ export function metricsOf({ name: cluster, problems, probe }: Status): string {
       const value = problems.some(({ name }) => name === problem) ? 1 : 0;
       return `${problemMetric}{cluster="${cluster}",problem="${problem}"} ${value}\n`;
     });
-  return `# HELP ${problemMetric} Whether npm run status has found this problem.\n# TYPE ${problemMetric} gauge\n${lines.join("")}`;
+  return `# HELP ${problemMetric} Whether kubeadm-ha status has found this problem.\n# TYPE ${problemMetric} gauge\n${lines.join("")}`;
 }

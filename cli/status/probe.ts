@@ -51,7 +51,7 @@ export async function probe(
     throw new Failure(["no control plane can run the test pods", ...unreachable].join("\n  "));
   throw new ProbeMissing(
     `no test pods were run: the step \`probe\` is not installed on ${outdated.join(", ")}, or sudo refuses it\n` +
-      "  fix: run `pulumi up`; if you limit sudo, first update its rule (SECURITY.md)",
+      "  fix: run `pulumi up`; if you limit sudo, first update its rule (kubeadm-ha/SECURITY.md)",
   );
 }
 

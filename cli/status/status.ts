@@ -7,7 +7,7 @@ import type { Probe } from "./probe";
 import { newestBackupOf, problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
 
-/** What `npm run status` shows, and prints with `--json`. */
+/** What `kubeadm-ha status` shows, and prints with `--json`. */
 export interface Status extends Cluster {
   /** The version of this format. It changes when something is removed or gets another meaning. */
   readonly version: 1;

@@ -44,7 +44,7 @@ function withSudo(target: StepTarget): string {
   const hint = [
     `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
     `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
-    "  (SECURITY.md has a narrower rule)",
+    "  (kubeadm-ha/SECURITY.md has a narrower rule)",
   ].join("\n");
   // 127: there is no sudo.
   const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;

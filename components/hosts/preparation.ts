@@ -42,7 +42,7 @@ const nodePackages = [
 const rolePackages: Readonly<Record<Role, readonly string[]>> = {
   "load-balancer": [],
   etcd: ["ca-certificates", "curl", "jq", "openssl"],
-  // `host` and `ping` test the cluster's network, and `npm run drill` disconnects a control plane with nftables.
+  // `host` and `ping` test the cluster's network, and `kubeadm-ha drill` disconnects a control plane with nftables.
   "control-plane": [...nodePackages, "bind9-host", "iputils-ping", "nftables"],
   worker: nodePackages,
 };

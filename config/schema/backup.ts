@@ -63,7 +63,7 @@ export const restore = z.strictObject({
     .string()
     .regex(
       /^(latest|member|\d{8}T\d{6}Z-[a-z0-9-]+-r\d+\.db|\/[A-Za-z0-9._/+-]+)$/,
-      "must be latest, member, the name of a snapshot that `npm run backup -- list` shows, or an absolute path",
+      "must be latest, member, the name of a snapshot that `kubeadm-ha backup list` shows, or an absolute path",
     )
     .default("latest")
     .describe(

@@ -31,7 +31,7 @@ const flannel = z
       .max(65_535)
       .optional()
       .describe(
-        "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `npm run maintenance -- --reboot always`.",
+        "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha maintenance --reboot always`.",
       )
       .meta({ examples: [1400] }),
     image: imageReference

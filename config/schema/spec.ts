@@ -45,13 +45,13 @@ export const specSchema = z.strictObject({
   restore: restore
     .optional()
     .describe(
-      "Restore etcd from a backup with the next `pulumi up`: see docs/disaster-recovery.md. You can remove this section afterwards.",
+      "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. You can remove this section afterwards.",
     )
     .meta({ examples: [{ from: "latest", reason: "2027-03-01 all control planes lost" }] }),
   monitoring: monitoring
     .optional()
     .describe(
-      "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
+      "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
     )
     .meta({ examples: [{ scrapers: ["192.168.1.40"] }] }),
   controlPlanes: z

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { openLab } from "../lab";
 import { backupAttached } from "../pulumi";
 
-/** Adds `backup`, which is `npm run backup` for a stack of the lab. Further arguments are passed on. */
+/** Adds `backup`, which is `kubeadm-ha backup` for a stack of the lab. Further arguments are passed on. */
 export function addBackupCommand(program: Command): void {
   program
     .command("backup [arguments...]")

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { openLab } from "../lab";
 import { clusterStatusAttached } from "../pulumi";
 
-/** Adds `health`, which is `npm run status` for a stack of the lab. Further arguments are passed on. */
+/** Adds `health`, which is `kubeadm-ha status` for a stack of the lab. Further arguments are passed on. */
 export function addHealthCommand(program: Command): void {
   program
     .command("health [arguments...]")

@@ -9,13 +9,13 @@ const { scripts, version } = JSON.parse(readFileSync(join(root, "package.json"),
 const run = (line: string) => spawnSync("sh", ["-c", line], { cwd: root, encoding: "utf8" });
 
 it.each([
-  ["backup", 1],
-  ["drill", 1],
-  ["maintenance", 1],
-  ["monitoring", 1],
-  ["status", 3],
-])("npm run %s answers an unknown option with a hint and the status %d", (name, status) => {
-  expect(run(`${scripts[name]} --nonsense`)).toMatchObject({
+  ["backup", 1, ""],
+  ["drill", 1, ""],
+  ["maintenance", 1, ""],
+  ["monitoring", 1, "--out folder"],
+  ["status", 3, ""],
+])("npm run %s answers an unknown option with a hint and the status %d", (name, status, args) => {
+  expect(run(`${scripts[name]} ${args} --nonsense`)).toMatchObject({
     status,
     stdout: "",
     stderr: expect.stringMatching(`^error: .*--nonsense.*\n  fix: see .kubeadm-ha ${name} --help`),

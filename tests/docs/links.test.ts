@@ -58,14 +58,18 @@ it("the links in all pages lead to files and headings", () => {
 });
 
 it("the pages and anchors that source files and messages mention exist", () => {
-  const mentions = matchesIn(sources, read, /(?<![\w/])(docs\/[\w/.-]+\.md)(?:#([\w-]+))?/g);
+  const mentions = matchesIn(
+    sources,
+    read,
+    /(?<![\w/])(?:kubeadm-ha\/)?(docs\/[\w/.-]+\.md)(?:#([\w-]+))?/g,
+  );
   const broken = mentions.filter(({ parts: [page, anchor] }) => !leadsSomewhere(page, anchor));
   expect(broken.map(named)).toEqual([]);
 });
 
 it("the headings that source files and messages quote exist", () => {
-  const pageFirst = /(?<![\w/])(docs\/[\w/.-]+\.md), \\?"([^"\\\n]+)\\?"/g;
-  const headingFirst = /"([^"\\\n]+)\\?" in (docs\/[\w/.-]+\.md)/g;
+  const pageFirst = /(?<![\w/])(?:kubeadm-ha\/)?(docs\/[\w/.-]+\.md), \\?"([^"\\\n]+)\\?"/g;
+  const headingFirst = /"([^"\\\n]+)\\?" in (?:kubeadm-ha\/)?(docs\/[\w/.-]+\.md)/g;
   const quotes = sources.flatMap((file) => {
     const text = read(file);
     return [

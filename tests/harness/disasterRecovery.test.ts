@@ -7,8 +7,8 @@ import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 
 /** The commands of docs/disaster-recovery.md, and the scenario that runs each of them. */
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
-  [/^npm run backup -- (list )?--stack prod$/, "stacked/lostControlPlanes"],
-  [/^npm run backup -- rehearse --stack prod$/, "guards/secondRestore"],
+  [/^npx kubeadm-ha backup (list )?--stack prod$/, "stacked/lostControlPlanes"],
+  [/^npx kubeadm-ha backup rehearse --stack prod$/, "guards/secondRestore"],
   [/^pulumi up$/, "faults/restore"],
   [/^pulumi stack import --file state.json$/, "faults/oldState"],
   [/^pulumi config set --secret backupCredentials < backup.env$/, "stacked/lostControlPlanes"],

@@ -22,7 +22,7 @@ export function podOf(app: string, node: string | null, more: Partial<PodFacts> 
   return { name: `kube-system/${app}-${node ?? "x"}`, app, node, ...state, ...more };
 }
 
-/** A cluster whose hosts answer `npm run status`. Everything works until a test changes what they answer. */
+/** A cluster whose hosts answer `kubeadm-ha status`. Everything works until a test changes what they answer. */
 export class ObservedCluster {
   private readonly spec: Spec & { readonly name: string };
   private readonly answers = new Map<string, HostFacts | Failure>();

@@ -27,7 +27,7 @@ require_etcdutl() {
 # may be a link to a snapshot of this host, and the user may want to return to it.
 get_snapshot() {
   local name=$1 new=$2.new
-  REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`npm run backup -- list\`)"
+  REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
   if [[ $name != /* ]]; then
     if [[ ! -f $SNAPSHOTS/$name ]] && load_backup_settings && has_repository; then
@@ -36,7 +36,7 @@ get_snapshot() {
     fi
     [[ $name != latest ]] || name=$(newest_snapshot)
     [[ -n $name ]] || die "there is no snapshot of etcd on this host${RESTIC_REPOSITORY:+, and none of this cluster in the repository}; nothing was changed" \
-      "\`npm run backup -- list\` shows which host has one: set restore.host"
+      "\`kubeadm-ha backup list\` shows which host has one: set restore.host"
     [[ ! -f $SNAPSHOTS/$name ]] || name=$SNAPSHOTS/$name
   fi
   if [[ $name != /* ]]; then
@@ -55,24 +55,24 @@ get_snapshot() {
     return
   fi
   rm -f "$new"
-  die "the snapshot ${name##*/} is damaged; nothing was changed" "choose another one for restore.from: \`npm run backup -- list\` shows them"
+  die "the snapshot ${name##*/} is damaged; nothing was changed" "choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
 }
 
 # fetch_snapshot NAME FILE FROM
 fetch_snapshot() {
   local size id whose
   has_repository || die "there is no snapshot $1 on this host; nothing was changed" \
-    "\`npm run backup -- list\` shows which host has it: set restore.host"
+    "\`kubeadm-ha backup list\` shows which host has it: set restore.host"
   read -r size id whose <<<"$(pick copy 'bytes id owner' name="$1" <<<"$COPIES" | tail -n 1)"
   [[ -n $size ]] || die "there is no snapshot $1 on this host, and none of this cluster in the repository; nothing was changed" \
-    "\`npm run backup -- list\` shows all snapshots"
+    "\`kubeadm-ha backup list\` shows all snapshots"
   require_space "$STATE" "$size"
   run_or_die "$1 cannot be fetched from the backup repository; nothing was changed" "$REPOSITORY_HELP" restic_to "$2" dump --no-lock "$id" "/$1"
   # A copy without our tag is ours if it contains the cluster's id, which it does unless the API server encrypts ConfigMaps.
   if [[ $3 == latest && $whose != own ]] && ! grep -qaF "$(cluster_id)" "$2"; then
     rm -f "$2"
     die "the newest snapshot in the repository, $1, seems to be another cluster's; nothing was changed" \
-      "name one of this cluster in restore.from: \`npm run backup -- list\` shows them"
+      "name one of this cluster in restore.from: \`kubeadm-ha backup list\` shows them"
   fi
 }
 
@@ -134,7 +134,7 @@ copy_data() {
 # JSON until 2255. If a known revision is higher, a clock is or was wrong, and the new one is a billion above that. The billion is not
 # always added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
-  local old known fix="choose another one for restore.from: \`npm run backup -- list\` shows them"
+  local old known fix="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
   old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$fix"
   known=$(highest_revision "$old")
   NEW_REVISION=$(date +%s%6N)

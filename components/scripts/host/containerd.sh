@@ -65,7 +65,7 @@ refuse_lost_settings() {
   [[ -f $CONTAINERD_TOML ]] && { is_ours "$CONTAINERD_TOML" || joined_before; } || return 0
   lost=$(toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG")) || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
-    "add them to containerd.settings, or move them to a file in $DROP_INS (docs/operations.md), or delete them, then $RUN_AGAIN"
+    "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/operations.md), or delete them, then $RUN_AGAIN"
 }
 
 # guard_containerd: a drop-in may be added between two runs, so each start checks them. This needs no restart.

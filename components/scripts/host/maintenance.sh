@@ -1,6 +1,6 @@
-# What the steps of `npm run maintenance` share: the files that say how far a host's maintenance has come.
+# What the steps of `kubeadm-ha maintenance` share: the files that say how far a host's maintenance has come.
 
-RUN_MAINTENANCE_AGAIN="run \`npm run maintenance\` again"
+RUN_MAINTENANCE_AGAIN="run \`kubeadm-ha maintenance\` again"
 
 # This file exists while the host is out of service for its maintenance. It says whether `--reboot always` is the reason.
 IN_MAINTENANCE=$STATE/maintenance

@@ -24,7 +24,7 @@ warn_of_firewall() {
     return 0
   fi
   warn "$firewall; other hosts must reach this one at $OPEN_PORTS" \
-    "where that is not so yet: ${fix%; } (docs/getting-started.md says from which hosts)"
+    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/getting-started.md says from which hosts)"
 }
 
 # refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
@@ -78,7 +78,7 @@ warn_of_containerd() {
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
-    "put those that you need into containerd.settings or /etc/containerd/conf.d (docs/operations.md); the file is kept as $file.before-kubeadm-ha"
+    "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/operations.md); the file is kept as $file.before-kubeadm-ha"
 }
 
 # The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.

@@ -1,4 +1,4 @@
-# What `npm run status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/status/facts.ts), or
+# What `kubeadm-ha status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/status/facts.ts), or
 # nothing if there is no answer within two seconds. They use curl, which starts much faster than kubectl. Times are ages in seconds, by this
 # host's clock.
 

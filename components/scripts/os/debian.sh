@@ -73,7 +73,7 @@ add_repositories() {
   apt_add_repository kubeadm-ha-docker "${source%% *}/gpg" "$source"
 }
 
-# record_containerd_source: keeps the source of containerd.io for `npm run maintenance`, because the host's own sources lack it.
+# record_containerd_source: keeps the source of containerd.io for `kubeadm-ha maintenance`, because the host's own sources lack it.
 record_containerd_source() {
   local keyring=$KEYRINGS/kubeadm-ha-docker.asc
   if [[ $CONTAINERD_PACKAGE == containerd.io && (-n $APT_SOURCE || -f $keyring) ]]; then

@@ -28,7 +28,7 @@ afterAll(async () => {
   await three.kubectl("delete poddisruptionbudget,deployment budgeted");
 });
 
-describe("npm run maintenance", () => {
+describe("kubeadm-ha maintenance", () => {
   it("reboots each host once while a client writes, also if it is interrupted, and leaves out one in maintenance", async () => {
     // Only for this command: Pulumi does not run with this stack file.
     three.writeStackFile(withWorker({ maintenance: true }));

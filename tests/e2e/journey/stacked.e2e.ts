@@ -186,7 +186,7 @@ describe("without a change", () => {
     }
   });
 
-  it("npm run status finds it healthy", async () => {
+  it("kubeadm-ha status finds it healthy", async () => {
     // The first backups may still be running.
     const { code, stdout } = await clusterStatus(stacked.lab, ["--wait", "3m"]);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^e2e is healthy /)]);

@@ -6,7 +6,7 @@ import { suite } from "../support/suite/suites";
 
 const stacked = suite("stacked");
 
-/** Runs `npm run status`, and expects it to show exactly these problems. @returns what it printed. */
+/** Runs `kubeadm-ha status`, and expects it to show exactly these problems. @returns what it printed. */
 async function expectStatus(
   when: string,
   { code, problems }: { readonly code: number; readonly problems: readonly string[] },
@@ -32,7 +32,7 @@ beforeAll(async () => {
   await stackedCluster(stacked).healthy();
 });
 
-describe("npm run status", () => {
+describe("kubeadm-ha status", () => {
   it("shows a healthy cluster", async () => {
     // The first backups may still be running.
     expect((await clusterStatus(stacked.lab, ["--wait", "3m"])).code).toBe(0);

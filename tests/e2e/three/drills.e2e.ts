@@ -4,4 +4,4 @@ import { machines, three, threeMachines } from "../support/suite/threeMachines";
 // The committed stack file has one load balancer, which no drill may stop.
 beforeAll(() => three.ensureCluster(threeMachines));
 
-describe("npm run drill, stacked etcd", () => testDrills(three, machines));
+describe("kubeadm-ha drill, stacked etcd", () => testDrills(three, machines));

@@ -123,7 +123,7 @@ describe("a control plane", () => {
     const { code, stderr } = verify();
     expect(code).toBe(1);
     expect(stderr).toContain(`cp1: verify-host: not healthy after its maintenance: ${message}`);
-    expect(stderr).toMatch(/\n {2}fix: .*; then run `npm run maintenance` again\n$/);
+    expect(stderr).toMatch(/\n {2}fix: .*; then run `kubeadm-ha maintenance` again\n$/);
     expect(isCordoned()).toBe(true);
   });
 
@@ -137,7 +137,7 @@ describe("a control plane", () => {
     fail();
     const { code, stderr } = begin();
     expect(code).toBe(1);
-    expect(stderr).toContain("then run `npm run maintenance` again; nothing was restarted");
+    expect(stderr).toContain("then run `kubeadm-ha maintenance` again; nothing was restarted");
     expect(machine.calls("kubectl").filter((call) => call.includes("drain"))).toEqual([]);
     expect(plan()).toEqual(nothing);
   });
@@ -165,7 +165,7 @@ describe("a control plane", () => {
     const { code, stderr } = begin();
     expect(code).toBe(1);
     expect(stderr).toContain("cp1 could not be drained in 300 s");
-    expect(stderr).toContain("then run `npm run maintenance` again");
+    expect(stderr).toContain("then run `kubeadm-ha maintenance` again");
     expect(isCordoned()).toBe(false);
     expect(machine.calls("systemd-run")).toEqual([]);
   });

@@ -116,7 +116,7 @@ it("refuses a virtual IP that is not in the network of the host's address", () =
   );
   expect(host.preflight({ ADDRESS: "192.0.2.11", VIRTUAL_IP: "192.0.2.9" }).code).toBe(0);
   expect(host.findings({ ADDRESS: "192.0.2.11", VIRTUAL_IP: "192.0.3.9" })).toEqual([
-    "is in another network than loadBalancer.virtualIp, 192.0.3.9; choose a free address of the network of 192.0.2.11 (clouds: docs/topologies.md)",
+    "is in another network than loadBalancer.virtualIp, 192.0.3.9; choose a free address of the network of 192.0.2.11 (clouds: kubeadm-ha/docs/topologies.md)",
   ]);
 });
 
@@ -148,7 +148,7 @@ describe("the owner of the host", () => {
   ])("must not have another %s in this cluster", (_, name, role) => {
     host.mark("c1", name, role);
     expect(host.findings()).toEqual([
-      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (docs/operations.md, "Replacing a host")`,
+      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, "Replacing a host")`,
     ]);
   });
 });

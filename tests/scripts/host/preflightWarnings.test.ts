@@ -33,7 +33,7 @@ it("warns of a clock that is not synchronized, except in a container", () => {
 describe("a firewall", () => {
   const warning = (firewall: string, fix: string): string =>
     `cp1: preflight: ${firewall}; other hosts must reach this one at 6443/tcp 8472/udp\n` +
-    `  fix: where that is not so yet: ${fix} (docs/getting-started.md says from which hosts)`;
+    `  fix: where that is not so yet: ${fix} (kubeadm-ha/docs/getting-started.md says from which hosts)`;
 
   it("by ufw is reported with ufw's commands", () => {
     host.stub("ufw", "echo 'Status: active'");
@@ -46,7 +46,9 @@ describe("a firewall", () => {
     expect(
       warnings({ ROLE: "load-balancer", OPEN_PORTS: "6443/tcp vrrp", POD_SUBNET: "" }),
     ).toEqual([
-      expect.stringContaining("ufw allow 6443/tcp; ufw allow proto vrrp from any (docs/"),
+      expect.stringContaining(
+        "ufw allow 6443/tcp; ufw allow proto vrrp from any (kubeadm-ha/docs/",
+      ),
     ]);
     host.stub("ufw", "echo 'Status: inactive'");
     expect(warnings()).toEqual([]);

@@ -1,5 +1,5 @@
 # Creates a snapshot of etcd from the member on this host, and sends it to the backup repository if the stack has one. systemd runs it
-# (schedule-backups), and so does `npm run backup`. Prints the snapshot's name.
+# (schedule-backups), and so does `kubeadm-ha backup`. Prints the snapshot's name.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # A backup has its own lock, so that a long one does not delay other steps.
@@ -10,7 +10,7 @@ main() {
   # After a boot, systemd makes up for a missed backup before etcd serves.
   if [[ -n ${INVOCATION_ID:-} ]]; then wait_until 150 "the etcd member" serves "$ADDRESS" || true; fi
   serves "$ADDRESS" || die "the etcd member on this host does not serve: no snapshot was created" \
-    "see that etcd is healthy (docs/operations.md, \"Is the cluster healthy?\")"
+    "see that etcd is healthy (kubeadm-ha/docs/operations.md, \"Is the cluster healthy?\")"
   rm -f "$BACKUP_WARNINGS"
   create_snapshot "$ADDRESS"
   can_restore || backup_warning "this host has no etcdutl: only the snapshot's checksum was checked, and a restore needs etcdutl" "$GET_ETCDUTL"

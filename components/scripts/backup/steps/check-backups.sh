@@ -10,10 +10,10 @@ main() {
   find_healthy_member || return 0
   newest=$(newest_backup "$HEALTHY_MEMBER")
   if [[ -z $newest ]]; then
-    warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`npm run backup\` creates one now"
+    warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`kubeadm-ha backup\` creates one now"
     return
   fi
   age=$((($(date +%s) - ${newest%% *}) / 3600))
   ((age < 3 * INTERVAL_HOURS)) || warn "the newest backup of etcd is $age hours old: ${newest#* }" \
-    "journalctl -u kubeadm-ha-backup on the etcd members says why; \`npm run backup\` creates one now"
+    "journalctl -u kubeadm-ha-backup on the etcd members says why; \`kubeadm-ha backup\` creates one now"
 }

@@ -1,5 +1,5 @@
 # Sends what only Pulumi has to the backup repository: the stack's state and the stack file, which have their secrets encrypted.
-# `npm run backup` runs it.
+# `kubeadm-ha backup` runs it.
 : "${HOST_NAME:?}" "${STACK:?}" "${STATE_EXPORT:?}" "${STACK_FILE:?}"
 
 export LOCK=/run/kubeadm-ha/backup-lock

@@ -1,4 +1,4 @@
-# Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `npm run backup` runs it.
+# Restores a backup into a second etcd beside the running one, counts the objects in it, and deletes it again. `kubeadm-ha backup` runs it.
 # Prints the snapshot's revision, and a line for each kind of object: count name.
 : "${HOST_NAME:?}" "${FROM:?}"
 

@@ -1,4 +1,4 @@
-# Causes a fault on this host for `npm run drill`. It ends by itself, whatever happens to whoever began it. ACTION is one of these:
+# Causes a fault on this host for `kubeadm-ha drill`. It ends by itself, whatever happens to whoever began it. ACTION is one of these:
 # - `kill`: the static pod or service TARGET is killed. The kubelet or systemd starts it again.
 # - `stop`: the service TARGET is stopped for DURATION seconds.
 # - `isolate`: this host and its PEERS (addresses, separated by commas) do not reach each other for DURATION seconds. TARGET is
@@ -27,7 +27,7 @@ kill_target() {
     return
   fi
   mapfile -t containers < <(running_containers "$TARGET")
-  ((${#containers[@]} > 0)) || die "$TARGET does not run" "npm run status"
+  ((${#containers[@]} > 0)) || die "$TARGET does not run" "kubeadm-ha status"
   end_tasks SIGKILL "${containers[@]}"
 }
 

@@ -21,7 +21,7 @@ main() {
   if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; fi
 }
 
-# release_host: makes sure that the API and etcd go on without this host. Where they cannot, `npm run maintenance` has warned.
+# release_host: makes sure that the API and etcd go on without this host. Where they cannot, `kubeadm-ha maintenance` has warned.
 release_host() {
   local others
   if [[ $ROLE == control-plane ]]; then

@@ -1,4 +1,4 @@
-# Prints what this host sees of the cluster, for `npm run status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
+# Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
 # A part that does not answer has no line. All are asked at the same time and have two seconds, so that this host answers in any case.
 # PARTS are load-balancer, control-plane and etcd, separated by spaces. BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.

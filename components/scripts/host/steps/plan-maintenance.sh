@@ -1,4 +1,4 @@
-# Reports what `npm run maintenance` has to do on this host, and what an interrupted call has left here, as JSON. REBOOT is `needed`,
+# Reports what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here, as JSON. REBOOT is `needed`,
 # `always`, or `ask`: then the host remembers that `--reboot always` has to reboot it. With PACKAGES=yes the updates of the operating
 # system are counted, and the packages whose installation was interrupted.
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}"

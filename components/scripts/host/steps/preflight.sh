@@ -104,7 +104,7 @@ check_address() {
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
   [[ -z $VIRTUAL_IP || -n $(ip -4 route show match "$VIRTUAL_IP" dev "$interface" scope link) ]] ||
-    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: docs/topologies.md)"
+    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/topologies.md)"
 }
 
 # A host that carries our marker is ours only with this very cluster, name and role.
@@ -127,7 +127,7 @@ check_owner() {
   if [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack, or restore the state if this is the same stack"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
-    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (docs/operations.md, \"Replacing a host\")"
+    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, \"Replacing a host\")"
   fi
 }
 

@@ -5,7 +5,7 @@
 
 main() {
   wait_until 60 "the API" cluster_record clusterId || die "the Kubernetes API does not answer through the load balancer" \
-    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: docs/disaster-recovery.md"
+    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/disaster-recovery.md"
   local recorded id
   id=$(cluster_record clusterId)
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \

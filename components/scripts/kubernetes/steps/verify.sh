@@ -44,7 +44,7 @@ summarize() {
   cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name |
     grep -vxF "$unavailable" | paste -sd ' ') || true
   [[ -z $cordoned ]] || warn "cordoned, so no new pods start there: $cordoned" \
-    "unless you want that, for example after an interrupted \`npm run maintenance\`: \`kubectl uncordon NAME\`"
+    "unless you want that, for example after an interrupted \`kubeadm-ha maintenance\`: \`kubectl uncordon NAME\`"
 }
 
 in_maintenance() {
@@ -163,7 +163,7 @@ verify_etcd() {
   find_stacked_etcd
   wanted=$(except host name "$(in_maintenance)" <<<"$1" | pick host name | sort)
   wait_until 60 "etcd's members" etcd_equals "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
-$(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (docs/etcd.md)"
+$(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/etcd.md)"
   for address in $(without_left_out "$1" | pick host address); do
     run_logged etcdctl_at "$address" endpoint health
   done

@@ -7,14 +7,14 @@ import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
 import { powerOff, powerOn } from "./machines";
 
-/** What `npm run status` prints when the cluster is healthy. @throws if it is not within ten minutes. */
+/** What `kubeadm-ha status` prints when the cluster is healthy. @throws if it is not within ten minutes. */
 async function healthy({ lab }: Suite): Promise<string> {
   const { code, stdout, stderr } = await clusterStatus(lab, ["--wait", "10m"]);
   if (code !== 0) throw new Error(`the cluster is not healthy (${code}):\n${stderr}${stdout}`);
   return stdout;
 }
 
-/** Runs `npm run drill`, and accepts any exit status. */
+/** Runs `kubeadm-ha drill`, and accepts any exit status. */
 async function drill({ lab }: Suite, fault: string): Promise<Result> {
   const { program, args, options } = await productCommand(lab, "drill", [fault]);
   return attempt(program, args, { ...options, timeout: 600 });

@@ -24,14 +24,14 @@ export async function whileHostsReboot<T>(suite: Suite, run: () => Promise<T>): 
   return result;
 }
 
-/** Runs `npm run maintenance` for a suite, and prints its lines. @returns them. @throws if it fails. */
+/** Runs `kubeadm-ha maintenance` for a suite, and prints its lines. @returns them. @throws if it fails. */
 export async function maintain(
   suite: Suite,
   args: readonly string[],
   options: Pick<RunOptions, "onLine" | "signal"> = {},
 ): Promise<readonly string[]> {
   const { code, stdout, stderr }: Result = await maintenance(suite.lab, args, options);
-  if (code !== 0) throw new Error(`npm run maintenance ended with ${code}:\n${stdout}${stderr}`);
+  if (code !== 0) throw new Error(`kubeadm-ha maintenance ended with ${code}:\n${stdout}${stderr}`);
   console.log(stdout);
   return stdout.trim().split("\n");
 }

@@ -15,7 +15,7 @@ export interface Sample {
   readonly value: readonly [time: number, value: string];
 }
 
-/** A real Prometheus on this machine, with the files of `npm run monitoring`. */
+/** A real Prometheus on this machine, with the files of `kubeadm-ha monitoring`. */
 export interface Prometheus {
   /** Where the files are. */
   readonly folder: string;
@@ -28,7 +28,7 @@ export interface Prometheus {
 }
 
 /**
- * Runs `npm run monitoring` and starts Prometheus. Alerts that wait up to five minutes wait for five seconds. The others keep their times,
+ * Runs `kubeadm-ha monitoring` and starts Prometheus. Alerts that wait up to five minutes wait for five seconds. The others keep their times,
  * because they are about what lasts.
  */
 export async function startPrometheus({ lab }: Suite): Promise<Prometheus> {

@@ -2,10 +2,10 @@ import { backup } from "../../../../lab/pulumi";
 import type { Edit } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
 
-/** Runs `npm run backup` for a suite. @returns its output. @throws if it fails. */
+/** Runs `kubeadm-ha backup` for a suite. @returns its output. @throws if it fails. */
 export async function runBackup(suite: Suite, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await backup(suite.lab, args);
-  if (code !== 0) throw new Error(`npm run backup ended with ${code}:\n${stdout}${stderr}`);
+  if (code !== 0) throw new Error(`kubeadm-ha backup ended with ${code}:\n${stdout}${stderr}`);
   return stdout;
 }
 
