@@ -135,7 +135,7 @@ export interface Invocation {
 /** How to run one of the product's commands for the stack, with Pulumi's environment. */
 export async function productCommand(
   lab: Lab,
-  name: "backup" | "drill" | "maintenance" | "monitoring" | "status",
+  name: string,
   args: readonly string[],
 ): Promise<Invocation> {
   await ensureStack(lab);

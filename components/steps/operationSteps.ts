@@ -88,6 +88,16 @@ export interface OperationSteps {
     POD_NETWORK_HELP: string;
     NODE_NAMES: string;
   };
+  "issue-kubeconfig": {
+    HOST_NAME: string;
+    /** The user's name in the cluster. */
+    PERSON: string;
+    /** Separated by commas; may be empty. */
+    PERSON_GROUPS: string;
+    VALID_SECONDS: string;
+    /** kubeadm's configuration with the cluster's name and endpoint. */
+    KUBEADM_CONFIG: string;
+  };
   "begin-drill": {
     HOST_NAME: string;
     ACTION: "kill" | "stop" | "isolate";

@@ -134,6 +134,7 @@ const installedSteps: Readonly<Record<Exclude<Step, "preflight" | "claim">, read
   verify: controlPlanes,
   probe: controlPlanes,
   "renew-certificates": controlPlanes,
+  "issue-kubeconfig": controlPlanes,
 
   // backup/steps/
   "schedule-backups": etcdMembers,

@@ -1,0 +1,18 @@
+# Prints a kubeconfig with a new key and a certificate for a person. It needs no API server, and leaves only a line in the journal.
+# PERSON_GROUPS are separated by commas.
+: "${HOST_NAME:?}" "${PERSON:?}" "${PERSON_GROUPS?}" "${VALID_SECONDS:?}" "${KUBEADM_CONFIG:?}"
+
+export WITHOUT_LOCK=yes
+
+main() {
+  local said
+  [[ -f $PKI/ca.key ]] || die "this host does not have the cluster's CA yet" "run \`pulumi up\`"
+  { said=$(issue 2>&1 >&3); } 3>&1 || die "kubeadm issues no certificate: $(error_lines <<<"$said")" "check kubeadm on this host"
+  note "issued a certificate for the user $PERSON with the groups ${PERSON_GROUPS:-(none)}, valid for $VALID_SECONDS s"
+}
+
+# issue: uses our copy of the CA, which is there before kubeadm's.
+issue() {
+  kubeadm kubeconfig user "--client-name=$PERSON" "--org=$PERSON_GROUPS" "--validity-period=${VALID_SECONDS}s" --config /dev/stdin \
+    <<<"${KUBEADM_CONFIG/kind: ClusterConfiguration/kind: ClusterConfiguration$'\n'certificatesDir: $PKI}"
+}

@@ -1,0 +1,62 @@
+import { X509Certificate } from "node:crypto";
+
+import { accessIn, certificateIn } from "../../cli/kubeconfig/entries";
+import { issueParameters } from "../../cli/kubeconfig/person";
+import { endpointText } from "../../config/facts/topology";
+import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { buildReleasesFirst } from "../support/builtPrograms";
+import { keyPair } from "../support/keyPair";
+import { Sandbox } from "../support/sandbox";
+import { specOf } from "../support/spec";
+import { stackFile } from "../support/stackFile";
+
+const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
+const programsOf = buildReleasesFirst(releases);
+const ca = keyPair("kubernetes");
+const spec = { ...specOf(stackFile()), name: "prod" };
+let machine: Sandbox;
+
+beforeEach(() => (machine = new Sandbox()));
+afterEach(() => machine.remove());
+
+function issue(version: string, user: string, groups: string[], key = ca.key) {
+  machine.mount(programsOf(version), "/programs");
+  machine.stub("kubeadm", 'exec /programs/kubeadm "$@"');
+  machine.write("/var/lib/kubeadm-ha/pki/ca.crt", ca.certificate);
+  if (key !== "") machine.write("/var/lib/kubeadm-ha/pki/ca.key", key);
+  const settings = { ...spec, kubernetes: { ...spec.kubernetes, version } };
+  const host = { name: "cp1", address: "192.168.1.21" };
+  const parameters = issueParameters({ user, groups, seconds: 7200 }, settings, host);
+  return machine.step("issue-kubeconfig", parameters);
+}
+
+it.each(releases.map(({ version }) => version))("kubeadm %s issues a kubeconfig", (version) => {
+  const begin = Date.now() - 1000;
+  const { code, stdout, stderr } = issue(version, "-Zoë $(id)", ["dev ops", "b"]);
+  expect([code, stderr]).toEqual([0, ""]);
+  const { clusterName, cluster, userName, user } = accessIn(stdout);
+  expect([clusterName, userName]).toEqual(["prod", "-Zoë $(id)"]);
+  expect(cluster["server"]).toBe(`https://${endpointText(spec)}`);
+  const certificate = certificateIn(user)!;
+  expect(certificate.verify(new X509Certificate(ca.certificate).publicKey)).toBe(true);
+  expect({ ...certificate.toLegacyObject().subject }).toEqual({
+    CN: userName,
+    O: ["b", "dev ops"],
+  });
+  const issued = Date.parse(certificate.validTo) - 7_200_000;
+  expect(issued >= begin && issued <= Date.now()).toBe(true);
+  expect(machine.read("/stubs/calls")).toContain("issued a certificate for the user -Zoë");
+});
+
+it("a person needs no group", () => {
+  const { user } = accessIn(issue("1.37.2", "alice", []).stdout);
+  expect(certificateIn(user)?.subject).toBe("CN=alice");
+});
+
+it.each([
+  ["", "does not have the cluster's CA yet"],
+  ["damaged", "kubeadm issues no certificate: "],
+])("with the CA's key %j it says what is wrong", (key, message) => {
+  const stderr = expect.stringContaining(message);
+  expect(issue("1.37.2", "alice", [], key)).toEqual({ code: 1, stdout: "", stderr });
+});
