@@ -33,7 +33,7 @@ function layer(files, ...patterns) {
 }
 
 export default tseslint.config(
-  { ignores: ["node_modules/", ".lab/", "lab/toolchain/**/*.js", "bin/"] },
+  { ignores: ["node_modules/", ".lab/", "lab/toolchain/**/*.js", "bin/", "dist/"] },
   ...tseslint.configs.recommended,
   {
     files: ["**/*.ts"],
