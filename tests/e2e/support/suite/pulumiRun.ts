@@ -29,11 +29,7 @@ export async function succeed(lab: Lab, args: readonly string[]): Promise<Pulumi
   const { code, stdout, stderr, seconds } = await runPulumi(lab, args);
   const output = `${stdout}${stderr}`;
   if (code !== 0) throw new Error(`pulumi ${args.join(" ")} ended with ${code}:\n${output}`);
-  const changed = output.split("\n").flatMap((line) => {
-    const found = finishedResource(line);
-    return found === undefined ? [] : [`${found.operation} ${shortName(found.name)}`];
-  });
-  return { output, seconds, changed };
+  return { output, seconds, changed: changesIn(output) };
 }
 
 /** The same for a run that must fail. @returns its output. @throws if it succeeds. */
@@ -42,6 +38,14 @@ export async function fail(lab: Lab, args: readonly string[]): Promise<string> {
   const output = `${stdout}${stderr}`;
   if (code === 0) throw new Error(`pulumi ${args.join(" ")} succeeded:\n${output}`);
   return output;
+}
+
+/** {@link PulumiRun.changed} of a run's output. */
+export function changesIn(output: string): readonly string[] {
+  return output.split("\n").flatMap((line) => {
+    const found = finishedResource(line);
+    return found === undefined ? [] : [`${found.operation} ${shortName(found.name)}`];
+  });
 }
 
 /** A run's changes without the uploads of the scripts, which only hosts with SFTP have; sorted. */
