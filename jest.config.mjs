@@ -24,7 +24,10 @@ export default {
       ...common,
       displayName: "unit",
       testEnvironment: "<rootDir>/tests/support/unitEnvironment.mjs",
-      setupFiles: ["<rootDir>/tests/support/leanPulumi.ts"],
+      setupFiles: [
+        "<rootDir>/tests/support/leanPulumi.ts",
+        "<rootDir>/tests/support/asWithEngine.ts",
+      ],
       testMatch: [
         "<rootDir>/tests/{cli,components,config,docs,harness}/**/*.test.ts",
         "<rootDir>/lab/tests/**/*.test.ts",

@@ -1,19 +1,20 @@
-import { existsSync, readFileSync } from "node:fs";
-
-import { load } from "js-yaml";
-
-import type { ClientAccess } from "../components/pki/render/kubeconfig";
-import { readLocalFile } from "../config/sources/readLocalFile";
+import type { ClientAccess } from "../components/outputs";
+import {
+  settingsIn,
+  settingsType,
+  withPinnedKeys,
+  type SettingsRecord,
+} from "../config/sources/settingsRecord";
 import {
   InvalidStackFile,
   resolveSettings,
   type StackSettings,
 } from "../config/sources/stackSettings";
-import { stackFileOf, type StackFile } from "../config/sources/stackFile";
-import { parseStackText } from "../config/sources/stackText";
+import type { StackFile } from "../config/sources/stackFile";
+import { readConfiguration } from "./configuration";
 import { Failure } from "./failure";
 import { runPulumi } from "./pulumi";
-import { clusterIn, type ClusterState } from "./state";
+import { clusterIn, type ClusterState, type StateResource } from "./state";
 
 /** Which stack a command is for: its options. */
 export interface StackOptions {
@@ -31,7 +32,7 @@ export interface Stack {
   readonly settings: StackSettings;
   /** The SSH private key, if it is a secret of the stack. */
   readonly sshPrivateKey: string | undefined;
-  /** The text of the stack file. */
+  /** The text of the stack file. That of a program has no settings of the cluster, and may be empty. */
   readonly file: string;
   /** What `pulumi stack export` prints. Its secrets are encrypted. */
   exportState(): Promise<string>;
@@ -39,14 +40,15 @@ export interface Stack {
   state(): Promise<ClusterState>;
   /** What `pulumi stack history --json` prints: the last runs, the newest first. */
   history(): Promise<string>;
-  /** The administrator's kubeconfig: a secret output of the stack. */
+  /** The administrator's kubeconfig. */
   kubeconfig(): Promise<string>;
-  /** How Prometheus logs in: a secret output of the stack. There is none if the last run was without the setting `monitoring`. */
+  /** How Prometheus logs in. There is none if the last run was without the setting `monitoring`. */
   monitoringAccess(): Promise<ClientAccess | undefined>;
 }
 
 /**
- * Reads and validates a stack. It contacts no host.
+ * Reads and validates a stack. It contacts no host. The settings are those of the stack file, or those of the last run if a program
+ * passes them as arguments.
  *
  * @throws Failure if Pulumi does not know the stack, or if the stack file is invalid.
  */
@@ -54,61 +56,91 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
   const selected = stack === undefined ? [] : ["--stack", stack];
   // `--stack` may have an organization and a project in front of the name.
   const name = stack?.split("/").pop() ?? (await runPulumi(["stack", "--show-name"])).trim();
-  const fileName = configFile ?? `Pulumi.${name}.yaml`;
-  if (!existsSync(fileName)) {
-    throw new Failure(`there is no ${fileName} here; run this command in the project's folder`);
-  }
-  const file = ["--config-file", fileName];
-  const listed = await runPulumi(["config", "--json", "--show-secrets", ...selected, ...file]);
-  const { name: project } = load(readFileSync("Pulumi.yaml", "utf8")) as { name: string };
-  const prefix = `${project}:`;
-  const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
-    .filter(([key]) => key.startsWith(prefix))
-    .map(([key, value]) => [key.slice(prefix.length), value] as const);
-  const texts = own.flatMap(([key, { value }]) => (value === undefined ? [] : [[key, value]]));
-  const stackFile = stackFileOf(
-    {
-      fileName,
-      defaultName: name,
-      encryptedKeys: own.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
-      text: parseStackText(readLocalFile(fileName) ?? "", project),
-    },
-    Object.fromEntries(texts) as Record<string, string>,
-  );
-  const output = (...one: string[]): Promise<string> =>
-    runPulumi(["stack", "output", ...one, "--show-secrets", ...selected]);
+  const { stackFile, text } = await readConfiguration(name, selected, configFile);
+
+  // Decrypting a large state takes seconds, so it is only read if it is needed.
+  let reading: Promise<ClusterState | undefined> | undefined;
+  const anyState = (): Promise<ClusterState | undefined> =>
+    (reading ??= runPulumi(["stack", "export", "--show-secrets", ...selected]).then((exported) =>
+      clusterIn(exported, cluster),
+    ));
+  const state = async (): Promise<ClusterState> => {
+    const found = await anyState();
+    if (found !== undefined) return found;
+    throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
+  };
+  const access = async (): Promise<Access> => {
+    const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki");
+    if (own.kubeconfig !== undefined) return own;
+    // Earlier releases have them only in the stack's outputs.
+    return JSON.parse(
+      await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
+    ) as Access;
+  };
   return {
     name,
-    sshPrivateKey: stackFile.sshPrivateKey,
-    file: readFileSync(fileName, "utf8"),
-    settings: resolve(stackFile),
+    ...(await settingsOf(stackFile, anyState, cluster)),
+    file: text,
     exportState: () => runPulumi(["stack", "export", ...selected]),
-    state: async () => {
-      const state = clusterIn(
-        await runPulumi(["stack", "export", "--show-secrets", ...selected]),
-        cluster,
-      );
-      if (state === undefined)
-        throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
-      return state;
-    },
+    state,
     history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
-    kubeconfig: () => output("kubeconfig"),
-    monitoringAccess: async () =>
-      (JSON.parse(await output("--json")) as { monitoring?: ClientAccess }).monitoring,
+    kubeconfig: async () => {
+      const { kubeconfig } = await access();
+      if (kubeconfig !== undefined) return kubeconfig;
+      throw new Failure(`the stack ${name} has no kubeconfig yet\n  fix: run \`pulumi up\``);
+    },
+    monitoringAccess: async () => (await access()).monitoring,
   };
 }
 
-/** A value as `pulumi config --json` lists it. */
-interface ConfigValue {
-  readonly value?: string;
-  readonly secret?: boolean;
+interface Access {
+  readonly kubeconfig?: string;
+  readonly monitoring?: ClientAccess;
 }
 
-function resolve(file: StackFile): StackSettings {
+/** The outputs of the component `Settings`. Earlier releases have none. */
+interface Kept {
+  readonly settings?: string;
+  readonly sshPrivateKey?: string;
+}
+
+async function settingsOf(
+  file: StackFile,
+  state: () => Promise<ClusterState | undefined>,
+  cluster: string | undefined,
+): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
+  const own = validated(file);
+  const isValid = !(own instanceof InvalidStackFile);
+  const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
+  const kept: Kept = needsState ? outputsOf(await state(), settingsType) : {};
+  const record =
+    kept.settings === undefined ? undefined : (JSON.parse(kept.settings) as SettingsRecord);
+
+  if (record?.args === undefined) {
+    if (isValid)
+      return { settings: withPinnedKeys(own, record), sshPrivateKey: file.sshPrivateKey };
+    const hint =
+      "controlPlanes" in file.values
+        ? ""
+        : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
+    throw new Failure(own.message + hint);
+  }
+  const settings = settingsIn(record);
+  if (settings !== undefined) return { settings, sshPrivateKey: kept.sshPrivateKey };
+  throw new Failure(
+    "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
+  );
+}
+
+function validated(file: StackFile): StackSettings | InvalidStackFile {
   try {
     return resolveSettings(file);
   } catch (error) {
-    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
+    if (error instanceof InvalidStackFile) return error;
+    throw error;
   }
+}
+
+function outputsOf(state: ClusterState | undefined, type: string): StateResource["outputs"] {
+  return state?.resources.find((one) => one.type === type)?.outputs ?? {};
 }

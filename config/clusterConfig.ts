@@ -26,6 +26,10 @@ export interface ClusterConfig extends StackSettings {
   readonly backupCredentials: pulumi.Output<BackupCredentials>;
   /** Files on the control planes that nobody else may read, as a secret. */
   readonly secretFiles: pulumi.Output<ControlPlaneFiles>;
+  /** The settings as a program has passed them, if they are in no stack file. */
+  readonly args?: Readonly<Record<string, unknown>>;
+  /** The resources from which a program has taken each host's settings, by the host's name. */
+  readonly createdBy?: ReadonlyMap<string, pulumi.Input<pulumi.Resource[]>>;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ClientAccess } from "../../components/pki/render/kubeconfig";
+import type { ClientAccess } from "../../components/outputs";
 import { yamlDocument } from "../../components/text/yaml";
 import type { NamedSpec } from "../../config/schema/spec";
 import { alertsOf } from "./alerts";

@@ -7,6 +7,7 @@ import { assignments } from "../steps/assignments";
 import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
 import { connectionHooks, rememberForMessages } from "./connectionHook";
+import { hooked } from "./mocks";
 import type { PrepareStep, Step, StepParameters } from "../steps/steps";
 import { warningHook } from "./warningHook";
 
@@ -25,6 +26,10 @@ export interface StepTarget {
   readonly roles: readonly Role[];
   /** Raised by the user when the machine was reinstalled and has its old machine-id: then all steps run again. */
   readonly generation: number;
+  /** The machine's name at its provider: all steps run again when it changes. */
+  readonly machineId?: string | undefined;
+  /** The resources that the machine consists of, if the program creates it. Pulumi deletes them after the host's steps. */
+  readonly createdBy?: pulumi.Input<pulumi.Resource[]> | undefined;
   /**
    * Nothing may contact the host now: what the state has of it stays as it is, and what is new is registered without being
    * run. It runs with the first `pulumi up` that may contact the host again.
@@ -74,7 +79,7 @@ export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "tea
 /** The only place that makes a remote Command: what holds for all of them stands here (docs/design.md#steps-and-their-input). */
 export function command(
   name: string,
-  step: Step,
+  step: Step | "host-key",
   target: StepTarget,
   { secret, publicOutput, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
@@ -84,7 +89,7 @@ export function command(
   const hasDelete = args.delete !== undefined;
   const warns = dials && publicOutput === true;
   const own: pulumi.CustomResourceOptions = {
-    ...(warns && { hooks: { afterCreate: [warningHook()], afterUpdate: [warningHook()] } }),
+    ...(warns && hooked(() => ({ afterCreate: [warningHook()], afterUpdate: [warningHook()] }))),
     // Error output is never needed, and output only of the steps that say so. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
@@ -111,31 +116,35 @@ export function command(
 
 /** The options of every resource that acts on a host: its order, and how it treats a host that does not answer or must not be asked. */
 export function optionsOnHost(
-  { isOutOfReach }: StepTarget,
+  { isOutOfReach, createdBy }: StepTarget,
   { parent, dependsOn }: Pick<StepOptions, "parent" | "dependsOn">,
   { dials, hasDelete }: { readonly dials: boolean; readonly hasDelete: boolean },
 ): pulumi.CustomResourceOptions {
-  return {
+  const own = {
     parent,
     dependsOn: dependsOn.filter((one) => one !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
-      hooks: { beforeCreate: [refuseReplacementHook("maintenance")] },
+      ...hooked(() => ({ beforeCreate: [refuseReplacementHook("maintenance")] })),
     }),
-    ...(dials && { hooks: connectionHooks({ hasDelete }) }),
+    ...(dials && hooked(() => connectionHooks({ hasDelete }))),
   };
+  // Each resource needs its own edge: Pulumi orders deletions only by those between the resources that it deletes.
+  return createdBy === undefined ? own : pulumi.mergeOptions(own, { dependsOn: createdBy });
 }
 
-/** The parameters as shell assignments, with the text before and after them. No step uses the generation. */
+/** The parameters as shell assignments, with the text before and after them. No step uses the generation or the machine's id. */
 export function standardInput(
-  { generation }: StepTarget,
+  { generation, machineId }: StepTarget,
   parameters: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
   const values = pulumi.output(parameters as Record<string, pulumi.Input<string>>);
+  const machine = {
+    GENERATION: String(generation),
+    ...(machineId !== undefined && { MACHINE: machineId }),
+  };
   return pulumi
     .all([values, after])
-    .apply(
-      ([known, end]) => before + assignments({ GENERATION: String(generation), ...known }) + end,
-    );
+    .apply(([known, end]) => before + assignments({ ...machine, ...known }) + end);
 }

@@ -35,7 +35,7 @@ const kinds: readonly {
     what: ({ called }) => `${called} has another SSH host key than the known one`,
     remedy: ({ login, bastion }) =>
       `check that it is the right machine. If it was reinstalled, compare \`${keyScan(login, bastion)}\` with its console, ` +
-      "append that key to known_hosts (or set hostKey), and",
+      "append that key to known_hosts (or set hostKey; with ssh.trustOnFirstUse, increase the host's generation), and",
   },
   {
     sign: /unable to authenticate/,

@@ -9,7 +9,7 @@ import type { Step } from "../steps/steps";
 /** What a message about a Command needs. */
 interface Remembered {
   readonly host: DialledHost;
-  readonly step: Step | "upload";
+  readonly step: Step | "upload" | "host-key";
   /** When the plugin began to connect, in milliseconds since 1970. */
   connecting?: number;
 }

@@ -2,21 +2,35 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { isMocked } from "./isMocked";
+
 let existing: ReadonlySet<string> = new Set();
-let existingNames: ReadonlySet<string> = new Set();
+let byName: ReadonlyMap<string, Outputs> = new Map();
+
+/** The outputs of a resource. */
+type Outputs = Readonly<Record<string, unknown>>;
+
+/** What the engine says of a stack's resources, by URN. */
+type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for
  * the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
  */
 export async function readExistingResources(): Promise<void> {
-  existing = await urnsInState();
-  existingNames = new Set([...existing].map(nameIn));
+  const state = isMocked() ? {} : await readState(stackName());
+  existing = new Set(Object.keys(state));
+  byName = new Map(Object.entries(state).map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));
 }
 
 /** Whether the stack's state has a resource with this logical name, as it was when this run began. */
 export function isInState(name: string): boolean {
-  return existingNames.has(name);
+  return byName.has(name);
+}
+
+/** The outputs that such a resource had then. */
+export function outputsInState(name: string): Outputs | undefined {
+  return byName.get(name);
 }
 
 /**
@@ -64,13 +78,12 @@ function nameIn(urn: string): string {
   return urn.split("::").at(-1) ?? urn;
 }
 
-/** The URNs of all resources in the stack's state, as it was when this run began. */
-async function urnsInState(): Promise<ReadonlySet<string>> {
+function stackName(): string {
   const [organization, stack] = [pulumi.getOrganization(), pulumi.getStack()];
   // A file or object store has one organization, and an old one takes no other name than the stack's.
-  const stackName =
-    organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
-  return new Set(Object.keys((await readState(stackName)).outputs));
+  return organization === "organization"
+    ? stack
+    : `${organization}/${pulumi.getProject()}/${stack}`;
 }
 
 /** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
@@ -83,14 +96,12 @@ function unreadableState(error: unknown): string {
 }
 
 /** At the start of a run the engine writes the state, and a file that is half written cannot be read: this is retried for two seconds. */
-async function readState(
-  stackName: string,
-  tries = 20,
-): Promise<{ readonly outputs: Readonly<Record<string, unknown>> }> {
+async function readState(stackName: string, tries = 20): Promise<State> {
   try {
-    return (await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
+    const answer: unknown = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
       stackName,
-    })) as { readonly outputs: Readonly<Record<string, unknown>> };
+    });
+    return (answer as { readonly outputs: State }).outputs;
   } catch (error) {
     if (tries === 1 || !String(error).includes("failed to load checkpoint")) {
       throw new pulumi.RunError(unreadableState(error));

@@ -14,6 +14,24 @@ import {
   type StepTarget,
 } from "./command";
 
+/** Where sshd has the key that Pulumi checks. Every user can read it. */
+export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
+
+/** Prints a host's public key. It runs again for whatever may mean another machine. */
+export function readHostKey(
+  name: string,
+  target: StepTarget,
+  options: StepOptions,
+): remote.Command {
+  return command(
+    name,
+    "host-key",
+    target,
+    { ...options, publicOutput: true },
+    { create: `cat ${hostKeyFile}`, stdin: standardInput(target, {}) },
+  );
+}
+
 /** Runs the preflight. It is the first to use sudo on a host, so it also explains what sudo refuses. */
 export function runPreflight(
   name: string,

@@ -1,5 +1,3 @@
-import { createHash } from "node:crypto";
-
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
@@ -12,6 +10,7 @@ import type { ClusterPki } from "../pki/clusterPki";
 import { EtcdPki } from "./etcdPki";
 import { joinedAs, outputOf } from "../engine/printed";
 import { runStep, type StepInputs } from "../engine/command";
+import { digestOf } from "../engine/standIns";
 import { etcdEnvironment, etcdUnit } from "./render/member";
 import { etcdMemberLines, hostLines, joinedEtcdLines } from "../steps/records";
 import type { EtcdMember } from "./etcdBackups";
@@ -194,7 +193,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
           // Members get renewed certificates one after the other.
           CERTIFICATES: this.pki
             .memberCertificates(host.name)
-            .apply((certificates) => certificates.map(sha256).join(" ")),
+            .apply((certificates) => certificates.map((one) => digestOf(one)).join(" ")),
           RESTORED: this.restoreId,
         },
         dependsOn: [secretsInstalled, previous?.joined ?? this.membersChecked],
@@ -231,8 +230,4 @@ export class EtcdCluster extends pulumi.ComponentResource {
       MEMBERS: hostLines(this.hosts),
     };
   }
-}
-
-function sha256(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }

@@ -8,7 +8,7 @@ import {
   type StepInputs,
   type StepTarget,
 } from "../engine/command";
-import { runPreparation } from "../engine/upload";
+import { runPreparation } from "../engine/preparation";
 import type { CertificatesStep, PrepareStep } from "../steps/steps";
 import { machineId } from "./conflicts";
 import type { Machine } from "./machine";

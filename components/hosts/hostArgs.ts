@@ -17,7 +17,10 @@ export interface HostArgs extends HostEntry {
  *
  * @param dialErrorLimit see `connectionOf`.
  */
-export function targetOf({ host, role, config }: HostArgs, dialErrorLimit?: number): StepTarget {
+export function targetOf(
+  { host, role, config }: Omit<HostArgs, "clusterId">,
+  dialErrorLimit?: number,
+): StepTarget {
   return {
     isOutOfReach: host.gone || host.maintenance,
     connection: connectionOf(config, host.name, dialErrorLimit),
@@ -27,5 +30,7 @@ export function targetOf({ host, role, config }: HostArgs, dialErrorLimit?: numb
         ? [role, "load-balancer"]
         : [role],
     generation: host.generation,
+    machineId: host.machineId,
+    createdBy: config.createdBy?.get(host.name),
   };
 }

@@ -2,37 +2,31 @@ import type { ClusterConfig } from "../../config/clusterConfig";
 import type { SshLogin } from "../../config/facts/logins";
 import {
   endpointText,
+  etcdEndpointsOf,
   etcdVersionOf,
   hostEntriesOf,
   managedLoadBalancerOf,
-  type Role,
+  nodesOf,
 } from "../../config/facts/topology";
 import { loginOf } from "../engine/connection";
+import type { Inventory, NodeAddress } from "../outputs";
 
-/** A host of the cluster, and how to log in to it. */
-export interface InventoryHost {
-  readonly name: string;
-  readonly role: Role;
-  /** The address that other hosts use. */
-  readonly address: string;
-  /** Its SSH login, `user@host:port`. */
-  readonly ssh: string;
-  /** Only there when it is true. */
-  readonly maintenance?: true;
+/** Where a cluster's parts are reached. */
+export interface Addresses {
+  /** The Kubernetes API: `https://host:port`. */
+  readonly endpoint: string;
+  readonly nodes: NodeAddress[];
+  /** Empty with stacked etcd. */
+  readonly etcdEndpoints: string[];
 }
 
-/** What the cluster consists of, for other programs: no secret is in it. */
-export interface Inventory {
-  readonly name: string;
-  readonly kubernetesVersion: string;
-  /** Of an external etcd. */
-  readonly etcdVersion?: string;
-  /** Where the Kubernetes API is reached, `host:port`. */
-  readonly endpoint: string;
-  readonly virtualIp?: string;
-  /** The jump host. */
-  readonly bastion?: string;
-  readonly hosts: readonly InventoryHost[];
+/** The addresses of a stack file's cluster. */
+export function addressesOf({ spec }: ClusterConfig): Addresses {
+  return {
+    endpoint: `https://${endpointText(spec)}`,
+    nodes: nodesOf(spec).map(({ name, address }) => ({ name, address })),
+    etcdEndpoints: spec.etcd.topology === "external" ? [...etcdEndpointsOf(spec.etcd)] : [],
+  };
 }
 
 /** The inventory of a stack file's cluster. */

@@ -1,18 +1,15 @@
 import { z } from "zod";
 
+import type { Health } from "../outputs";
+
 const healthSchema = z.strictObject({
   nodes: z.int(),
   controlPlanes: z.int(),
   etcdMembers: z.int(),
   podNetwork: z.boolean(),
-  /** By the clock of the host that verified: it runs only when something has changed. */
   verifiedAt: z.iso.datetime(),
-  /** Hosts of nodes and of etcd's members that were down or in maintenance, and so were not verified. */
   unavailable: z.array(z.string()),
 });
-
-/** What the last verification found. */
-export type Health = z.output<typeof healthSchema>;
 
 /**
  * Reads what the step `verify` has printed: a line of JSON, and then warnings.

@@ -1,11 +1,10 @@
-import { createHash } from "node:crypto";
-
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import { runStep } from "../engine/command";
 import { outputOf } from "../engine/printed";
+import { digestOf } from "../engine/standIns";
 import type { Host } from "../hosts/host";
 import { podNetworkOf } from "../network/podNetwork";
 import { joinedNodeLines } from "../steps/records";
@@ -86,10 +85,11 @@ export function protectCluster(
 
 /** Changes with every setting that could keep the cluster from working. */
 function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): string {
-  return createHash("sha256")
-    .update(containerdConfig(spec.containerd.settings))
-    .update(podNetworkOf(spec).manifest(config.cniManifest) ?? "")
-    .update(initConfiguration(kubeadm, first))
-    .update(kubeletArguments(spec.kubernetes.kubeletArguments))
-    .digest("hex");
+  const texts = [
+    containerdConfig(spec.containerd.settings),
+    podNetworkOf(spec).manifest(config.cniManifest) ?? "",
+    initConfiguration(kubeadm, first),
+    kubeletArguments(spec.kubernetes.kubeletArguments),
+  ];
+  return digestOf(texts.join(""));
 }

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
 import { refuseReplacementHook } from "../engine/existingResources";
+import { hooked } from "../engine/mocks";
 
 /** A certificate authority of the stack. */
 export interface Authority {
@@ -53,7 +54,7 @@ export class Certificates {
     return {
       parent,
       ignoreChanges: ["*"],
-      hooks: { beforeCreate: [refuseReplacementHook("identity")] },
+      ...hooked(() => ({ beforeCreate: [refuseReplacementHook("identity")] })),
     };
   }
 

@@ -12,7 +12,8 @@ import {
 import type { StepInputs } from "../engine/command";
 import type { CertificatesStep } from "../steps/steps";
 import { joinGroup } from "../kubernetes/render/joinRbac";
-import { kubeconfig, type ClientAccess } from "./render/kubeconfig";
+import type { ClientAccess } from "../outputs";
+import { kubeconfig } from "./render/kubeconfig";
 
 /** The keys and certificates that a step installs on a host (secret). */
 export type HostCertificates<S extends CertificatesStep> = Omit<
@@ -26,6 +27,8 @@ export interface ClusterPkiArgs {
   readonly clusterName: string;
   /** The control-plane endpoint, `host:port`: where kubeconfigs point. */
   readonly endpoint: string;
+  /** The stack file has `monitoring`. */
+  readonly isMonitored: boolean;
 }
 
 /** Client certificates are valid as long as their CA: a new one would change the input of every join. */
@@ -48,6 +51,11 @@ export class ClusterPki extends pulumi.ComponentResource {
   readonly caCertificate: pulumi.Output<string>;
   /** An administrator's kubeconfig (secret). */
   readonly kubeconfig: pulumi.Output<string>;
+  /**
+   * A client certificate that can read metrics and health checks, and nothing else: Kubernetes has a role for its group. There is none for
+   * etcd, whose client certificates give full access.
+   */
+  readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
   /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. */
   readonly etcdAuthority: Authority;
   readonly workerCertificates: HostCertificates<"certificates-worker">;
@@ -59,7 +67,7 @@ export class ClusterPki extends pulumi.ComponentResource {
 
   /** @param name what the logical names of all resources begin with. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
-    const { clusterName, endpoint } = args;
+    const { clusterName, endpoint, isMonitored } = args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
     this.certificates = certificates;
@@ -99,7 +107,13 @@ export class ClusterPki extends pulumi.ComponentResource {
       CA_CERTIFICATE: this.caCertificate,
       JOIN_KUBECONFIG: kubeconfigOf(joinerName, joiner),
     };
-    this.registerOutputs();
+    const reader = { commonName: "kubeadm-ha-monitoring", organization: "system:monitoring" };
+    const monitoring = isMonitored
+      ? this.accessWith(this.client("monitoring", this.ca, reader))
+      : undefined;
+    this.monitoringAccess = monitoring;
+    // The commands read them here: a program need not export them, and a first run that fails has no stack outputs.
+    this.registerOutputs({ kubeconfig: this.kubeconfig, ...(monitoring && { monitoring }) });
   }
 
   /**
@@ -126,19 +140,6 @@ export class ClusterPki extends pulumi.ComponentResource {
       SERVICE_ACCOUNT_PUBLIC_KEY: serviceAccount.publicKeyPem,
       ADMIN_KUBECONFIG: this.kubeconfig,
     };
-  }
-
-  /**
-   * A client certificate that can read metrics and health checks, and nothing else: Kubernetes has a role for its group. There is none for
-   * etcd, whose client certificates give full access.
-   */
-  monitoringAccess(): pulumi.Output<ClientAccess> {
-    return this.accessWith(
-      this.client("monitoring", this.ca, {
-        commonName: "kubeadm-ha-monitoring",
-        organization: "system:monitoring",
-      }),
-    );
   }
 
   private accessWith({ certificate, key }: Leaf): pulumi.Output<ClientAccess> {

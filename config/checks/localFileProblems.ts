@@ -12,11 +12,11 @@ import { privateKeyFault } from "../sources/sshPrivateKey";
  * Checks what a stack file needs on the machine that runs Pulumi: SSH keys, and the files that it names. As with the rules, each check
  * runs if the settings that it needs are valid.
  *
- * @param secretKey the secret `sshPrivateKey`, if the stack has one.
+ * @param secretKey the secret `sshPrivateKey`, if the stack has one; `null` if its value is not known.
  */
 export function localFileProblems(
   settings: Partial<Settings>,
-  secretKey: string | undefined,
+  secretKey: string | null | undefined,
 ): Problem[] {
   const checks: readonly Rule[] = [
     rule(["ssh"], ({ ssh }) => sshKeyProblems(ssh, secretKey)),
@@ -39,7 +39,7 @@ export function etcdChecksumsOf(spec: Spec): Partial<Record<Architecture, string
 
 function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
-  secretKey: string | undefined,
+  secretKey: string | null | undefined,
 ): Problem[] {
   if (agent) {
     if (process.env["SSH_AUTH_SOCK"]) return [];
@@ -47,6 +47,7 @@ function sshKeyProblems(
       'no SSH agent is running ($SSH_AUTH_SOCK is not set); start one and add your key with `eval "$(ssh-agent)" && ssh-add`';
     return [{ path: "ssh.agent", message }];
   }
+  if (secretKey === null) return [];
   if (secretKey !== undefined) {
     const fault = privateKeyFault(secretKey);
     if (fault === undefined) return [];

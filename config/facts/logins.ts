@@ -30,13 +30,13 @@ export function loginsOf(spec: Spec): {
   };
   return {
     logins: new Map(hostsOf(spec).map((host) => [host.name, login(host)])),
-    bastion: bastion && { ...bastion, hostKey: keyOf(bastion) },
+    bastion: bastion && { ...bastion, hostKey: ssh.bastion?.hostKey ?? keyOf(bastion) },
   };
 }
 
 /** Reports hosts whose host key is unknown, each with the command that gets the key. */
 export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Problem[] {
-  if (!ssh.checkHostKeys) return [];
+  if (!usesKnownHosts(ssh)) return [];
   // A file that is missing is like an empty one: the commands below create it.
   const unreadable = whyUnreadable(ssh.knownHosts);
   if (unreadable === tooLarge(ssh.knownHosts))
@@ -50,7 +50,9 @@ export function hostKeyProblems({ ssh, hosts }: Settings<"ssh" | "hosts">): Prob
     ({ host }) => host.ssh?.hostKey === undefined && !host.gone && !host.maintenance,
   );
   const servers = [
-    ...(ssh.bastion === undefined ? [] : [["ssh.bastion", ssh.bastion, undefined] as const]),
+    ...(ssh.bastion === undefined || ssh.bastion.hostKey !== undefined
+      ? []
+      : [["ssh.bastion", ssh.bastion, undefined] as const]),
     ...contacted.map(({ path, host }) => [path, sshServerOf(ssh, host), bastionOf(ssh)] as const),
   ];
   return servers
@@ -92,12 +94,17 @@ export function sshServerOf(
   return { host: own?.host ?? address, port: own?.port ?? ssh.port };
 }
 
-/** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. It has none if host keys are not checked. */
+/** With `trustOnFirstUse` it is not read: providers give new machines the addresses of old ones, whose keys may still be there. */
+function usesKnownHosts({ checkHostKeys, trustOnFirstUse }: Spec["ssh"]): boolean {
+  return checkHostKeys && !trustOnFirstUse;
+}
+
+/** Looks up the jump host, and the hosts without a key in the stack file, in known_hosts. */
 function knownKeys(
   ssh: Spec["ssh"],
   hosts: readonly HostSpec[],
 ): (server: Pick<SshLogin, "host" | "port">) => string | undefined {
-  const text = ssh.checkHostKeys ? (readLocalFile(ssh.knownHosts) ?? "") : "";
+  const text = usesKnownHosts(ssh) ? (readLocalFile(ssh.knownHosts) ?? "") : "";
   const servers = hosts
     .filter((host) => host.ssh?.hostKey === undefined)
     .map((host) => sshServerOf(ssh, host));

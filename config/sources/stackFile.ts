@@ -3,6 +3,9 @@ import type { StackText } from "./stackText";
 /** The keys below `config:` that are secrets, and no part of the settings' schema. */
 export const secretKeys = ["sshPrivateKey", "backupCredentials", "secretFiles"] as const;
 
+/** One of {@link secretKeys}. */
+export type SecretKey = (typeof secretKeys)[number];
+
 /** A stack file before validation. */
 export interface StackFile {
   /** Its name, for messages. */
@@ -17,6 +20,8 @@ export interface StackFile {
   readonly backupCredentials: string | undefined;
   /** The secret `secretFiles`, decrypted. */
   readonly secretFiles: string | undefined;
+  /** Secrets that are there, but whose values are not known. Their contents are not checked. */
+  readonly unreadSecrets?: readonly SecretKey[];
   /** The keys with an encrypted value, or with one somewhere in it. */
   readonly encryptedKeys: readonly string[];
   /** The file as it is written, if it is known. */

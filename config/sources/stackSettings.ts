@@ -6,7 +6,7 @@ import { loginsOf, type SshLogin } from "../facts/logins";
 import { separateLostHosts } from "../facts/lostHosts";
 import { dnsLabel } from "../schema/values";
 import type { NamedSpec } from "../schema/spec";
-import type { StackFile } from "./stackFile";
+import type { SecretKey, StackFile } from "./stackFile";
 import type { HostEntry } from "../facts/topology";
 import { validate } from "../checks/validate";
 import { withEmptySections } from "../checks/emptySections";
@@ -37,7 +37,8 @@ export class InvalidStackFile extends Error {}
  * @throws InvalidStackFile
  */
 export function resolveSettings(file: StackFile): StackSettings {
-  const { fileName, defaultName, sshPrivateKey } = file;
+  const { fileName, defaultName, sshPrivateKey, unreadSecrets = [] } = file;
+  const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
   const tooLarge = sizeProblems(file);
   if (tooLarge.length > 0) throw invalid(fileName, tooLarge);
   const misplaced = file.text === undefined ? [] : layoutProblems(file.text);
@@ -51,10 +52,16 @@ export function resolveSettings(file: StackFile): StackSettings {
     ...misplaced,
     // A setting that is in the wrong place is not reported as missing, too.
     ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
-    ...localFileProblems(settings, sshPrivateKey).filter(({ path }) => !dependsOn(path, found)),
+    ...localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null).filter(
+      ({ path }) => !dependsOn(path, found),
+    ),
     ...secrecyProblems(file),
-    ...(backup === undefined ? [] : backupCredentialsProblems(backup, file.backupCredentials)),
-    ...(kubernetes === undefined ? [] : controlPlaneFilesProblems(kubernetes, file.secretFiles)),
+    ...(backup && isRead("backupCredentials")
+      ? backupCredentialsProblems(backup, file.backupCredentials)
+      : []),
+    ...(kubernetes && isRead("secretFiles")
+      ? controlPlaneFilesProblems(kubernetes, file.secretFiles)
+      : []),
   ];
   if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);
   const { spec } = validation;
@@ -76,9 +83,12 @@ function dependsOn(path: string, others: readonly Problem[]): boolean {
 }
 
 function invalid(fileName: string, problems: readonly Problem[]): InvalidStackFile {
+  return new InvalidStackFile(problemsText(fileName, problems));
+}
+
+/** The message about the problems of a stack file, each with its path. */
+export function problemsText(fileName: string, problems: readonly Problem[]): string {
   const lines = sortProblems(problems).map(({ path, message }) => `  ${path}: ${message}`);
   const count = problems.length === 1 ? "a problem" : `${problems.length} problems`;
-  return new InvalidStackFile(
-    `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`,
-  );
+  return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
 }

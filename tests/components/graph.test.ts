@@ -225,7 +225,7 @@ describe("names", () => {
     expect(others.map(({ type, name }) => `${type.split(":")[2]} ${name}`).sort()).toEqual(
       [
         ...["ClusterPki pki", "LoadBalancer load-balancer", "ClusterInitialization cluster"],
-        ...["ClusterVerification cluster", "EtcdBackups backups"],
+        ...["ClusterVerification cluster", "EtcdBackups backups", "Settings settings"],
         ...hosts.map((name) => `Host ${name}`),
         ...["cp1", "cp2", "cp3"].map((name) => `ControlPlaneNode ${name}`),
         ...["w1", "w2"].map((name) => `WorkerNode ${name}`),

@@ -1,11 +1,5 @@
+import type { ClientAccess } from "../../outputs";
 import { yamlDocument } from "../../text/yaml";
-
-/** What a client needs to log in to the Kubernetes API: PEM texts. */
-export interface ClientAccess {
-  readonly caCertificate: string;
-  readonly clientCertificate: string;
-  readonly clientKey: string;
-}
 
 /** The contents of a kubeconfig. */
 export interface KubeconfigParts extends ClientAccess {

@@ -2,10 +2,20 @@ import type { Problem } from "../problem";
 import { argumentValues } from "./extraArgs";
 import type { Settings } from "./rule";
 
-/** Only one way to log in is set. */
+/** Only one way to log in is set, and only one way to treat host keys. */
 export function sshProblems({ ssh }: Settings<"ssh">): Problem[] {
-  if (!ssh.agent || ssh.privateKeyFile === undefined) return [];
-  return [{ path: "ssh.privateKeyFile", message: "ssh.agent is set too; remove one of them" }];
+  const problems: Problem[] = [];
+  if (ssh.agent && ssh.privateKeyFile !== undefined) {
+    problems.push({
+      path: "ssh.privateKeyFile",
+      message: "ssh.agent is set too; remove one of them",
+    });
+  }
+  if (ssh.trustOnFirstUse && !ssh.checkHostKeys) {
+    const message = "ssh.checkHostKeys is false too; remove one of them";
+    problems.push({ path: "ssh.trustOnFirstUse", message });
+  }
+  return problems;
 }
 
 /** The load balancer's health check requests /readyz without a client certificate. */

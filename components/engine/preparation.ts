@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,6 +20,8 @@ import {
 } from "./command";
 import { rememberForMessages } from "./connectionHook";
 import { isInState } from "./existingResources";
+import { settle } from "./settle";
+import { digestOf } from "./standIns";
 
 /** A preparation, and how its program can get to the host. */
 export interface Preparation<S extends PrepareStep> {
@@ -46,9 +47,11 @@ export function runPreparation<S extends PrepareStep>(
 ): remote.Command {
   const name = `${host}-upload`;
   const wanted = target.isOutOfReach ? isInState(name) : acceptsUpload;
+  // A preview that does not know it yet assumes an upload. With `apply` it would lack the upload, and could not show which lines of the
+  // preparation's parameters change.
   const uploaded = pulumi.output(
-    knownOr(pulumi.output(wanted), true).then((isWanted) =>
-      isWanted ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
+    settle(pulumi.output(wanted)).then(({ known }) =>
+      known?.value !== false ? [upload(name, target, program, { parent, dependsOn: [claim] })] : [],
     ),
   );
   const text = uploaded.apply(({ length }) =>
@@ -70,17 +73,6 @@ export function runPreparation<S extends PrepareStep>(
       stdin: standardInput(target, parameters, { after: text }),
     },
   );
-}
-
-/**
- * The value of an output, or a guess where a preview does not know it yet. `apply` would not run then, so the preview would lack the
- * upload, and could not show which lines of the preparation's parameters change.
- */
-async function knownOr<T>(output: pulumi.Output<T>, guess: T): Promise<T> {
-  let result = guess;
-  // Pulumi knows whether the result is secret once the function has run, or is certain not to run.
-  await pulumi.isSecret(output.apply((value) => void (result = value)));
-  return result;
 }
 
 function upload(
@@ -106,9 +98,10 @@ function upload(
  * The upload's name in the login user's home. The plugin copies again only for another content or another name, so the name changes
  * with everything that may mean another machine or another home. `begin-teardown.sh` knows its form.
  */
-function remoteFile({ host: { login }, generation }: StepTarget): string {
-  const machine = JSON.stringify([login.host, login.port, login.user, login.hostKey, generation]);
-  return `.kubeadm-ha-${createHash("sha256").update(machine).digest("hex").slice(0, 8)}.sh`;
+function remoteFile({ host: { login }, generation, machineId }: StepTarget): string {
+  const machine = [login.host, login.port, login.user, login.hostKey, generation];
+  if (machineId !== undefined) machine.push(machineId);
+  return `.kubeadm-ha-${digestOf(JSON.stringify(machine), 8)}.sh`;
 }
 
 const written = new Map<string, string>();

@@ -1,0 +1,113 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../config/clusterConfig";
+import { endpointText } from "../config/facts/topology";
+import { withMockedOutputs } from "./engine/mocks";
+import { outputOf } from "./engine/printed";
+import { hideStandIns } from "./engine/standIns";
+import { EtcdBackups } from "./etcd/etcdBackups";
+import { EtcdCluster } from "./etcd/etcdCluster";
+import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
+import { withTrustedKeys } from "./hosts/hostKeys";
+import { Hosts } from "./hosts/hosts";
+import { installAddons } from "./kubernetes/addons";
+import { clusterOn } from "./kubernetes/cluster";
+import { ControlPlanes } from "./kubernetes/controlPlanes";
+import { parseHealth } from "./kubernetes/health";
+import { initializeCluster } from "./kubernetes/initialize";
+import { checkMembers, reconcileMembers } from "./kubernetes/members";
+import { restoreCluster } from "./kubernetes/restore";
+import { protectCluster, verifyCluster } from "./kubernetes/verify";
+import { addWorkers } from "./kubernetes/workerNode";
+import { LoadBalancer } from "./loadBalancer/loadBalancer";
+import type { ClientAccess, Health } from "./outputs";
+import { ClusterPki } from "./pki/clusterPki";
+import { Settings } from "./settings";
+
+/** The type of a cluster's component. It is in the URN of each of its resources. */
+export const clusterType = "kubeadm-ha:index:HighlyAvailableCluster";
+
+/** The options of a cluster's component: the caller's, and those that all its resources inherit. */
+export function clusterOptions(
+  opts?: pulumi.ComponentResourceOptions,
+): pulumi.ComponentResourceOptions {
+  return pulumi.mergeOptions(opts, { transformations: [hideStandIns, withMockedOutputs] });
+}
+
+/** What is known of a cluster when all its resources have been registered. */
+export interface Created {
+  readonly kubeconfig: pulumi.Output<string>;
+  readonly health: pulumi.Output<Health>;
+  readonly monitoring: pulumi.Output<ClientAccess> | undefined;
+}
+
+/**
+ * The order of a run. Each part waits for the Commands that it is given, and for nothing else. `readExistingResources` must have ended.
+ *
+ * @param name that of the cluster's component. The names of all resources begin with it. They are their identity in every state, and
+ *   must not change.
+ */
+export async function createCluster(
+  name: string,
+  given: ClusterConfig,
+  parent: pulumi.Resource,
+): Promise<Created> {
+  const opts = { parent };
+  const config = await withTrustedKeys(name, given, parent);
+  new Settings(name, config, opts);
+  const { spec } = config;
+  const backupSettings = config.backupCredentials.apply((credentials) =>
+    renderBackupSettings(spec.backup, credentials),
+  );
+
+  // Kubernetes needs keys, prepared hosts, an endpoint and etcd.
+  const pki = new ClusterPki(
+    name,
+    {
+      clusterName: spec.name,
+      endpoint: endpointText(spec),
+      isMonitored: spec.monitoring !== undefined,
+    },
+    opts,
+  );
+  const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, ...opts });
+  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
+  const etcd =
+    spec.etcd.topology === "external"
+      ? new EtcdCluster(`${name}-etcd`, { spec, etcd: spec.etcd, pki, hosts, backupSettings }, opts)
+      : undefined;
+  const endpointReady = loadBalancer.configured;
+  const cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
+
+  // The cluster is created or restored, and its control planes get the version and the settings of the stack file.
+  const controlPlanes = new ControlPlanes(cluster, backupSettings, opts);
+  const initialized = initializeCluster(cluster, controlPlanes.first);
+  const restored = restoreCluster(cluster, controlPlanes.all, initialized);
+  const checked = checkMembers(cluster, controlPlanes.first, [initialized, restored]);
+  const updated = controlPlanes.update(checked);
+
+  // New nodes join, and the workers are updated.
+  const joined = controlPlanes.join(updated);
+  const addons = installAddons(cluster, joined);
+  const workers = await addWorkers(cluster, { joinsAfter: updated, updatesAfter: [addons] }, opts);
+
+  // Members that have left the stack file are removed. Those of etcd go when no API server uses them any more.
+  const members = { first: controlPlanes.first.host, nodes: [...joined, ...workers], checked };
+  const reconciled = {
+    nodes: reconcileMembers(cluster, members, [...workers.map((one) => one.updated), addons]),
+    etcd: etcd?.reconcileMembers([updated]),
+  };
+
+  // The run proves that the cluster works, and that it has backups.
+  const verified = verifyCluster(cluster, members, reconciled);
+  loadBalancer.verify(joined, verified);
+  new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
+  protectCluster(cluster, verified);
+
+  return {
+    // Whatever uses the kubeconfig needs a cluster that works.
+    kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
+    health: outputOf(verified).apply(parseHealth),
+    monitoring: pki.monitoringAccess,
+  };
+}

@@ -1,0 +1,40 @@
+// What lets the tests of a user's program run on `pulumi.runtime.setMocks`, whose mocks know nothing of this component's resources.
+import type * as pulumi from "@pulumi/pulumi";
+
+import { isMocked } from "./isMocked";
+
+/** The option that binds hooks to a resource; none on mocks. */
+export function hooked(
+  hooks: () => pulumi.ResourceHookBinding,
+): Pick<pulumi.ResourceOptions, "hooks"> {
+  return isMocked() ? {} : { hooks: hooks() };
+}
+
+const never = new Date(0).toISOString();
+
+const certificate = { certPem: "mocked", validityEndTime: never };
+
+const placeholders: Readonly<Record<string, object>> = {
+  "random:index/randomId:RandomId": { hex: "mocked" },
+  "tls:index/privateKey:PrivateKey": { privateKeyPem: "mocked", publicKeyPem: "mocked" },
+  "tls:index/selfSignedCert:SelfSignedCert": certificate,
+  "tls:index/locallySignedCert:LocallySignedCert": certificate,
+};
+
+const nothingVerified = {
+  ...{ nodes: 0, controlPlanes: 0, etcdMembers: 0, podNetwork: false },
+  ...{ verifiedAt: never, unavailable: [] },
+};
+
+/** On mocks, gives a resource the outputs that others need. Pulumi takes an input as the output that a mock has left out. */
+export const withMockedOutputs: pulumi.ResourceTransformation = ({ type, name, props, opts }) => {
+  if (!isMocked()) return undefined;
+  const outputs =
+    type === "command:remote:Command" ? { stdout: printedBy(name) } : placeholders[type];
+  return { props: { ...props, ...outputs }, opts };
+};
+
+function printedBy(name: string): string {
+  if (name.endsWith("-verify")) return JSON.stringify(nothingVerified);
+  return name.endsWith("-host-key") ? "ssh-ed25519 mocked" : "";
+}

@@ -1,0 +1,68 @@
+// Validation and the renderers need plain text, but a preview does not know a new machine's address. So a text stands in for each
+// unknown value, and every input that contains one is unknown again when it is registered. An update has no stand-ins.
+import { createHash } from "node:crypto";
+
+import * as pulumi from "@pulumi/pulumi";
+
+/** The unknown Outputs, by the text that stands in for each. */
+const standIns = new Map<string, pulumi.Output<unknown>>();
+
+/** Whatever may be a stand-in: an address, or a word of {@link wordFor}. */
+const candidates = /\d+\.\d+\.\d+\.\d+|NotKnownYet\d+x/g;
+
+/** A word that stands in for an unknown Output. It is also valid base64. */
+export function wordFor(unknown: pulumi.Output<unknown>): string {
+  return remember(`NotKnownYet${standIns.size}x`, unknown);
+}
+
+/**
+ * An address that stands in for an unknown Output, and for no other one.
+ *
+ * @param network the first two numbers of a /16 that the settings do not use.
+ */
+export function addressFor(unknown: pulumi.Output<unknown>, network: string): string {
+  const { size } = standIns;
+  return remember(`${network}.${Math.floor(size / 250)}.${(size % 250) + 1}`, unknown);
+}
+
+function remember(text: string, unknown: pulumi.Output<unknown>): string {
+  standIns.set(text, unknown);
+  return text;
+}
+
+/** One of the unknown Outputs that a text depends on. */
+function unknownIn(text: string): pulumi.Output<unknown> | undefined {
+  if (standIns.size === 0 || !pulumi.runtime.isDryRun()) return undefined;
+  for (const [candidate] of text.matchAll(candidates)) {
+    if (standIns.has(candidate)) return standIns.get(candidate);
+  }
+  return undefined;
+}
+
+/** A value as an Output, which is unknown if the value contains a stand-in. */
+export function withoutStandIns<T>(value: pulumi.Input<T>): pulumi.Output<T> {
+  return pulumi
+    .output(value)
+    .apply((known) => unknownIn(JSON.stringify(known ?? null)) ?? known) as pulumi.Output<T>;
+}
+
+/** Makes those inputs of a resource unknown that contain a stand-in. */
+export const hideStandIns: pulumi.ResourceTransformation = ({ props, opts }) => {
+  if (standIns.size === 0 || !pulumi.runtime.isDryRun()) return undefined;
+  const hidden = Object.entries(props).map(([key, value]: [string, unknown]) => {
+    const isPlain = value === undefined || pulumi.asset.Asset.isInstance(value);
+    return [key, isPlain ? value : withoutStandIns(value)] as const;
+  });
+  return { props: Object.fromEntries(hidden), opts };
+};
+
+/**
+ * The SHA-256 of a text, for an input of a resource. That of a text with a stand-in is a stand-in, too.
+ *
+ * @param digits how many of its hexadecimal digits are wanted. Default: all.
+ */
+export function digestOf(text: string, digits?: number): string {
+  const unknown = unknownIn(text);
+  if (unknown !== undefined) return wordFor(unknown);
+  return createHash("sha256").update(text).digest("hex").slice(0, digits);
+}

@@ -1,0 +1,76 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../config/clusterConfig";
+import type { SshLogin } from "../../config/facts/logins";
+import { hostEntriesOf } from "../../config/facts/topology";
+import { withPinnedKeys } from "../../config/sources/settingsRecord";
+import type { StepTarget } from "../engine/command";
+import { connectionOf } from "../engine/connection";
+import { isInState } from "../engine/existingResources";
+import { hostKeyFile, readHostKey } from "../engine/hostCommands";
+import { settle } from "../engine/settle";
+import { wordFor } from "../engine/standIns";
+import { formerSettings } from "../settings";
+import { targetOf } from "./hostArgs";
+
+/** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
+const retriesOfFirstLogin = 20;
+
+/**
+ * Completes the logins if the setting `ssh.trustOnFirstUse` says so. A machine's key is the one that the state pins, or else the one
+ * that the machine shows now.
+ *
+ * @param name what the logical names of all resources begin with.
+ */
+export async function withTrustedKeys(
+  name: string,
+  given: ClusterConfig,
+  parent: pulumi.Resource,
+): Promise<ClusterConfig> {
+  const { spec } = given;
+  if (!spec.ssh.trustOnFirstUse) return given;
+  const pinned = withPinnedKeys(given, formerSettings(name));
+  // No host can have an underscore in its name.
+  const bastion =
+    pinned.bastion &&
+    (await trusted(`${name}-jump_host`, jumpHost(pinned, pinned.bastion), parent));
+  const config = { ...pinned, bastion };
+  const logins = hostEntriesOf(spec).map(async (entry) => {
+    const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
+    return [entry.host.name, await trusted(`${name}-${entry.host.name}`, target, parent)] as const;
+  });
+  return { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
+}
+
+function jumpHost({ sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget {
+  const name = "ssh.bastion";
+  const direct = { logins: new Map([[name, login]]), bastion: undefined, sshPrivateKey };
+  const connection = connectionOf(direct, name, retriesOfFirstLogin);
+  return { connection, host: { name, login }, roles: [], generation: 1, isOutOfReach: false };
+}
+
+async function trusted(
+  host: string,
+  target: StepTarget,
+  parent: pulumi.Resource,
+): Promise<SshLogin> {
+  const name = `${host}-host-key`;
+  const { login } = target.host;
+  if (login.hostKey !== undefined || target.isOutOfReach) {
+    // It stays as it is, so the run after the first has nothing to delete. What it prints if it is replaced does not count.
+    if (isInState(name))
+      readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
+    return login;
+  }
+  const { stdout } = readHostKey(name, target, { parent, dependsOn: [] });
+  const { known } = await settle(stdout);
+  if (known === undefined && pulumi.runtime.isDryRun()) {
+    return { ...login, hostKey: `ssh-ed25519 ${wordFor(stdout)}` };
+  }
+  const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
+  if (hostKey !== undefined) return { ...login, hostKey };
+  throw new pulumi.RunError(
+    `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed\n` +
+      "  fix: run `pulumi up` without --target, or set the host's `hostKey`",
+  );
+}

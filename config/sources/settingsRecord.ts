@@ -1,0 +1,80 @@
+import { validate } from "../checks/validate";
+import type { SshLogin } from "../facts/logins";
+import { separateLostHosts } from "../facts/lostHosts";
+import { hasEtcd, hostEntriesOf } from "../facts/topology";
+import type { StackSettings } from "./stackSettings";
+
+/** The type of the resource whose output `settings` is a {@link SettingsRecord} in JSON. */
+export const settingsType = "kubeadm-ha:index:Settings";
+
+/** The machine behind a host's name. */
+export interface RecordedMachine {
+  readonly name: string;
+  readonly address: string;
+  readonly machineId?: string | undefined;
+  readonly generation: number;
+  readonly hasEtcd: boolean;
+  readonly login: SshLogin;
+}
+
+/** What the state keeps of a cluster's settings. No secret is in it. */
+export interface SettingsRecord {
+  readonly name: string;
+  /** A program's arguments as it has passed them, so a later release adds its own defaults. A stack file's cluster has none. */
+  readonly args?: Readonly<Record<string, unknown>> | undefined;
+  /** All but the lost ones. */
+  readonly machines: readonly RecordedMachine[];
+  readonly bastion?: SshLogin | undefined;
+  /** The setting `restore.reason`. */
+  readonly restore?: string | undefined;
+}
+
+/** The record of these settings. */
+export function recordOf({ spec, args, logins, bastion }: StackSettings & Pick<SettingsRecord, "args">): SettingsRecord {
+  const machines = hostEntriesOf(spec).flatMap(({ role, host }) => {
+    const { name, address, machineId, generation } = host;
+    const login = logins.get(name);
+    return login
+      ? [{ name, address, machineId, generation, hasEtcd: hasEtcd(role, spec), login }]
+      : [];
+  });
+  return { name: spec.name, args, machines, bastion, restore: spec.restore?.reason };
+}
+
+/** The settings in the record of a program's cluster; `undefined` if this release refuses them. */
+export function settingsIn(record: SettingsRecord): StackSettings | undefined {
+  const { name, args, machines, bastion } = record;
+  const validation = validate({ name, ...args });
+  if (!validation.ok) return undefined;
+  const logins = new Map(machines.map((machine) => [machine.name, machine.login]));
+  return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };
+}
+
+/** The settings with the host keys that the record pins: those of its machines that are still the same, and of its jump host. */
+export function withPinnedKeys<S extends StackSettings>(
+  settings: S,
+  record: SettingsRecord | undefined,
+): S {
+  if (record === undefined || !settings.spec.ssh.trustOnFirstUse) return settings;
+  const former = new Map(record.machines.map((machine) => [machine.name, machine]));
+  const logins = new Map(settings.logins);
+  for (const machine of recordOf(settings).machines) {
+    const before = former.get(machine.name);
+    if (before === undefined || isReplaced(before, machine)) continue;
+    logins.set(machine.name, pinned(machine.login, before.login));
+  }
+  const bastion = settings.bastion && pinned(settings.bastion, record.bastion);
+  return { ...settings, logins, bastion };
+}
+
+/** Whether a host's name stands for another machine than before. Getting or losing a `machineId` does not make it another one. */
+export function isReplaced(before: RecordedMachine, now: RecordedMachine): boolean {
+  if (before.generation !== now.generation) return true;
+  const haveIds = before.machineId !== undefined && now.machineId !== undefined;
+  return haveIds ? before.machineId !== now.machineId : before.address !== now.address;
+}
+
+function pinned(login: SshLogin, before: SshLogin | undefined): SshLogin {
+  const isSameServer = before?.host === login.host && before.port === login.port;
+  return { ...login, hostKey: login.hostKey ?? (isSameServer ? before.hostKey : undefined) };
+}

@@ -1,0 +1,87 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import {
+  clusterOptions,
+  clusterType,
+  createCluster,
+  type Created,
+} from "../components/createCluster";
+import { readExistingResources } from "../components/engine/existingResources";
+import { withoutStandIns } from "../components/engine/standIns";
+import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
+import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
+import type { HighlyAvailableClusterArgs } from "./args";
+import { configOfArgs } from "./configOfArgs";
+import { refuseLossOfEtcd } from "./majority";
+
+/**
+ * A highly available Kubernetes cluster on Linux hosts that are reachable by SSH, which the same program may create.
+ *
+ * `dependsOn: [cluster]` and {@link kubeconfig} wait until the cluster works. The component's name is in the identity of all its
+ * resources: with another name, Pulumi cleans the hosts.
+ */
+export class HighlyAvailableCluster extends pulumi.ComponentResource {
+  /** Where the Kubernetes API is reached: `https://host:port`. */
+  readonly endpoint: pulumi.Output<string>;
+  /** An administrator's kubeconfig (secret). */
+  readonly kubeconfig: pulumi.Output<string>;
+  /** The control planes and the workers. */
+  readonly nodes: pulumi.Output<NodeAddress[]>;
+  /** Where an external etcd serves the API servers; empty with stacked etcd. */
+  readonly etcdEndpoints: pulumi.Output<string[]>;
+  /** What the last verification found, and when. */
+  readonly health: pulumi.Output<Health>;
+  /** Hosts, roles and logins. */
+  readonly inventory: pulumi.Output<Inventory>;
+  /** How Prometheus logs in to Kubernetes' components (secret); `undefined` without the argument `monitoring`. */
+  readonly monitoring: pulumi.Output<ClientAccess | undefined>;
+
+  private readonly registered: Promise<unknown>;
+
+  constructor(
+    name: string,
+    args: HighlyAvailableClusterArgs,
+    opts?: pulumi.ComponentResourceOptions,
+  ) {
+    // Pulumi would store the arguments in the state, also the secrets among them.
+    super(clusterType, name, {}, clusterOptions(opts));
+    const registered = register(name, args, this).catch(withoutStack);
+    this.registered = registered;
+    const output = <T>(
+      pick: (all: Awaited<typeof registered>) => pulumi.Input<T>,
+    ): pulumi.Output<T> =>
+      pulumi.output(registered.then((all) => withoutStandIns(pick(all)))) as pulumi.Output<T>;
+    this.endpoint = output(({ endpoint }) => endpoint);
+    this.kubeconfig = output(({ kubeconfig }) => kubeconfig);
+    this.nodes = output(({ nodes }) => nodes);
+    this.etcdEndpoints = output(({ etcdEndpoints }) => etcdEndpoints);
+    this.health = output(({ health }) => health);
+    this.inventory = output(({ inventory }) => inventory);
+    this.monitoring = output(({ monitoring }) => monitoring);
+    this.registerOutputs({ endpoint: this.endpoint, health: this.health });
+  }
+
+  /** `dependsOn` waits for this before it looks for the component's resources. */
+  protected override async initialize(): Promise<void> {
+    // `super` calls it before the constructor has set any field.
+    await Promise.resolve();
+    await this.registered;
+  }
+}
+
+async function register(
+  name: string,
+  args: HighlyAvailableClusterArgs,
+  parent: pulumi.Resource,
+): Promise<Created & Addresses & { readonly inventory: Inventory }> {
+  const [config] = await Promise.all([configOfArgs(name, args), readExistingResources()]);
+  refuseLossOfEtcd(name, config);
+  const created = await createCluster(name, config, parent);
+  return { ...created, ...addressesOf(config), inventory: inventoryOf(config) };
+}
+
+/** Pulumi inspects the error that ends a program, which can take a minute for frames in packages: see `shortenStackTraces`. */
+function withoutStack(error: unknown): never {
+  if (pulumi.RunError.isInstance(error)) error.stack = error.message;
+  throw error;
+}

@@ -1,0 +1,99 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { isMocked } from "../components/engine/isMocked";
+import { settle } from "../components/engine/settle";
+import { resolveConfig, type ClusterConfig } from "../config/clusterConfig";
+import { valueAt } from "../config/schema/fragments/tree";
+import type { HostAddress } from "../config/schema/spec";
+import { parseBackupCredentials } from "../config/sources/backupCredentials";
+import { secretKeys, type SecretKey } from "../config/sources/stackFile";
+import { problemsText } from "../config/sources/stackSettings";
+import type { HighlyAvailableClusterArgs } from "./args";
+import { settleSettings, type SettledSettings } from "./settleSettings";
+
+/**
+ * Waits for a component's arguments, and validates them as a stack file.
+ *
+ * @throws RunError with every problem and its path.
+ */
+export async function configOfArgs(
+  name: string,
+  args: HighlyAvailableClusterArgs,
+): Promise<ClusterConfig> {
+  const { sshPrivateKey, backupCredentials, secretFiles, ...settings } = args;
+  const given = { sshPrivateKey, backupCredentials, secretFiles };
+  const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
+  const { values, problems } = settled;
+  const fileName = `The cluster ${name}`;
+  const missing = pulumi.runtime.isDryRun() || isMocked() ? [] : secrets.unread;
+  const all = [
+    ...problems,
+    ...missing.map((path) => ({
+      path,
+      message: "is not known, because its resource has failed or was left out",
+    })),
+  ];
+  if (all.length > 0) throw new pulumi.RunError(problemsText(fileName, all));
+
+  const config = resolveConfig({
+    ...{ fileName, defaultName: pulumi.getStack(), values, encryptedKeys: secretKeys },
+    ...secrets.texts,
+    unreadSecrets: secrets.unread,
+  });
+  const isUnread = (key: SecretKey): boolean => secrets.unread.includes(key);
+  return {
+    ...config,
+    ...(isUnread("sshPrivateKey") &&
+      !config.spec.ssh.agent && { sshPrivateKey: pulumi.secret(sshPrivateKey ?? "") }),
+    ...(isUnread("backupCredentials") && {
+      backupCredentials: pulumi.secret(backupCredentials).apply(parseBackupCredentials),
+    }),
+    ...(isUnread("secretFiles") && {
+      secretFiles: pulumi.secret(secretFiles).apply((files) => files ?? {}),
+    }),
+    args: values,
+    createdBy: resourcesByHost(settled, config.logins.keys()),
+  };
+}
+
+interface Secrets {
+  /** As a stack file has them. */
+  readonly texts: Readonly<Record<SecretKey, string | undefined>>;
+  /** Those that a preview does not know, or that mocks have made up. */
+  readonly unread: readonly SecretKey[];
+}
+
+async function settleSecrets(given: Readonly<Record<SecretKey, unknown>>): Promise<Secrets> {
+  const texts: Record<SecretKey, string | undefined> = {
+    sshPrivateKey: undefined,
+    backupCredentials: undefined,
+    secretFiles: undefined,
+  };
+  const unread: SecretKey[] = [];
+  for (const key of secretKeys.filter((one) => given[one] !== undefined)) {
+    const { known } = await settle(pulumi.output(given[key]));
+    if (known === undefined || isMocked()) unread.push(key);
+    else texts[key] = typeof known.value === "string" ? known.value : JSON.stringify(known.value);
+  }
+  return { texts, unread };
+}
+
+/** A host needs the resources of the Outputs in its own entry, and of those in no entry, such as the jump host's address. */
+function resourcesByHost(
+  { values, outputs }: SettledSettings,
+  hosts: Iterable<string>,
+): ClusterConfig["createdBy"] {
+  const byHost = new Map<string | undefined, pulumi.Output<unknown>[]>();
+  for (const [path, output] of outputs) {
+    const [, list = "", index] = /^(controlPlanes|workers|\w+\.hosts)\[(\d+)\]/.exec(path) ?? [];
+    const entries = index === undefined ? [] : (valueAt(values, list) as readonly HostAddress[]);
+    const host = entries[Number(index)]?.name;
+    byHost.set(host, [...(byHost.get(host) ?? []), output]);
+  }
+  // As `dependsOn`, an Output stands for the resources that it comes from, also if it is unknown.
+  const resourcesOf = (host: string): pulumi.Output<pulumi.Resource[]> =>
+    pulumi
+      .all([...(byHost.get(host) ?? []), ...(byHost.get(undefined) ?? [])])
+      .apply((): pulumi.Resource[] => []);
+  return new Map([...hosts].map((host) => [host, resourcesOf(host)]));
+}

@@ -1,0 +1,40 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { isInState } from "../components/engine/existingResources";
+import { formerSettings } from "../components/settings";
+import { majorityOf } from "../config/facts/topology";
+import { isReplaced, recordOf } from "../config/sources/settingsRecord";
+import type { StackSettings } from "../config/sources/stackSettings";
+
+/**
+ * Refuses a plan that replaces so many of etcd's machines that the rest is no majority. Pulumi replaces machines before any step of the
+ * cluster runs, so only a preview can prevent that. What it does not know of a machine yet counts as changed.
+ *
+ * @param name that of the cluster's component.
+ * @throws RunError
+ */
+export function refuseLossOfEtcd(name: string, settings: StackSettings): void {
+  const [before, now] = [formerSettings(name), recordOf(settings)];
+  if (before === undefined || !isInState(`${name}-init`)) return;
+  const restores = now.restore !== undefined && now.restore !== before.restore;
+  if (restores) return;
+
+  const members = before.machines.filter(({ hasEtcd }) => hasEtcd);
+  const replaced = members.filter((member) =>
+    now.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
+  );
+  const spare = members.length - majorityOf(members.length);
+  if (replaced.length <= spare) return;
+
+  const outcome = pulumi.runtime.isDryRun()
+    ? "nothing was changed"
+    : "no host of the cluster was changed";
+  const gently =
+    spare > 0 ? `replace at most ${spare} in a run` : "add two members before you replace this one";
+  throw new pulumi.RunError(
+    `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((one) => one.name).join(", ")}, ` +
+      `which are ${replaced.length} of etcd's ${members.length} members; ${outcome}\n` +
+      `  fix: ${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
+      "  if no machine is replaced, give each host a machineId; if they are lost already, set restore, with a new reason",
+  );
+}

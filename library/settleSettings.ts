@@ -1,0 +1,107 @@
+import * as pulumi from "@pulumi/pulumi";
+import { Netmask } from "netmask";
+
+import { settle } from "../components/engine/settle";
+import { addressFor, wordFor } from "../components/engine/standIns";
+import type { Problem } from "../config/checks/problem";
+import { cidr } from "../config/schema/values";
+import { lateKindOf } from "./lateValues";
+
+/** Settings in which each Output is replaced: by its value or, in a preview, by a stand-in. */
+export interface SettledSettings {
+  readonly values: Readonly<Record<string, unknown>>;
+  /** The Outputs that were in them, by path. */
+  readonly outputs: ReadonlyMap<string, pulumi.Output<unknown>>;
+  /** The Outputs that cannot be used. */
+  readonly problems: readonly Problem[];
+}
+
+/** Waits for all Outputs and promises in a cluster's settings. */
+export async function settleSettings(settings: object): Promise<SettledSettings> {
+  const outputs = new Map<string, pulumi.Output<unknown>>();
+  mapLeaves(settings, (value, path) => {
+    const isLate = pulumi.Output.isInstance(value) || value instanceof Promise;
+    if (isLate) outputs.set(path, pulumi.output<unknown>(value));
+  });
+  const all = [...outputs].map(async ([path, output]) => [path, await settle(output)] as const);
+  const settled = new Map(await Promise.all(all));
+  const known = mapLeaves(settings, (value, path) =>
+    outputs.has(path) ? settled.get(path)?.known?.value : value,
+  );
+
+  const problems: Problem[] = [];
+  const network = unusedNetwork(known);
+  const values = mapLeaves(settings, (value, path) => {
+    const [output, result] = [outputs.get(path), settled.get(path)?.known];
+    if (output === undefined) return cleaned(value, path);
+    if (result !== undefined) return mapLeaves(result.value, cleaned, path);
+    const standIn = pulumi.runtime.isDryRun() ? standInFor(output, path, network) : undefined;
+    if (standIn === undefined) problems.push({ path, message: whyUnknown() });
+    return standIn;
+  });
+  for (const [path, { isSecret }] of settled)
+    if (isSecret) problems.push({ path, message: secret });
+  return { values: values as SettledSettings["values"], outputs, problems };
+}
+
+const secret =
+  "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles)";
+
+/** Going on without the cluster is no way out: Pulumi would delete its resources, and so clean all hosts. */
+function whyUnknown(): string {
+  return pulumi.runtime.isDryRun()
+    ? "is not known in the preview; only addresses, host keys, machine ids and secrets may be unknown, each on its own: write lists and names as plain values"
+    : "is not known, because its resource has failed or was left out; run `pulumi up` without --target and --exclude";
+}
+
+function standInFor(
+  output: pulumi.Output<unknown>,
+  path: string,
+  network: string,
+): string | undefined {
+  switch (lateKindOf(path)) {
+    case "address":
+      return addressFor(output, network);
+    case "hostKey":
+      return `ssh-ed25519 ${wordFor(output)}`;
+    case "machineId":
+      return wordFor(output);
+    case undefined:
+      return undefined;
+  }
+}
+
+/** Providers end a public key with a line break. */
+function cleaned(value: unknown, path: string): unknown {
+  return typeof value === "string" && lateKindOf(path) === "hostKey" ? value.trim() : value;
+}
+
+/** The first two numbers of a /16 that no setting mentions or overlaps. */
+function unusedNetwork(settings: unknown): string {
+  const text = JSON.stringify(settings);
+  const subnets = (text.match(/[\d.]+\/\d+/g) ?? []).filter((one) => cidr.safeParse(one).success);
+  // A list of scrapers may have 0.0.0.0/0, but no subnet of a cluster is larger than a /8.
+  const used = subnets.map((one) => new Netmask(one)).filter(({ bitmask }) => bitmask >= 8);
+  const isUnused = (network: string): boolean =>
+    !text.includes(`${network}.`) && !used.some((one) => one.contains(`${network}.0.0`));
+  return ["198.19", "100.126", "172.29", "192.18"].find(isUnused) ?? "192.19";
+}
+
+/** A copy of lists and plain objects in which everything else is converted. Keys whose value is `undefined` then are left out. */
+function mapLeaves(
+  value: unknown,
+  convert: (leaf: unknown, path: string) => unknown,
+  path = "",
+): unknown {
+  if (Array.isArray(value)) return value.map((one, i) => mapLeaves(one, convert, `${path}[${i}]`));
+  const isLeaf =
+    typeof value !== "object" ||
+    value === null ||
+    pulumi.Output.isInstance(value) ||
+    value instanceof Promise;
+  if (isLeaf) return convert(value, path);
+  const entries = Object.entries(value).map(
+    ([key, one]) => [key, mapLeaves(one, convert, path === "" ? key : `${path}.${key}`)] as const,
+  );
+  return Object.fromEntries(entries.filter(([, one]) => one !== undefined));
+}
