@@ -29,7 +29,7 @@ export default {
         "<rootDir>/tests/support/asWithEngine.ts",
       ],
       testMatch: [
-        "<rootDir>/tests/{cli,components,config,docs,harness}/**/*.test.ts",
+        "<rootDir>/tests/{cli,components,config,docs,harness,library}/**/*.test.ts",
         "<rootDir>/lab/tests/**/*.test.ts",
       ],
     },
