@@ -136,6 +136,8 @@ export async function registrations<T>(
     readonly preview?: boolean;
     /** The names of resources that the state has already. Default: none. */
     readonly inState?: readonly string[];
+    /** The outputs that the state has of some of them. */
+    readonly outputsInState?: Readonly<Record<string, object>>;
   },
 ): Promise<{ readonly resources: readonly Registration[]; readonly result: T }> {
   log.length = 0;
@@ -153,9 +155,12 @@ export async function registrations<T>(
   };
   const call = ({ token }: pulumi.runtime.MockCallArgs): { outputs: object } => {
     if (token === "pulumi:pulumi:readStackResourceOutputs") {
-      return {
-        outputs: Object.fromEntries((options.inState ?? []).map((name) => [`urn::${name}`, {}])),
-      };
+      const { inState = [], outputsInState = {} } = options;
+      const entries = inState.map((name) => [
+        `urn::${name}`,
+        { outputs: outputsInState[name] ?? {} },
+      ]);
+      return { outputs: Object.fromEntries(entries) };
     }
     throw new Error(`the program calls ${token}, which would happen in every preview, too`);
   };

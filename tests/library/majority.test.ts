@@ -1,0 +1,109 @@
+import { readExistingResources } from "../../components/engine/existingResources";
+import { recordOf } from "../../config/sources/settingsRecord";
+import { resolveSettings } from "../../config/sources/stackSettings";
+import { refuseLossOfEtcd } from "../../library/majority";
+import { registrations } from "../support/registrations";
+import { agent, stackFile, type Shape } from "../support/stackFile";
+
+process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
+
+type Change = (host: any) => object;
+
+function settings(shape: Partial<Shape>, change: Change, more: object = {}) {
+  const file: any = stackFile(shape, { ...agent, ...more });
+  for (const host of [...file.controlPlanes, ...file.workers, ...(file.etcd?.hosts ?? [])])
+    Object.assign(host, change(host));
+  const secrets = {
+    sshPrivateKey: undefined,
+    backupCredentials: undefined,
+    secretFiles: undefined,
+  };
+  return resolveSettings({
+    fileName: "",
+    defaultName: "test",
+    values: file,
+    encryptedKeys: [],
+    ...secrets,
+  });
+}
+
+/** The refusal of a change; `undefined` if it is accepted. */
+async function refusal(
+  before: any,
+  now: any,
+  inState = ["prod-settings", "prod-init"],
+): Promise<string | undefined> {
+  const outputsInState = { "prod-settings": { settings: JSON.stringify(recordOf(before)) } };
+  await registrations(readExistingResources, () => ({}), {
+    project: "p",
+    stack: "test",
+    preview: true,
+    inState,
+    outputsInState,
+  });
+  try {
+    return void refuseLossOfEtcd("prod", now);
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+const ids =
+  (...replaced: string[]): Change =>
+  ({ name }) => ({ machineId: replaced.includes(name) ? `new-${name}` : name });
+const moved: Change = ({ address }) => ({ address: address.replace("168.1.", "168.2.") });
+
+it.each([
+  [{}, ["cp1", "w1", "w2"], false],
+  [{}, ["cp1", "cp3"], true],
+  [{ controlPlanes: 1 }, ["cp1"], true],
+  [{ controlPlanes: 5 }, ["cp1", "cp2"], false],
+  [{ controlPlanes: 5 }, ["cp1", "cp2", "cp3"], true],
+  [{ etcd: 3 }, ["cp1", "cp2", "cp3", "etcd1"], false],
+  [{ etcd: 3 }, ["etcd1", "etcd2"], true],
+])("in %j, replacing %j is refused: %s", async (shape, replaced, isRefused) => {
+  const message = await refusal(settings(shape, ids()), settings(shape, ids(...replaced)));
+  expect(message?.includes(`replaces the machines of ${replaced.join(", ")},`) ?? false).toBe(
+    isRefused,
+  );
+});
+
+it("without ids, the addresses tell the machines apart; with ids they do not count", async () => {
+  expect(
+    await refusal(
+      settings({}, () => ({})),
+      settings({}, moved),
+    ),
+  ).toContain("3 of etcd's 3 members");
+  expect(
+    await refusal(
+      settings({}, ids()),
+      settings({}, (host) => ({ ...ids()(host), ...moved(host) })),
+    ),
+  ).toBeUndefined();
+});
+
+it("ids can be added to a running cluster", async () => {
+  expect(
+    await refusal(
+      settings({}, () => ({})),
+      settings({}, ids()),
+    ),
+  ).toBeUndefined();
+});
+
+it("a new restore may replace all machines, but one that was left in the program may not", async () => {
+  const restore = (reason: string) => ({ restore: { from: "latest", reason } });
+  const before = settings({}, ids(), restore("first"));
+  const all = ids("cp1", "cp2", "cp3");
+  expect(await refusal(before, settings({}, all, restore("second")))).toBeUndefined();
+  expect(await refusal(before, settings({}, all, restore("first")))).toContain(
+    "would lose its data",
+  );
+});
+
+it("a cluster that was never initialized has nothing to lose", async () => {
+  expect(
+    await refusal(settings({}, ids()), settings({}, ids("cp1", "cp2")), ["prod-settings"]),
+  ).toBeUndefined();
+});
