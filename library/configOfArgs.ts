@@ -6,7 +6,7 @@ import { resolveConfig, type ClusterConfig } from "../config/clusterConfig";
 import { valueAt } from "../config/schema/fragments/tree";
 import type { HostAddress } from "../config/schema/spec";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
-import { secretKeys, type SecretKey } from "../config/sources/stackFile";
+import { secretKeys, type SecretKey, type StackFile } from "../config/sources/stackFile";
 import { problemsText } from "../config/sources/stackSettings";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { settleSettings, type SettledSettings } from "./settleSettings";
@@ -35,7 +35,7 @@ export async function configOfArgs(
   ];
   if (all.length > 0) throw new pulumi.RunError(problemsText(fileName, all));
 
-  const config = resolveConfig({
+  const config = resolved({
     ...{ fileName, defaultName: pulumi.getStack(), values, encryptedKeys: secretKeys },
     ...secrets.texts,
     unreadSecrets: secrets.unread,
@@ -54,6 +54,17 @@ export async function configOfArgs(
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),
   };
+}
+
+/** The messages about secrets are written for a stack file. */
+function resolved(file: StackFile): ClusterConfig {
+  try {
+    return resolveConfig(file);
+  } catch (error) {
+    if (!pulumi.RunError.isInstance(error) || !error.message.includes("pulumi config")) throw error;
+    const instead = `Instead of \`pulumi config\`, use the cluster's arguments ${secretKeys.join(", ")}.`;
+    throw new pulumi.RunError(`${error.message}\n${instead}`);
+  }
 }
 
 interface Secrets {

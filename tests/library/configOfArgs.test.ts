@@ -72,3 +72,9 @@ it("known Outputs and promises are validated like plain values", async () => {
     /colour: [^]*workers\[0\]\.address: |workers\[0\]\.address: [^]*colour: /,
   );
 });
+
+it("a missing secret is asked for as an argument", async () => {
+  expect(await refusal(() => ({ ssh: { user: "admin" } }), true)).toMatch(
+    /there is no SSH key[^]*use the cluster's arguments sshPrivateKey/,
+  );
+});
