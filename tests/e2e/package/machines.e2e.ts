@@ -96,8 +96,8 @@ it("the first preview has every resource of the first update, and no made-up val
 it("the next preview has no changes, and the commands find the cluster in the state", async () => {
   expect((await preview()).steps).toEqual([]);
   const status = await project.kubeadmHa(["status", "--wait", "60s"]);
-  expect([status.code, status.stderr]).toEqual([0, expect.any(String)]);
-  expect(status.stdout).toContain("w1");
+  expect(status).toMatchObject({ code: 0 });
+  expect(status.stdout).toMatch(/workers +1 of 1 Ready/);
   expect((await project.kubeadmHa(["kubeconfig"])).stdout).toContain(
     `server: https://${virtualIp}:8443`,
   );
