@@ -8,6 +8,7 @@ import { packageFolder } from "./packageFolder";
 
 /** All commands, in the order of the help. Each is a folder with a command.ts. */
 export const commandNames: readonly string[] = [
+  "init",
   "kubeconfig",
   "status",
   "backup",

@@ -2,9 +2,8 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { shellQuote } from "../steps/assignments";
 import { claimProgram, preflightProgram, teardownProgram } from "../steps/bundle";
-import { asRoot, installedStep } from "../steps/stepCommand";
+import { asRoot, installedStep, withSudo } from "../steps/stepCommand";
 import {
   command,
   standardInput,
@@ -45,28 +44,11 @@ export function runPreflight(
       target,
       { ...parameters, ...options.runsAgainFor },
       {
-        before: withSudo(target),
+        before: withSudo(target.host.name, target.host.login.user),
         after: preflightProgram(),
       },
     ),
   });
-}
-
-/**
- * A line in front of the program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
- * shows the command's text.
- */
-function withSudo(target: StepTarget): string {
-  const { name: host, login } = target.host;
-  const { user } = login;
-  const hint = [
-    `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
-    `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
-    "  (kubeadm-ha/SECURITY.md has a narrower rule)",
-  ].join("\n");
-  // 127: there is no sudo.
-  const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
-  return `{ ${asRoot("preflight", target.host.login.user)} bash -s; code=$?; ${explain}; exit $code; }\n`;
 }
 
 /**

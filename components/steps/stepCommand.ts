@@ -1,3 +1,4 @@
+import { shellQuote } from "./assignments";
 import { scriptsPath } from "./bundle";
 import type { Step } from "./steps";
 
@@ -27,4 +28,19 @@ export function asRoot(step: Step, user: string): string {
 /** The command that runs an installed step on a host. Its parameters are standard input: see `assignments`. */
 export function installedStep(step: Step, user: string): string {
   return `${asRoot(step, user)} ${scriptsPath}/run ${step}`;
+}
+
+/**
+ * A line in front of a preflight's program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
+ * shows the command's text.
+ */
+export function withSudo(host: string, user: string): string {
+  const hint = [
+    `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
+    `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
+    "  (kubeadm-ha/SECURITY.md has a narrower rule)",
+  ].join("\n");
+  // 127: there is no sudo.
+  const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
+  return `{ ${asRoot("preflight", user)} bash -s; code=$?; ${explain}; exit $code; }\n`;
 }

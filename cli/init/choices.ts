@@ -1,0 +1,134 @@
+import type { z } from "zod";
+
+import { kubernetes } from "../../config/schema/kubernetes";
+import { hostOrAddress, machineAddress } from "../../config/schema/values";
+import { Failure } from "../failure";
+import { proposedVersion, type InitOptions } from "./options";
+import type { Overrides } from "./overrides";
+import type { Check, Questions } from "./questions";
+import { parseTarget, targetIn, type Target, type WantedHost } from "./target";
+
+/** Turns the options that stand for settings into these. */
+export function addOptions(options: InitOptions, overrides: Overrides): void {
+  const { kubernetesVersion, virtualIp, existingLoadBalancer, sshKey, sshAgent } = options;
+  if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
+  if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
+  if (existingLoadBalancer !== undefined) setExisting(existingLoadBalancer, overrides);
+  if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });
+  if (sshAgent === true) overrides.set("ssh.agent", true);
+  // A mistyped value should not wait for the logins.
+  overrides.get("kubernetes.version", kubernetes.shape.version);
+  overrides.get("loadBalancer.virtualIp", machineAddress);
+}
+
+/** Asks for the Kubernetes version, unless the user has chosen one. */
+export async function chooseVersion(questions: Questions, overrides: Overrides): Promise<void> {
+  if (overrides.has("kubernetes.version")) return;
+  const version = await questions.text(
+    {
+      message: "Which Kubernetes version?",
+      flag: "--kubernetes-version VERSION",
+      proposal: proposedVersion,
+    },
+    (answer) => checkOf(kubernetes.shape.version)(answer.replace(/^v/, "")),
+  );
+  setVersion(version ?? proposedVersion, overrides);
+}
+
+/**
+ * Makes the first hosts control planes, and the others workers. Control planes run the users' pods unless there are two workers, so
+ * that pods have another node if one fails.
+ *
+ * @param wanted the number of control planes, if the user has chosen it.
+ */
+export async function chooseRoles(
+  questions: Questions,
+  targets: readonly Target[],
+  wanted: number | undefined,
+): Promise<WantedHost[]> {
+  const { length: hosts } = targets;
+  if (wanted !== undefined && wanted > hosts) {
+    throw new Failure(`--control-planes ${wanted} needs ${wanted} hosts, and there are ${hosts}`);
+  }
+  const count = wanted ?? (hosts < 3 ? 1 : await askForControlPlanes(questions, hosts));
+  return targets.map((target, i) =>
+    i < count
+      ? { target, role: "control-plane", schedulable: hosts - count < 2 }
+      : { target, role: "worker" },
+  );
+}
+
+async function askForControlPlanes(questions: Questions, hosts: number): Promise<number> {
+  const label = (count: number): string => {
+    const tolerated = count === 1 ? "none" : (count - 1) / 2;
+    return `${count}, of which ${tolerated} may fail; workers: ${hosts - count}`;
+  };
+  const counts = [1, 3, 5, 7].filter((count) => count <= hosts);
+  const answer = await questions.select(
+    { message: "How many control planes?", flag: "--control-planes COUNT", proposal: "3" },
+    Object.fromEntries(counts.map((count) => [count, label(count)])),
+  );
+  return Number(answer);
+}
+
+/**
+ * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
+ *
+ * @param given the dedicated hosts that the user has named.
+ * @returns the dedicated hosts.
+ */
+export async function chooseLoadBalancer(
+  questions: Questions,
+  overrides: Overrides,
+  controlPlanes: number,
+  given: readonly Target[],
+): Promise<readonly Target[]> {
+  const isDecided = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].some((path) =>
+    overrides.has(path),
+  );
+  if (isDecided || (given.length || controlPlanes) === 1) return given;
+  const flag = "--virtual-ip ADDRESS";
+  const kinds = {
+    virtual: "a virtual IP that moves between the control planes (not in most clouds)",
+    existing: "a load balancer that you already have",
+    host: "HAProxy on a further host; the API is down when that host is",
+  };
+  const all = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
+  const kind =
+    given.length > 0
+      ? "virtual"
+      : await questions.select({ message: "How do clients reach the API?", flag: all }, kinds);
+  const isTarget: Check = (answer) => (targetIn(answer) ? undefined : "not a host");
+  if (kind === "virtual") {
+    const message = "Which free address in the hosts' network is the virtual IP?";
+    const address = await questions.text({ message, flag }, checkOf(machineAddress));
+    overrides.set("loadBalancer.virtualIp", address);
+  } else if (kind === "existing") {
+    const message = "What is its ADDRESS[:PORT]?";
+    setExisting((await questions.text({ message, flag: all }, isTarget)) ?? "", overrides);
+  } else if (kind === "host") {
+    const message = "Which host, as [USER@]ADDRESS[:PORT]?";
+    return [parseTarget((await questions.text({ message, flag: all }, isTarget)) ?? "")];
+  }
+  return given;
+}
+
+/** Accepts the answers that a schema accepts. */
+export function checkOf(schema: z.ZodType): Check {
+  return (answer) => schema.safeParse(answer).error?.issues[0]?.message;
+}
+
+function setVersion(version: string, overrides: Overrides): void {
+  overrides.set("kubernetes.version", version.replace(/^v/, ""));
+}
+
+function setExisting(text: string, overrides: Overrides): void {
+  const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
+  if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
+    throw new Failure(
+      `${JSON.stringify(text)} is not the address of a load balancer\n  fix: write ADDRESS[:PORT], such as api.example.com:6443`,
+    );
+  }
+  const port = target?.port === undefined ? {} : { port: target.port };
+  overrides.set("loadBalancer", { kind: "existing", endpoint: target?.host, ...port });
+}

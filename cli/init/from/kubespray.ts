@@ -1,0 +1,94 @@
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import { absolutePath } from "../../../config/sources/readLocalFile";
+import { Failure } from "../../failure";
+import { jumpInArguments } from "../jumpOption";
+import type { Target, WantedHost } from "../target";
+import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+import type { Inventory } from "./inventory";
+
+/** The hosts of a kubespray inventory. Older releases have other names for the groups. */
+export function kubesprayHosts(inventory: Inventory, file: string): HostList {
+  const controlPlanes = inventory.membersOf(
+    "kube_control_plane",
+    "kube-control-plane",
+    "kube_master",
+    "kube-master",
+  );
+  const nodes = inventory.membersOf("kube_node", "kube-node");
+  const etcd = inventory.membersOf("etcd");
+  if (controlPlanes.size === 0) {
+    throw new Failure(
+      `${file} has no hosts in the group kube_control_plane\n  fix: name a kubespray inventory, a k0sctl.yaml or a KubeOne manifest`,
+    );
+  }
+  const variables = inventory.variables();
+  const sections: Section[] = [];
+  const sectionOf = (name: string): Section => {
+    const section = new Section(variables.get(name), `${file}: ${name}`);
+    sections.push(section);
+    return section;
+  };
+  const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
+  // Here etcd runs on exactly the control planes, or on hosts of its own.
+  const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
+  const isStacked =
+    etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
+  const used = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
+  const bastionName = [
+    ...inventory.membersOf("bastion"),
+    ...inventory.hosts.filter((name) => name === "bastion"),
+  ][0];
+  const bastion =
+    bastionName === undefined ? undefined : loginOf(bastionName, sectionOf(bastionName));
+
+  const hosts = [...used].map((name): WantedHost => {
+    const host = sectionOf(name);
+    const address = host.address("ip", "access_ip");
+    if (host.peek("access_ip") === address) host.use("access_ip");
+    const key = host.text("ansible_ssh_private_key_file", "ansible_private_key_file");
+    return {
+      name,
+      address,
+      target: loginOf(name, host),
+      keyFile: keyFileFrom(file, key),
+      jump: bastion ?? jumpOf(host),
+      ...(controlPlanes.has(name)
+        ? { role: "control-plane", schedulable: nodes.has(name) }
+        : { role: nodes.has(name) ? "worker" : "etcd" }),
+    };
+  });
+  const folders = ["group_vars", "host_vars"].filter((folder) =>
+    existsSync(path.join(path.dirname(absolutePath(file)), folder)),
+  );
+  const others = inventory.hosts.filter((name) => !used.has(name) && name !== bastionName);
+  return {
+    hosts,
+    left: [
+      ...lineAbout("hosts that are no nodes", others),
+      ...(isExternal || isStacked || etcd.size === 0
+        ? []
+        : [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]),
+      ...lineAbout(
+        "variables",
+        sections.flatMap(({ unread }) => unread),
+      ),
+      ...lineAbout("the folders beside it", folders),
+    ],
+  };
+}
+
+function loginOf(name: string, host: Section): Target {
+  return host.target(
+    host.text("ansible_ssh_host", "ansible_host") ?? name,
+    host.text("ansible_ssh_user", "ansible_user"),
+    host.text("ansible_ssh_port", "ansible_port"),
+  );
+}
+
+/** The variables stay unread, because they may have other options too. */
+function jumpOf(host: Section): Target | string | undefined {
+  const all = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) => host.peek(key));
+  return jumpInArguments(all.filter((value) => typeof value === "string").join(" "));
+}

@@ -1,0 +1,177 @@
+import path from "node:path";
+
+import { loginOf } from "../../components/engine/connection";
+import { adviceOf } from "../../config/checks/advice";
+import {
+  endpointText,
+  etcdMembersOf,
+  hostEntriesOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+} from "../../config/facts/topology";
+import type { StackSettings } from "../../config/sources/stackSettings";
+import { Failure } from "../failure";
+import { withProgress } from "../progress";
+import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
+import { Connections } from "./connections";
+import { importHosts } from "./from/importHosts";
+import { keyText } from "./loginKeys";
+import { createStack, hasPassphrase, planStack } from "./newStack";
+import type { InitOptions } from "./options";
+import { Overrides } from "./overrides";
+import { preflight } from "./preflight";
+import { findProject, installedPackage, writeProject } from "./project";
+import { Questions } from "./questions";
+import { say, table } from "./say";
+import { settingsOf } from "./settings";
+import { stackText, validated } from "./stackText";
+import { survey, type Context, type Survey } from "./survey";
+import { parseTarget, targetText, type WantedHost } from "./target";
+
+/**
+ * Takes a folder from the addresses of some hosts to `pulumi up`. It writes only at the end, when all questions have answers and the
+ * stack file is valid.
+ *
+ * @throws Failure
+ */
+export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
+  const overrides = new Overrides(options.settings, options.set);
+  addOptions(options, overrides);
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const questions = new Questions(options.yes === true);
+  const project = findProject();
+  const wanted = await chooseHosts(addresses, options, questions, overrides);
+  await chooseVersion(questions, overrides);
+  const stack = await planStack(project, options, questions);
+  questions.requireAnswers();
+
+  const context = { connections: new Connections(), questions, overrides };
+  const found = await survey(wanted, jump, context);
+  const installed = installedPackage();
+  const docs = path.join(installed ?? "node_modules/kubeadm-ha", "docs");
+  const text = stackText(settingsOf(found, overrides), docs);
+  const settings = validated(text, stack.fileName, stack.name);
+  showPlan(settings, found);
+  await checkRequirements(settings, found, context, options.ignoreRequirements === true);
+
+  writeProject(project);
+  await withProgress("creating the stack", createStack(stack, text));
+  const needsVariable = stack.secretsProvider === "passphrase" && !hasPassphrase();
+  say(
+    `Wrote ${[...project.missing.keys(), stack.fileName].join(", ")}. The stack ${stack.reference} is selected.`,
+    ...(stack.needsLogin
+      ? ["Pulumi's state is in ~/.pulumi. Back it up, and keep the passphrase."]
+      : []),
+    ...(project.name === "kubeadm-ha"
+      ? []
+      : ["The project's program reads the stack file only if it calls clusterFromStackFile()."]),
+  );
+  say(
+    "Next:",
+    ...table([
+      ...(installed === undefined
+        ? [["npm install PATH-OR-URL", "# of kubeadm-ha, in this folder"]]
+        : []),
+      ...(needsVariable || stack.passphrase !== undefined
+        ? [
+            [
+              "read -rs PULUMI_CONFIG_PASSPHRASE; export PULUMI_CONFIG_PASSPHRASE",
+              "# for this shell",
+            ],
+          ]
+        : []),
+      ["pulumi up"],
+    ]),
+  );
+}
+
+async function chooseHosts(
+  addresses: readonly string[],
+  { from, controlPlanes, loadBalancerHost = [] }: InitOptions,
+  questions: Questions,
+  overrides: Overrides,
+): Promise<WantedHost[]> {
+  if (addresses.length > 0 === (from !== undefined)) {
+    throw new Failure(
+      `${from === undefined ? "the hosts are missing" : "there are both hosts and --from"}\n  fix: either name the hosts, as in \`kubeadm-ha init admin@192.168.1.11\`, or use --from FILE`,
+    );
+  }
+  const given = loadBalancerHost.map(parseTarget);
+  const hosts =
+    from === undefined
+      ? await chooseRoles(questions, addresses.map(parseTarget), controlPlanes)
+      : imported(from);
+  const count = hosts.filter(({ role }) => role === "control-plane").length;
+  const balancers = await chooseLoadBalancer(questions, overrides, count, given);
+  return [...hosts, ...balancers.map((target) => ({ target, role: "load-balancer" as const }))];
+}
+
+function imported(file: string): readonly WantedHost[] {
+  const { hosts, left } = importHosts(file);
+  if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));
+  return hosts;
+}
+
+function showPlan(settings: StackSettings, { access }: Survey): void {
+  const { spec } = settings;
+  const { name, kubernetes, network, loadBalancer } = spec;
+  const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
+  const rows = hostEntriesOf(spec).map(({ host, role }) => {
+    const others = [
+      ...(role === "control-plane" && balancers.includes(host.name) ? ["load-balancer"] : []),
+      ...("schedulable" in host && host.schedulable === true ? ["worker"] : []),
+    ];
+    const login = targetText(loginOf(settings, host.name));
+    return [host.name, host.address, [role, ...others].join(", "), login];
+  });
+  const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
+  say(
+    `Cluster ${name}, Kubernetes ${kubernetes.version}:`,
+    ...table(rows),
+    "",
+    ...table([
+      ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
+      ["networks", `pods ${network.podSubnet}, Services ${network.serviceSubnet}`],
+      ["login", `${keyText(access.keyFile)}${through}`],
+    ]),
+  );
+  const isFixed =
+    spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
+  const advice = [
+    ...(etcdMembersOf(spec).length === 1
+      ? ["The cluster is not highly available: that takes three control planes."]
+      : []),
+    ...(balancers.length === 1 && isFixed
+      ? [
+          `The API's address is that of ${balancers.join()}, and cannot change later.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
+        ]
+      : []),
+    ...adviceOf(spec),
+  ];
+  if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
+}
+
+async function checkRequirements(
+  settings: StackSettings,
+  { hosts, access }: Survey,
+  { connections, questions }: Context,
+  isIgnored: boolean,
+): Promise<void> {
+  const checking = preflight(settings, access, connections);
+  const findings = await withProgress("checking the requirements", checking);
+  if (findings.warnings.length > 0) say(...findings.warnings.map((text) => `warning: ${text}`));
+  const problems = [...findings.problems];
+  if (hosts.some(({ facts }) => facts.seesVirtualIp)) {
+    const { virtualIp = "" } = managedLoadBalancerOf(settings.spec) ?? {};
+    problems.push(
+      `a machine already has the virtual IP ${virtualIp}\n  fix: choose a free address`,
+    );
+  }
+  if (problems.length === 0) return say("All hosts meet the requirements.");
+  say(...problems);
+  const question = { message: "Write the files all the same?", flag: "--ignore-requirements" };
+  if (isIgnored || (questions.isInteractive && (await questions.confirm(question, false)))) return;
+  throw new Failure(
+    "the requirements are not met; nothing was written\n  fix: correct what is listed above, and run init again; --ignore-requirements writes the files now",
+  );
+}

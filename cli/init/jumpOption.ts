@@ -1,0 +1,50 @@
+import { targetIn, type Target } from "./target";
+import { wordsOf } from "./words";
+
+/** The options with which ssh gets to a host through another one. */
+interface Proxy {
+  readonly proxyJump?: string | undefined;
+  readonly proxyCommand?: string | undefined;
+}
+
+/** The jump host that the options name; the name of the option if it is anything but one jump host. */
+export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | undefined {
+  // `ssh -G` puts an address into brackets.
+  if (proxyJump !== undefined) return targetIn(proxyJump.replace(/[[\]]/g, "")) ?? "ProxyJump";
+  if (proxyCommand === undefined) return undefined;
+  const [program = "", ...args] = wordsOf(proxyCommand) ?? [];
+  const { options, operands } = sshOptionsOf(args);
+  const target = targetIn(operands[0] ?? "");
+  const port = Number(options.get("p") ?? options.get("port") ?? target?.port ?? 0);
+  const isJump = /(^|\/)ssh$/.test(program) && options.has("W") && !options.has("J");
+  if (!isJump || target === undefined || Number.isNaN(port)) return "ProxyCommand";
+  const user = options.get("l") ?? options.get("user") ?? target.user;
+  return { host: target.host, user, port: port || undefined };
+}
+
+/** The same for arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
+export function jumpInArguments(text: string): Target | string | undefined {
+  const { options } = sshOptionsOf(wordsOf(text) ?? []);
+  const proxyJump = options.get("J") ?? options.get("proxyjump");
+  return jumpIn({ proxyJump, proxyCommand: options.get("proxycommand") });
+}
+
+/** The options that have a value, by their letter or, after `-o`, by their name in lowercase. */
+function sshOptionsOf(args: readonly string[]): {
+  readonly options: ReadonlyMap<string, string>;
+  readonly operands: readonly string[];
+} {
+  const options = new Map<string, string>();
+  const operands: string[] = [];
+  const rest = [...args];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const [, letter, attached] = /^-\w*?([BbcDEeFIiJLlmOopRSWw])(.*)$/.exec(word) ?? [];
+    if (!word.startsWith("-")) operands.push(word);
+    if (letter === undefined) continue;
+    const value = attached || (rest.shift() ?? "");
+    const [, name = "", setting = ""] = /^(\w+)[\s=]+(.*)$/.exec(value) ?? [];
+    if (letter === "o") options.set(name.toLowerCase(), setting);
+    else options.set(letter, value);
+  }
+  return { options, operands };
+}

@@ -1,0 +1,63 @@
+import { loginOf } from "../../components/engine/connection";
+import { suspectedConflicts, type CheckedHost } from "../../components/hosts/conflicts";
+import { preflightParameters } from "../../components/hosts/requirements";
+import { assignments } from "../../components/steps/assignments";
+import { preflightProgram } from "../../components/steps/bundle";
+import { withSudo } from "../../components/steps/stepCommand";
+import { warningsIn } from "../../components/steps/warnings";
+import { hostEntriesOf } from "../../config/facts/topology";
+import type { StackSettings } from "../../config/sources/stackSettings";
+import { cannotConnect, type Access, type Connections } from "./connections";
+import { forAll } from "./forAll";
+
+/** What the preflights have said. Each text names its host. */
+export interface Findings {
+  /** `pulumi up` would stop at these. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Runs the preflights of the first `pulumi up`, which change nothing.
+ *
+ * @throws Failure if a host cannot be reached.
+ */
+export async function preflight(
+  settings: StackSettings,
+  access: Access,
+  connections: Connections,
+): Promise<Findings> {
+  const program = preflightProgram();
+  const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
+    const { name, address, role } = host;
+    const login = loginOf(settings, name);
+    const ofRole = preflightParameters(role, settings.spec);
+    const parameters = assignments({
+      // The stack has no id yet, so a host of any cluster is one of another.
+      ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: "new" },
+      ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
+    });
+    const script = withSudo(name, login.user) + parameters + program;
+    const { code, stdout, stderr } = await connections.run(access, login, script);
+    if (code === 255) throw cannotConnect(access, login, stderr);
+    const problem =
+      code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
+    return { name, address, role, printed: stdout, problem };
+  };
+  const first = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
+    check({ ...host, role }, ""),
+  );
+  const conflicts = suspectedConflicts(first);
+  const all = await forAll(first, async (one) => {
+    const suspected = conflicts.get(one.name);
+    return suspected === undefined ? one : check(one, suspected);
+  });
+  return {
+    problems: all.flatMap(({ problem }) => problem ?? []),
+    warnings: all.flatMap(({ printed }) => warningsIn(printed)),
+  };
+}
+
+interface Checked extends CheckedHost {
+  readonly problem: string | undefined;
+}

@@ -1,0 +1,90 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { isTree } from "../../components/text/merge";
+import { readLocalFile } from "../../config/sources/readLocalFile";
+import { Failure } from "../failure";
+import { packageFolder } from "../packageFolder";
+import { parseYaml, readUsersFile } from "./usersFile";
+
+/** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
+const projectName = "kubeadm-ha";
+
+const program = `// The cluster that Pulumi.<stack>.yaml describes.
+module.exports = require("kubeadm-ha").clusterFromStackFile();
+`;
+
+const projectFile = (main: string): string => `name: ${projectName}
+description: A highly available Kubernetes cluster
+requiredPulumiVersion: ">=3.259.0"
+main: ${main}
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+`;
+
+const ignored = `node_modules/
+# What \`kubeadm-ha backup\` and \`kubeadm-ha monitoring\` write contains secrets.
+/backups/
+/monitoring/
+`;
+
+/** The Pulumi project in the current folder. */
+export interface Project {
+  readonly name: string;
+  /** Whether its Pulumi.yaml says where the state is. */
+  readonly hasBackend: boolean;
+  /** The files that it still needs: text by name. */
+  readonly missing: ReadonlyMap<string, string>;
+}
+
+/**
+ * The project in the current folder, or a new one.
+ *
+ * @throws Failure if a file of the user is in the way.
+ */
+export function findProject(): Project {
+  const existing = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].find((file) => existsSync(file));
+  if (existing !== undefined) {
+    const project = parseYaml(readUsersFile(existing), existing);
+    if (!isTree(project) || typeof project["name"] !== "string") {
+      throw new Failure(`${existing} has no name\n  fix: run init in another folder`);
+    }
+    if (existing !== "Pulumi.yaml" || "stackConfigDir" in project) {
+      throw new Failure(
+        `the project's stack files are not Pulumi.<stack>.yaml in this folder, where kubeadm-ha reads them\n  fix: run init in another folder`,
+      );
+    }
+    return { name: project["name"], hasBackend: "backend" in project, missing: new Map() };
+  }
+  const main = /"type"\s*:\s*"module"/.test(readLocalFile("package.json") ?? "")
+    ? "index.cjs"
+    : "index.js";
+  if (existsSync(main) && readFileSync(main, "utf8") !== program) {
+    throw new Failure(`there is another ${main} here\n  fix: run init in an empty folder`);
+  }
+  // Pulumi.yaml is the last: a folder that has it counts as a complete project.
+  const files = [
+    [main, program],
+    [".gitignore", ignored],
+    ["Pulumi.yaml", projectFile(main)],
+  ] as const;
+  const missing = new Map(files.filter(([file]) => !existsSync(file)));
+  return { name: projectName, hasBackend: false, missing };
+}
+
+/** Writes the files that a project needs. One that has appeared meanwhile is an error. */
+export function writeProject({ missing }: Project): void {
+  for (const [file, text] of missing) writeFileSync(file, text, { flag: "wx" });
+}
+
+/** The package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
+export function installedPackage(): string | undefined {
+  for (let folder = process.cwd(); ; folder = path.dirname(folder)) {
+    const installed = path.join(folder, "node_modules", "kubeadm-ha");
+    if (existsSync(installed)) return path.relative(".", installed);
+    if (folder === packageFolder) return path.relative(".", folder) || ".";
+    if (folder === path.dirname(folder)) return undefined;
+  }
+}
