@@ -9,6 +9,7 @@ import type { HostSpec } from "../../config/schema/spec";
 import { etcdMembersOf } from "../../config/facts/topology";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { backupsIn, backupTable } from "./backupList";
 import { readStack, type Stack, type StackOptions } from "../stack";
@@ -58,7 +59,7 @@ async function run(action: (typeof actions)[number], options: StackOptions): Pro
   const hosts = new StackHosts(stack);
   if (action === "rehearse") return print(await rehearse(hosts, members));
   if (action === "create") await create(stack, hosts, members);
-  print(await list(hosts, members));
+  print(await withProgress("listing the backups", list(hosts, members)));
 }
 
 async function create(
@@ -67,20 +68,24 @@ async function create(
   members: readonly HostSpec[],
 ): Promise<void> {
   const { host, printed } = await onFirst(members, ({ name, address }) =>
-    runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
+    withProgress(
+      `${name}: creating a snapshot`,
+      runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
+    ),
   );
   print(`created the snapshot ${printed.trim()} on ${host.name}`);
-  const state = await stack.exportState();
+  const state = await withProgress("exporting Pulumi's state", stack.exportState());
   const warning = stateCopyWarning(state);
   if (warning !== undefined) warn(warning);
   const { repository } = stack.settings.spec.backup;
   if (repository !== undefined) {
-    const name = await runStep(hosts, host.name, "keep-stack", {
+    const sent = runStep(hosts, host.name, "keep-stack", {
       HOST_NAME: host.name,
       STACK: stack.name,
       STATE_EXPORT: state,
       STACK_FILE: stack.file,
     });
+    const name = await withProgress(`${host.name}: sending the state to the repository`, sent);
     print(`sent Pulumi's state and the stack file to ${repository}: ${name.trim()}-*`);
     return;
   }
@@ -114,7 +119,10 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
 
 async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
   const { host, printed } = await onFirst(members, ({ name }) =>
-    runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+    withProgress(
+      `${name}: restoring the newest backup into a temporary etcd`,
+      runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+    ),
   );
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;

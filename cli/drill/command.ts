@@ -5,6 +5,7 @@ import { accessOf, Client } from "./client";
 import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
 import { limits, runDrill } from "./runDrill";
+import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";
 import { requireProof } from "../status/probe";
@@ -42,7 +43,10 @@ async function run(fault: Fault, options: StackOptions & { readonly yes?: true }
   const clients: Client[] = [];
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   try {
-    const before = await waitForHealth(stack, hosts, Date.now() + limits.health * 1000);
+    const before = await withProgress(
+      "checking that the cluster is healthy",
+      waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
+    );
     const planned = planFault(fault, spec, before);
     // The load balancer spreads connections that are kept: the failing API server probably has one of them.
     clients.push(

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Failure } from "../failure";
+import { withProgress } from "../progress";
 import type { StackHosts } from "../stackHosts";
 import { problemLines, type Status } from "../status/status";
 import type { Client } from "./client";
@@ -45,8 +46,14 @@ export async function runDrill(
   const DURATION = String(limits.fault);
   await hosts.run(host, "begin-drill", { HOST_NAME: host, ...parameters, DURATION });
   print(`${host}: the fault has begun`);
-  await sleep(begin + limits.fault * 1000 - Date.now());
-  const status = await waitForHealth(Date.now() + limits.recovery * 1000);
+  await withProgress(
+    `${host}: the fault lasts ${limits.fault} s`,
+    sleep(begin + limits.fault * 1000 - Date.now()),
+  );
+  const status = await withProgress(
+    "waiting until the cluster is healthy",
+    waitForHealth(Date.now() + limits.recovery * 1000),
+  );
   const downtime = Math.max(...clients.map((client) => client.downtimeSince(begin)));
   print(`downtime: ${downtime.toFixed(1)} s`);
   if (status.state !== "healthy") {

@@ -5,6 +5,7 @@ import type { StepParameters } from "../../components/steps/steps";
 import type { Spec } from "../../config/schema/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import { Failure, Unreachable } from "../failure";
+import { withProgress } from "../progress";
 import { groupsOf, type StackHosts } from "../stackHosts";
 import { requireProof } from "../status/probe";
 import {
@@ -58,7 +59,7 @@ export async function maintain(
 ): Promise<void> {
   const all = maintainedHostsOf(spec);
   const wanted = chosenHosts(all, options.names);
-  const { plans, failures } = await planAll();
+  const { plans, failures } = await withProgress("asking the hosts what they need", planAll());
   // Also hosts that are not wanted now.
   for (const host of all) {
     if (plans.get(host.name)?.begun !== true) continue;
@@ -129,10 +130,14 @@ export async function maintain(
 
   async function maintainHost(host: MaintainedHost): Promise<void> {
     const { name, role } = host;
-    const plan = await planOf(host, {
+    const planning = planOf(host, {
       PACKAGES: options.packages ? "yes" : "no",
       REBOOT: options.always ? "always" : "needed",
     });
+    const plan = await withProgress(
+      `${name}: looking for updates and a reason to reboot`,
+      planning,
+    );
     if (!plan.reboot && plan.updates === 0) return print(`${name}: nothing to do`);
     const begin = Date.now();
     const outage = outageOf(spec, host);
@@ -144,13 +149,15 @@ export async function maintain(
     if (isNode) print(`${name}: draining`);
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     try {
-      const printed = await hosts.run(name, "begin-maintenance", {
+      const beginning = hosts.run(name, "begin-maintenance", {
         ...parametersOf(spec, host),
         PACKAGES: plan.updates > 0 ? "yes" : "no",
         REBOOT: options.always ? "yes" : "no",
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
         PORT: String(endpointOf(spec).port),
       });
+      const what = plan.updates > 0 ? "leaving service and updating" : "leaving service";
+      const printed = await withProgress(`${name}: ${what}`, beginning);
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
       if (!(error instanceof Unreachable)) await returnToService(host);
@@ -173,6 +180,12 @@ export async function maintain(
   /** Waits until a host has rebooted, if it does, and works. Then it returns to service. */
   async function finish(host: MaintainedHost): Promise<void> {
     const { name, role } = host;
+    await withProgress(`${name}: waiting until it works`, waitFor(host));
+    await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
+  }
+
+  async function waitFor(host: MaintainedHost): Promise<void> {
+    const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
       const waits = await hosts.run(name, "verify-host", parametersOf(spec, host)).catch(reasonOf);
@@ -186,7 +199,6 @@ export async function maintain(
       await sleep(wait.pause);
     }
     await verifyLoadBalancers(host);
-    await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
   }
 
   /** Every load balancer must reach every API server before and after a host that serves the API restarts. */

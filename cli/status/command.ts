@@ -4,6 +4,7 @@ import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";
 import { metricsOf } from "./metrics";
@@ -50,10 +51,14 @@ async function run(options: Options): Promise<void> {
   const wait = options.wait === undefined ? 0 : milliseconds(options.wait);
   const stack = await readStack(options);
   const hosts = new StackHosts(stack);
-  const status = await waitForHealth(stack, hosts, Date.now() + wait, {
+  const looking = waitForHealth(stack, hosts, Date.now() + wait, {
     lastRun: true,
     probe: options.probe === true,
   });
+  // A plain look says nothing on standard error, because scheduled jobs report what is written there.
+  const what =
+    wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
+  const status = await (what === undefined ? looking : withProgress(what, looking));
   const text = options.json
     ? `${JSON.stringify(status, undefined, 2)}\n`
     : options.metrics

@@ -2,6 +2,7 @@ import { warningsIn } from "../../components/steps/warnings";
 import { clusterProofParameters } from "../../components/kubernetes/render/clusterProof";
 import type { Spec } from "../../config/schema/spec";
 import { Failure, Unreachable } from "../failure";
+import { withProgress } from "../progress";
 import type { StackHosts } from "../stackHosts";
 
 /** The result of the proof with test pods. */
@@ -75,7 +76,7 @@ export async function requireProof(
   print: (line: string) => void,
 ): Promise<void> {
   try {
-    const { failure, warnings } = await probe(spec, hosts);
+    const { failure, warnings } = await withProgress("running test pods", probe(spec, hosts));
     warnings.forEach((text) => print(`warning: ${text}`));
     if (failure !== null) throw new Failure(`the cluster does not work: ${failure}`);
     print("the probe has passed");
