@@ -1,6 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { adviceOf } from "./checks/advice";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
@@ -9,8 +8,7 @@ import { etcdChecksumsOf } from "./checks/localFileProblems";
 import { readLocalFile } from "./sources/readLocalFile";
 import type { Spec } from "./schema/spec";
 import type { StackFile } from "./sources/stackFile";
-import { layoutWarnings } from "./checks/layoutProblems";
-import { sizeWarnings } from "./checks/sizeProblems";
+import { warningsOf } from "./checks/warnings";
 
 /** The settings, secrets, and the contents of the local files that the settings name. */
 export interface ClusterConfig extends StackSettings {
@@ -41,8 +39,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const settings = settingsOrRunError(file);
   warnOfEmptyPassphrase();
   const { spec } = settings;
-  const ofFile = [...(file.text ? layoutWarnings(file.text) : []), ...sizeWarnings(file)];
-  for (const advice of [...ofFile, ...adviceOf(spec)]) void pulumi.log.warn(advice);
+  for (const warning of warningsOf(file, spec)) void pulumi.log.warn(warning);
   const { apt } = spec.mirror;
   const { cni } = spec.network;
   return {

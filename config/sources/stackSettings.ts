@@ -34,9 +34,10 @@ export class InvalidStackFile extends Error {}
 /**
  * Validates a stack file and the local files that it names.
  *
+ * @param localFiles whether to check what this machine must have: the SSH key, host keys and other files.
  * @throws InvalidStackFile
  */
-export function resolveSettings(file: StackFile): StackSettings {
+export function resolveSettings(file: StackFile, localFiles = true): StackSettings {
   const { fileName, defaultName, sshPrivateKey, unreadSecrets = [] } = file;
   const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
   const tooLarge = sizeProblems(file);
@@ -47,14 +48,15 @@ export function resolveSettings(file: StackFile): StackSettings {
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const found = validation.ok ? [] : validation.problems;
   const { backup, kubernetes } = settings;
+  const local = localFiles
+    ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
+    : [];
   const problems = [
     ...(values["name"] === undefined ? defaultNameProblems(defaultName) : []),
     ...misplaced,
     // A setting that is in the wrong place is not reported as missing, too.
     ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
-    ...localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null).filter(
-      ({ path }) => !dependsOn(path, found),
-    ),
+    ...local.filter(({ path }) => !dependsOn(path, found)),
     ...secrecyProblems(file),
     ...(backup && isRead("backupCredentials")
       ? backupCredentialsProblems(backup, file.backupCredentials)

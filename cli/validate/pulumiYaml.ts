@@ -1,0 +1,78 @@
+import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
+
+import { readLocalFile, whyUnreadable } from "../../config/sources/readLocalFile";
+import { Failure } from "../failure";
+
+// Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
+
+const scalar = (name: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
+  new Type(`tag:yaml.org,2002:${name}`, {
+    kind: "scalar",
+    resolve: (text: string | null) => pattern.test(text ?? ""),
+    construct,
+  });
+
+/** Go accepts `_` anywhere after the first character, and takes `0644` for an octal number. */
+const integer =
+  /^(?:[-+]_*)?(?:0_*x_*[\da-f][\da-f_]*|0_*o_*[0-7][0-7_]*|0_*b_*[01][01_]*|\d[\d_]*)$/i;
+const float = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
+const time =
+  /^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:(?: (?=[\d:.]+$)|[Tt](?=.*(?:Z|[-+]\d\d:\d\d)$))(\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[-+]\d\d:\d\d)?)?$/;
+
+function numberOf(text: string): number {
+  const digits = text.replace(/^[-+]|_/g, "").replace(/^0(?=[0-7]+$)/, "0o");
+  return (text.startsWith("-") ? -1 : 1) * Number(digits);
+}
+
+function timeOf(text: string): string {
+  const [, year = "", month = "", day = "", clock = "00:00:00", zone = "Z"] = time.exec(text) ?? [];
+  const offset = zone.replace(":", "");
+  const date = `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
+  return `${date} ${clock} ${zone === "Z" ? "+0000 UTC" : `${offset} ${offset}`}`;
+}
+
+const schema = FAILSAFE_SCHEMA.extend({
+  implicit: [
+    scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
+    scalar("bool", /^(?:true|True|TRUE|false|False|FALSE)$/, (text) => /^t/i.test(text)),
+    scalar("int", integer, numberOf),
+    scalar("float", float, numberOf),
+    scalar("timestamp", time, timeOf),
+    scalar("merge", /^<<$/, (text) => text),
+  ],
+  // Tags that it does not know, such as Ansible's `!vault`, have no effect.
+  explicit: (["scalar", "sequence", "mapping"] as const).map(
+    (kind) => new Type("!", { kind, multi: true }),
+  ),
+});
+
+/** Whether a value of a YAML file has keys. */
+export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/**
+ * Reads Pulumi.yaml or a stack file as Pulumi does.
+ *
+ * @param shown the file's name in messages.
+ * @throws Failure if Pulumi could not read it.
+ */
+export function readPulumiYaml(
+  file: string,
+  shown: string,
+): { readonly text: string; readonly top: Readonly<Record<string, unknown>> } {
+  const text = readLocalFile(file);
+  if (text === undefined) throw new Failure(whyUnreadable(file) ?? `cannot read the file ${file}`);
+  try {
+    const top = loadAll(text, undefined, { schema })[0] ?? {};
+    if (isMapping(top)) return { text, top };
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    // The error's own message quotes the lines around it, which may have a secret.
+    const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
+    throw new Failure(
+      `${shown} is no valid YAML: ${error.reason} (line ${line + 1}, column ${column + 1})\n  fix: correct that line or the one before; indent with spaces, and write each key once`,
+    );
+  }
+  throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);
+}

@@ -1,0 +1,58 @@
+import path from "node:path";
+
+import { warningsOf } from "../../config/checks/warnings";
+import { secretKeys, type StackFile } from "../../config/sources/stackFile";
+import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
+import { Failure } from "../failure";
+import type { Project } from "./project";
+import { sealedStackFile } from "./sealedStackFile";
+
+/** A stack file to check. Its name is its path from the current folder. */
+export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
+  readonly project: Project;
+}
+
+/**
+ * Checks a stack file. It prints the warnings, the result, and what it could not check.
+ *
+ * @throws Failure with the file's problems.
+ */
+export function validateFile(
+  { project, ...names }: Target,
+  { localFiles }: { readonly localFiles: boolean },
+): "valid" | "not checked" {
+  const { fileName } = names;
+  const file =
+    project.readsStackFile === false
+      ? undefined
+      : sealedStackFile(project, path.resolve(fileName), names);
+  if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values)) {
+    process.stderr.write(
+      `${fileName} was not checked: the program does not take its cluster from a stack file\n  fix: run \`pulumi preview\`, which checks the arguments of HighlyAvailableCluster\n`,
+    );
+    return "not checked";
+  }
+  const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
+  const here = process.cwd();
+  process.chdir(project.programFolder);
+  try {
+    const { spec } = resolveSettings(file, localFiles);
+    for (const warning of warningsOf(file, spec)) process.stderr.write(`warning: ${warning}\n`);
+  } catch (error) {
+    if (!(error instanceof InvalidStackFile)) throw error;
+    const doubt =
+      "\nWhat the file's `environment` adds was not read; if settings are there, only `pulumi preview` can check them.";
+    throw new Failure(error.message + (hasEnvironment ? doubt : ""));
+  } finally {
+    process.chdir(here);
+  }
+  const unchecked = [
+    ...secretKeys.filter((key) => file[key] !== undefined).map((key) => `the content of ${key}`),
+    ...(hasEnvironment ? ["what `environment` adds"] : []),
+    ...(localFiles ? [] : ["the SSH key and local files"]),
+    "the hosts",
+    "changes to a running cluster",
+  ];
+  process.stdout.write(`${fileName} is valid\n  not checked: ${unchecked.join(", ")}\n`);
+  return "valid";
+}

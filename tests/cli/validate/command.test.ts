@@ -1,0 +1,121 @@
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { sshKey } from "../../support/sshKey";
+import { root } from "../../support/stackFiles";
+import { tenLines, tenMistakes } from "../../support/tenMistakes";
+
+const valid = `config:
+  kubernetes: { version: 1.37.2 }
+  ssh: { user: admin, privateKeyFile: key, trustOnFirstUse: true }
+  loadBalancer: { kind: existing, endpoint: 192.168.1.9 }
+  controlPlanes:
+    - { name: cp1, address: 192.168.1.11 }
+`;
+
+let folder: string;
+beforeEach(() => {
+  folder = realpathSync(mkdtempSync(join(tmpdir(), "kubeadm-ha-validate-")));
+  write("Pulumi.yaml", "name: site\nruntime: nodejs\n");
+  write("index.js", 'module.exports = require("kubeadm-ha").clusterFromStackFile();\n');
+  write("key", sshKey);
+  write("Pulumi.prod.yaml", valid);
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function write(name: string, text: string): void {
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  writeFileSync(join(folder, name), text);
+}
+
+/** There is no Pulumi, no passphrase and no SSH agent. */
+function validate(args: string[] = [], { below = "", env = {}, preload = [] as string[] } = {}) {
+  const modules = [join(root, "node_modules/tsx/dist/cjs/index.cjs"), ...preload];
+  const node = modules.flatMap((one) => ["--require", one]);
+  return spawnSync(process.execPath, [...node, join(root, "cli/main.ts"), "validate", ...args], {
+    cwd: join(folder, below),
+    env: { HOME: folder, ...env },
+    encoding: "utf8",
+  });
+}
+
+it("accepts the only stack file, with advice, and without loading Pulumi's library", () => {
+  write("Pulumi.prod.yaml", `${valid}notes: none\n`);
+  write(
+    "loaded.js",
+    'process.on("exit", () => console.log(Object.keys(require.cache).filter((one) => one.includes("@pulumi"))));',
+  );
+  expect(validate([], { preload: [join(folder, "loaded.js")] })).toMatchObject({
+    status: 0,
+    stdout:
+      "Pulumi.prod.yaml is valid\n  not checked: the hosts, changes to a running cluster\n[]\n",
+    stderr: expect.stringMatching(/^warning: Pulumi ignores the key notes .*\n {2}fix: /),
+  });
+});
+
+it("checks all files if no stack is selected, with the messages of a preview", () => {
+  write("Pulumi.dev.yaml", tenMistakes);
+  const { status, stdout, stderr } = validate();
+  expect([status, stdout]).toEqual([1, expect.stringContaining("Pulumi.prod.yaml is valid")]);
+  expect(stderr.split("\n", 11).map((line) => line.trim())).toEqual([
+    "error: Pulumi.dev.yaml has 10 problems; nothing was changed:",
+    ...tenLines,
+  ]);
+});
+
+it("checks only the selected stack's file, also from a folder below the project", () => {
+  write("Pulumi.dev.yaml", tenMistakes);
+  write("notes/one.md", "");
+  const digest = createHash("sha1").update(join(folder, "Pulumi.yaml")).digest("hex");
+  const stacks = { "file://~": "organization/site/prod" };
+  write(`.pulumi/workspaces/site-${digest}-workspace.json`, JSON.stringify({ stacks }));
+  expect(validate([], { below: "notes" })).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/^\.\.\/Pulumi\.prod\.yaml is valid/),
+  });
+  expect(validate([], { env: { PULUMI_STACK: "dev" } }).status).toBe(1);
+});
+
+it("names the stacks that there are", () => {
+  expect(validate(["--stack", "acme/site/prd"])).toMatchObject({
+    status: 1,
+    stderr: "error: there is no Pulumi.prd.yaml\n  fix: choose one of prod with --stack\n",
+  });
+});
+
+it("needs local files, unless it is told not to", () => {
+  rmSync(join(folder, "key"));
+  expect(validate().stderr).toContain("ssh.privateKeyFile: cannot read the file key");
+  expect(validate(["--no-local-files", "Pulumi.prod.yaml"])).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining("not checked: the SSH key and local files"),
+  });
+});
+
+it("accepts encrypted secrets unread, and refuses others", () => {
+  const backup = "  backup: { repository: 's3:https://s3.example.com/etcd' }\n";
+  const text = valid.replace("privateKeyFile: key, ", "") + backup;
+  const sealed = (key: string) => `  ${key}: { secure: v1:abc }\n`;
+  write("Pulumi.prod.yaml", text + sealed("sshPrivateKey") + sealed("backupCredentials"));
+  expect(validate()).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining("the content of sshPrivateKey, the content of backupCred"),
+  });
+  write("Pulumi.prod.yaml", `${text}  backupCredentials: RESTIC_PASSWORD=hunter2\n`);
+  const { status, stderr } = validate();
+  expect([status, stderr]).toEqual([1, expect.not.stringContaining("hunter2")]);
+  expect(stderr).toContain("backupCredentials: must be encrypted");
+  expect(stderr).toContain("there is no SSH key");
+});
+
+it("does not call a cluster in the user's own program valid", () => {
+  write("index.js", 'new HighlyAvailableCluster("prod", args);\n');
+  expect(validate()).toMatchObject({
+    status: 2,
+    stdout: "",
+    stderr: expect.stringMatching(/was not checked: .*\n {2}fix: run `pulumi preview`/),
+  });
+});
