@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Help as Layout } from "commander";
 
 /** An example in a command's help. */
 export type Example = readonly [commandLine: string, whatItDoes: string];
@@ -19,7 +19,8 @@ export interface Help {
 export function documentedCommand(name: string, help: Help): Command {
   const { summary, description = summary, examples, exitStatus } = help;
   const lines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
-  const exits = exitStatus === undefined ? "" : `\n\nExit status: ${exitStatus}`;
+  const exits =
+    exitStatus === undefined ? "" : `\n\n${new Layout().boxWrap(`Exit status: ${exitStatus}`, 80)}`;
   return new Command(name)
     .summary(summary)
     .description(description)

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import type { Command } from "commander";
+import { Help, type Command } from "commander";
 
 import { documentedCommand } from "./commandLine";
 import { packageFolder } from "./packageFolder";
@@ -9,12 +9,14 @@ import { packageFolder } from "./packageFolder";
 /** All commands, in the order of the help. Each is a folder with a command.ts. */
 export const commandNames: readonly string[] = [
   "init",
+  "validate",
   "kubeconfig",
   "status",
   "backup",
   "maintenance",
   "drill",
   "monitoring",
+  "completion",
 ];
 
 /** What the command.ts in each command's folder exports. */
@@ -41,14 +43,29 @@ export function createProgram(names: readonly string[] = commandNames): Command 
       ["backup --help", "explain a command"],
     ],
   })
+    .addHelpText(
+      "after",
+      `\nThe manual, which messages call kubeadm-ha/docs: ${path.join(packageFolder, "docs")}`,
+    )
     .version((JSON.parse(manifest) as { version: string }).version)
     // What follows a command's name belongs to that command, even `--version`.
     .enablePositionalOptions();
   for (const name of names) program.addCommand(loadCommand(name).createCommand());
   for (const command of commandsIn(program)) {
+    command.configureHelp({ boxWrap, subcommandTerm: (one) => one.name() });
     command.exitOverride().showHelpAfterError(`  fix: see \`${pathOf(command)} --help\``);
   }
   return program;
+}
+
+/** Commander's wrapping, except that a row of a table in a description goes on in its last column. */
+function boxWrap(text: string, width: number): string {
+  const lines = text.split("\n").map((line) => {
+    const [head = ""] = /^ {2}\S.*? {2,}/.exec(line) ?? [];
+    const rest = new Help().boxWrap(line.slice(head.length), width - head.length);
+    return head + rest.replaceAll("\n", `\n${" ".repeat(head.length)}`);
+  });
+  return lines.join("\n");
 }
 
 /** A command, and all commands below it. */

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 
 import { runbooksFile } from "../clusterProblems";
 import { stackCommand } from "../commandLine";
@@ -33,10 +33,11 @@ export function createCommand(): Command {
     ],
   })
     .requiredOption("--out <folder>", "where to write the files")
-    .option(
-      "--runbooks <url>",
-      "the address of your copy of the runbooks, for the links in the alerts",
-      runbooksFile,
+    .addOption(
+      new Option(
+        "--runbooks <url>",
+        "the address of your copy of the runbooks, for the links in the alerts",
+      ).default(runbooksFile, "the path of kubeadm-ha/docs/runbooks.md"),
     )
     .action(run);
 }

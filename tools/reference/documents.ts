@@ -1,3 +1,4 @@
+import { commandsMarkdown } from "./commands";
 import { argumentInterfaces } from "./interfaces";
 import { stackFileJsonSchema } from "./jsonSchema";
 import { configurationMarkdown } from "./markdown";
@@ -5,6 +6,7 @@ import { configurationMarkdown } from "./markdown";
 /** The generated documents: their texts by path below the project's folder. */
 export function documents(): ReadonlyMap<string, string> {
   return new Map([
+    ["docs/commands.md", commandsMarkdown()],
     ["docs/configuration.md", configurationMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
     ["library/args.ts", argumentInterfaces()],
