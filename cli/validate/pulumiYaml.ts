@@ -1,7 +1,11 @@
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 
 import { readLocalFile, whyUnreadable } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
 // Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
 
@@ -63,6 +67,11 @@ export function readPulumiYaml(
 ): { readonly text: string; readonly top: Readonly<Record<string, unknown>> } {
   const text = readLocalFile(file);
   if (text === undefined) throw new Failure(whyUnreadable(file) ?? `cannot read the file ${file}`);
+  const fault = encodingFault(file, text) ?? goSyntaxFault(text);
+  if (fault !== undefined) {
+    const line = text.slice(0, fault.offset).split("\n").length;
+    throw new Failure(`Pulumi cannot read ${shown}: ${fault.what} (line ${line})\n  fix: ${fault.fix}`);
+  }
   try {
     const top = loadAll(text, undefined, { schema })[0] ?? {};
     if (isMapping(top)) return { text, top };
@@ -75,4 +84,11 @@ export function readPulumiYaml(
     );
   }
   throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);
+}
+
+/** Bytes that are no UTF-8 have become the replacement character. */
+function encodingFault(file: string, text: string): SyntaxFault | undefined {
+  const offset = text.indexOf("\uFFFD");
+  if (offset === -1 || isUtf8(readFileSync(file))) return undefined;
+  return { offset, what: "a character in another encoding", fix: "save the file as UTF-8" };
 }

@@ -80,9 +80,23 @@ it.each(["utf8", "utf16le"] as const)("reads Windows' %s with a byte order mark"
   expect(read(Buffer.from("\uFEFFconfig:\r\n  a: b\r\n", encoding)).values).toEqual({ a: "b" });
 });
 
+it("accepts tabs and question marks where Pulumi does", () => {
+  const text = 'config:\n  # a\n\t# b\n  a: [1,\n\t"?"]\n  b: |\n    x?\n    \ty\n';
+  expect(read(text).values).toEqual({ a: [1, "?"], b: "x?\n\ty\n" });
+});
+
+it("refuses Latin-1, even in a comment", () => {
+  expect(() => read(Buffer.from("config: {}\n# Zürich\n", "latin1"))).toThrow(
+    "another encoding (line 2)",
+  );
+});
+
 it.each([
   ["config:\n  a: 1\n  a: hunter2\n", /is no valid YAML: duplicated mapping key \(line 3,/],
-  ["config:\n\ta: hunter2\n", /is no valid YAML: tab .* \(line 2,/],
+  ["config:\n\ta: hunter2\n", /a line that begins with a tab \(line 2\)/],
+  ["config:\n  a: hunter2 # note\n\t\n", /a line that begins with a tab \(line 3\)/],
+  ["config:\n  a: b?\n  c: [https://x?hunter2]\n", /inside \[ \] or { } .* \(line 3\)/],
+  ["config:\n  a: { b: ::1 }\n", /begins with `:` \(line 2\)/],
   ["- hunter2\n", /has a list or a text, but/],
   ["config:\n  a:hunter2\n", /has a list or a text below `config:`/],
   ["config:\n  p:ssh:user: hunter2\n", /has the key p:ssh:user, which Pulumi cannot read/],
