@@ -29,9 +29,11 @@ export function goSyntaxFault(text: string): SyntaxFault | undefined {
     if (type === "flow-map-end" || type === "flow-seq-end") brackets -= 1;
     if (type !== "space" && type !== "newline") {
       // Go skips tabs between lines that are only comments.
-      isAfterComment = type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
+      isAfterComment =
+        type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
     }
-    if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end") offset += token.length;
+    if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end")
+      offset += token.length;
     isScalar = type === "scalar";
   }
   return undefined;

@@ -70,7 +70,9 @@ export function readPulumiYaml(
   const fault = encodingFault(file, text) ?? goSyntaxFault(text);
   if (fault !== undefined) {
     const line = text.slice(0, fault.offset).split("\n").length;
-    throw new Failure(`Pulumi cannot read ${shown}: ${fault.what} (line ${line})\n  fix: ${fault.fix}`);
+    throw new Failure(
+      `Pulumi cannot read ${shown}: ${fault.what} (line ${line})\n  fix: ${fault.fix}`,
+    );
   }
   try {
     const top = loadAll(text, undefined, { schema })[0] ?? {};
