@@ -31,7 +31,11 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
   if [[ -n $virtual_ip && -n $(ip -4 route show match "$virtual_ip" scope link) ]]; then
     # Whatever its firewall does with a datagram, a machine first answers the ARP request for it.
     echo >"/dev/udp/$virtual_ip/9"
-    sleep 0.5
+    # The kernel asks again for an address that it has known before, but only after five seconds.
+    for _ in {1..20}; do
+      sleep 0.5
+      [[ $(ip -4 neighbor show to "$virtual_ip") =~ DELAY|PROBE ]] || break
+    done
     ip -4 neighbor show to "$virtual_ip" nud reachable | sed 's/^/neighbor /'
   fi
 } </dev/null | sed 's/^/kubeadm-ha: /'

@@ -1,32 +1,24 @@
 import path from "node:path";
 
-import { loginOf } from "../../components/engine/connection";
-import { adviceOf } from "../../config/checks/advice";
-import {
-  endpointText,
-  etcdMembersOf,
-  hostEntriesOf,
-  loadBalancerHostsOf,
-  managedLoadBalancerOf,
-} from "../../config/facts/topology";
+import { managedLoadBalancerOf } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
 import { Connections } from "./connections";
 import { importHosts } from "./from/importHosts";
-import { keyText } from "./loginKeys";
-import { createStack, hasPassphrase, planStack } from "./newStack";
+import { createStack, planStack } from "./newStack";
 import type { InitOptions } from "./options";
 import { Overrides } from "./overrides";
 import { preflight } from "./preflight";
 import { findProject, installedPackage, writeProject } from "./project";
 import { Questions } from "./questions";
-import { say, table } from "./say";
+import { showPlan, showResult } from "./report";
+import { say } from "./say";
 import { settingsOf } from "./settings";
 import { stackText, validated } from "./stackText";
 import { survey, type Context, type Survey } from "./survey";
-import { parseTarget, targetText, type WantedHost } from "./target";
+import { parseTarget, type WantedHost } from "./target";
 
 /**
  * Takes a folder from the addresses of some hosts to `pulumi up`. It writes only at the end, when all questions have answers and the
@@ -56,33 +48,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
 
   writeProject(project);
   await withProgress("creating the stack", createStack(stack, text));
-  const needsVariable = stack.secretsProvider === "passphrase" && !hasPassphrase();
-  say(
-    `Wrote ${[...project.missing.keys(), stack.fileName].join(", ")}. The stack ${stack.reference} is selected.`,
-    ...(stack.needsLogin
-      ? ["Pulumi's state is in ~/.pulumi. Back it up, and keep the passphrase."]
-      : []),
-    ...(project.name === "kubeadm-ha"
-      ? []
-      : ["The project's program reads the stack file only if it calls clusterFromStackFile()."]),
-  );
-  say(
-    "Next:",
-    ...table([
-      ...(installed === undefined
-        ? [["npm install PATH-OR-URL", "# of kubeadm-ha, in this folder"]]
-        : []),
-      ...(needsVariable || stack.passphrase !== undefined
-        ? [
-            [
-              "read -rs PULUMI_CONFIG_PASSPHRASE; export PULUMI_CONFIG_PASSPHRASE",
-              "# for this shell",
-            ],
-          ]
-        : []),
-      ["pulumi up"],
-    ]),
-  );
+  showResult(project, stack, installed !== undefined);
 }
 
 async function chooseHosts(
@@ -110,45 +76,6 @@ function imported(file: string): readonly WantedHost[] {
   const { hosts, left } = importHosts(file);
   if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));
   return hosts;
-}
-
-function showPlan(settings: StackSettings, { access }: Survey): void {
-  const { spec } = settings;
-  const { name, kubernetes, network, loadBalancer } = spec;
-  const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
-  const rows = hostEntriesOf(spec).map(({ host, role }) => {
-    const others = [
-      ...(role === "control-plane" && balancers.includes(host.name) ? ["load-balancer"] : []),
-      ...("schedulable" in host && host.schedulable === true ? ["worker"] : []),
-    ];
-    const login = targetText(loginOf(settings, host.name));
-    return [host.name, host.address, [role, ...others].join(", "), login];
-  });
-  const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
-  say(
-    `Cluster ${name}, Kubernetes ${kubernetes.version}:`,
-    ...table(rows),
-    "",
-    ...table([
-      ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
-      ["networks", `pods ${network.podSubnet}, Services ${network.serviceSubnet}`],
-      ["login", `${keyText(access.keyFile)}${through}`],
-    ]),
-  );
-  const isFixed =
-    spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
-  const advice = [
-    ...(etcdMembersOf(spec).length === 1
-      ? ["The cluster is not highly available: that takes three control planes."]
-      : []),
-    ...(balancers.length === 1 && isFixed
-      ? [
-          `The API's address is that of ${balancers.join()}, and cannot change later.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
-        ]
-      : []),
-    ...adviceOf(spec),
-  ];
-  if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
 }
 
 async function checkRequirements(

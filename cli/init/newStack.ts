@@ -39,7 +39,7 @@ export async function planStack(
 ): Promise<NewStack> {
   const needsLogin = !project.hasBackend && !isLoggedIn();
   if (needsLogin) await agreeOnLocalState(questions);
-  const stacks = needsLogin ? new Map<string, number>() : await stacksOf(project);
+  const stacks = await (needsLogin ? localStacksOf(project) : stacksOf(project));
   const question = {
     message: "What is the name of the cluster and its Pulumi stack?",
     flag: "--stack NAME",
@@ -87,7 +87,7 @@ export async function createStack(stack: NewStack, text: string): Promise<void> 
 }
 
 /** Whether Pulumi's commands find a passphrase without asking. */
-export function hasPassphrase(): boolean {
+function hasPassphrase(): boolean {
   const { PULUMI_CONFIG_PASSPHRASE: text, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;
   return text !== undefined || Boolean(file);
 }
@@ -102,8 +102,6 @@ function isLoggedIn(): boolean {
 }
 
 async function agreeOnLocalState(questions: Questions): Promise<void> {
-  // Only to find out now whether Pulumi is installed.
-  await runPulumi(["version"]);
   const message = "Pulumi is not logged in. Keep its state on this machine, in ~/.pulumi?";
   const flag = "--yes, or run `pulumi login` first";
   if (await questions.confirm({ message, flag, proposal: true }, true)) return;
@@ -117,6 +115,16 @@ async function stacksOf({ name }: Project): Promise<ReadonlyMap<string, number>>
   const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
   const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
   return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
+}
+
+/** The backend on this machine may have stacks from before a logout. */
+async function localStacksOf(project: Project): Promise<ReadonlyMap<string, number>> {
+  process.env["PULUMI_BACKEND_URL"] = "file://~";
+  try {
+    return await stacksOf(project);
+  } finally {
+    delete process.env["PULUMI_BACKEND_URL"];
+  }
 }
 
 /** The list has names with and without an organization and a project. @returns `undefined` if there is no such stack. */

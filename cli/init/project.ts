@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { isTree } from "../../components/text/merge";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { packageFolder } from "../packageFolder";
-import { parseYaml, readUsersFile } from "./usersFile";
+import { projectAt } from "../validate/project";
+import { readPulumiYaml } from "../validate/pulumiYaml";
 
 /** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
 const projectName = "kubeadm-ha";
@@ -35,6 +35,8 @@ export interface Project {
   readonly name: string;
   /** Whether its Pulumi.yaml says where the state is. */
   readonly hasBackend: boolean;
+  /** Whether its program is known to take the cluster from the stack file. */
+  readonly readsStackFile: boolean;
   /** The files that it still needs: text by name. */
   readonly missing: ReadonlyMap<string, string>;
 }
@@ -45,18 +47,8 @@ export interface Project {
  * @throws Failure if a file of the user is in the way.
  */
 export function findProject(): Project {
-  const existing = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].find((file) => existsSync(file));
-  if (existing !== undefined) {
-    const project = parseYaml(readUsersFile(existing), existing);
-    if (!isTree(project) || typeof project["name"] !== "string") {
-      throw new Failure(`${existing} has no name\n  fix: run init in another folder`);
-    }
-    if (existing !== "Pulumi.yaml" || "stackConfigDir" in project) {
-      throw new Failure(
-        `the project's stack files are not Pulumi.<stack>.yaml in this folder, where kubeadm-ha reads them\n  fix: run init in another folder`,
-      );
-    }
-    return { name: project["name"], hasBackend: "backend" in project, missing: new Map() };
+  if (["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].some((file) => existsSync(file))) {
+    return existingProject();
   }
   const main = /"type"\s*:\s*"module"/.test(readLocalFile("package.json") ?? "")
     ? "index.cjs"
@@ -71,7 +63,26 @@ export function findProject(): Project {
     ["Pulumi.yaml", projectFile(main)],
   ] as const;
   const missing = new Map(files.filter(([file]) => !existsSync(file)));
-  return { name: projectName, hasBackend: false, missing };
+  return { name: projectName, hasBackend: false, readsStackFile: true, missing };
+}
+
+function existingProject(): Project {
+  const here = process.cwd();
+  const project = existsSync("Pulumi.yaml") ? projectAt(here) : undefined;
+  const fix = "fix: run init in an empty folder";
+  if (project?.stacksFolder !== here || project.programFolder !== here) {
+    throw new Failure(
+      `init can only add to a project whose Pulumi.yaml, program and stack files are in one folder\n  ${fix}`,
+    );
+  }
+  const { name, file, readsStackFile } = project;
+  if (readsStackFile === false) {
+    throw new Failure(
+      `this project has its cluster's settings in its program, not in a stack file\n  ${fix}`,
+    );
+  }
+  const hasBackend = "backend" in readPulumiYaml(file, "Pulumi.yaml").top;
+  return { name, hasBackend, readsStackFile: readsStackFile === true, missing: new Map() };
 }
 
 /** Writes the files that a project needs. One that has appeared meanwhile is an error. */

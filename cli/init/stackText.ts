@@ -42,7 +42,8 @@ export function stackText(settings: Tree, docs: string): string {
     for (const [i, { key, value }] of node.items.entries()) {
       if (!isScalar(key)) continue;
       const path = `${prefix}${String(key.value)}`;
-      key.commentBefore = comments[path]?.replace(/^/gm, " ").replace("docs/", `${docs}/`) ?? null;
+      const comment = Object.hasOwn(comments, path) ? comments[path] : undefined;
+      key.commentBefore = comment?.replace(/^/gm, " ").replace("docs/", `${docs}/`) ?? null;
       key.spaceBefore = prefix === "" && i > 0;
       annotate(value, `${path}.`);
     }

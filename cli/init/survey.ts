@@ -96,6 +96,10 @@ async function resolve(target: Target, overrides: Overrides): Promise<Server> {
     user: target.user ?? overrides.get("ssh.user", linuxUser),
     port: target.port ?? overrides.get("ssh.port", port),
   });
+  return withKnownHosts(server, overrides);
+}
+
+function withKnownHosts(server: Server, overrides: Overrides): Server {
   const file = overrides.get("ssh.knownHosts", localPath);
   return { ...server, knownHostsFiles: file === undefined ? server.knownHostsFiles : [file] };
 }
@@ -128,9 +132,7 @@ async function jumpServerOf(
     const all = [target, ...others].map(targetText).join(", ");
     throw new Failure(`the hosts have different jump hosts: ${all}\n  ${fix}`);
   }
-  const server = await resolveTarget(target);
-  const file = overrides.get("ssh.knownHosts", localPath);
-  return { ...server, knownHostsFiles: file === undefined ? server.knownHostsFiles : [file] };
+  return withKnownHosts(await resolveTarget(target), overrides);
 }
 
 /** Only after a login there can the other hosts be asked for their keys. */
@@ -169,7 +171,7 @@ function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResu
   const [, open] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
   const fix =
     open === undefined
-      ? "write the host as USER@ADDRESS, choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
+      ? "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
       : `others can read ${open}, so ssh ignores it; run \`chmod 600\` on it`;
   return new Failure(
     `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}\n  fix: ${fix}`,

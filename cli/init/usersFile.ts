@@ -21,7 +21,7 @@ export function parseYamlDocuments(text: string, source: string): unknown[] {
     try {
       const [error] = document.errors;
       if (error !== undefined) throw error;
-      return document.toJS() as unknown;
+      return document.toJS({ maxAliasCount: 10_000 }) as unknown;
     } catch (error) {
       const [reason = ""] = (error as Error).message.split(/:?\n/);
       throw new Failure(`${source} is not valid YAML: ${reason}`);

@@ -52,7 +52,8 @@ function read(text: string, file: string): HostList {
     throw new Failure(`${file} is encrypted\n  fix: use what \`ansible-vault view\` prints`);
   }
   const first = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
-  const isYaml = /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
+  const isYaml =
+    /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
   if (!isYaml) return kubesprayHosts(iniInventory(text, file), file);
   const documents = parseYamlDocuments(text, file).filter(isTree);
   const readers = documents.map(({ apiVersion: version }) => {

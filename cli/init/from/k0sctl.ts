@@ -12,6 +12,7 @@ export function k0sctlHosts(manifest: unknown, file: string): HostList {
     const kind = ["ssh", "openSSH"].find((key) => entry.peek(key) !== undefined);
     if (entry.peek("reset") === true || kind === undefined) {
       left.push(`spec.hosts[${i}], which ${kind ? "has reset: true" : "is not reached by SSH"}`);
+      entry.use(...entry.unread);
       return [];
     }
     const ssh = entry.section(kind);

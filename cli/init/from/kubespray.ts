@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
+import type { Tree } from "../../../components/text/merge";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
 import { jumpInArguments } from "../jumpOption";
@@ -24,11 +25,11 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     );
   }
   const variables = inventory.variables();
+  const folder = path.dirname(absolutePath(file));
   const sections: Section[] = [];
   const sectionOf = (name: string): Section => {
-    const section = new Section(variables.get(name), `${file}: ${name}`);
-    sections.push(section);
-    return section;
+    const builtIn = { inventory_hostname: name, inventory_dir: folder };
+    return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
   };
   const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
   // Here etcd runs on exactly the control planes, or on hosts of its own.
@@ -45,9 +46,14 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
 
   const hosts = [...used].map((name): WantedHost => {
     const host = sectionOf(name);
+    sections.push(host);
     const address = host.address("ip", "access_ip");
     if (host.peek("access_ip") === address) host.use("access_ip");
-    const key = host.text("ansible_ssh_private_key_file", "ansible_private_key_file");
+    // init looks for a key anyway, so one that only Ansible can find is no reason to stop.
+    const keys = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
+    const key = host.text(
+      ...keys.filter((one) => !/\{\{/.test(JSON.stringify(host.peek(one) ?? ""))),
+    );
     return {
       name,
       address,
@@ -59,9 +65,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
         : { role: nodes.has(name) ? "worker" : "etcd" }),
     };
   });
-  const folders = ["group_vars", "host_vars"].filter((folder) =>
-    existsSync(path.join(path.dirname(absolutePath(file)), folder)),
-  );
+  const folders = ["group_vars", "host_vars"].filter((name) => existsSync(path.join(folder, name)));
   const others = inventory.hosts.filter((name) => !used.has(name) && name !== bastionName);
   return {
     hosts,
@@ -91,4 +95,19 @@ function loginOf(name: string, host: Section): Target {
 function jumpOf(host: Section): Target | string | undefined {
   const all = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) => host.peek(key));
   return jumpInArguments(all.filter((value) => typeof value === "string").join(" "));
+}
+
+/** Resolves the simplest templates, such as `ip: "{{ ansible_host }}"`. @param builtIn Ansible's own variables. */
+function withReferences(variables: Tree, builtIn: Tree): Tree {
+  const resolved = (text: string): string =>
+    text.replace(/\{\{\s*(\w+)\s*\}\}/g, (template, name: string) => {
+      const value = variables[name] ?? builtIn[name];
+      return typeof value === "string" || typeof value === "number" ? String(value) : template;
+    });
+  return Object.fromEntries(
+    Object.entries(variables).map(([key, value]) => [
+      key,
+      typeof value === "string" ? resolved(value) : value,
+    ]),
+  );
 }

@@ -1,0 +1,77 @@
+import { loginOf } from "../../components/engine/connection";
+import { adviceOf } from "../../config/checks/advice";
+import {
+  endpointText,
+  etcdMembersOf,
+  hostEntriesOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+} from "../../config/facts/topology";
+import type { StackSettings } from "../../config/sources/stackSettings";
+import { keyText } from "./loginKeys";
+import type { NewStack } from "./newStack";
+import type { Project } from "./project";
+import { say, table } from "./say";
+import type { Survey } from "./survey";
+import { targetText } from "./target";
+
+/** Shows the cluster that the new stack file describes, and what it could do better. */
+export function showPlan(settings: StackSettings, { access }: Survey): void {
+  const { spec } = settings;
+  const { name, kubernetes, network, loadBalancer } = spec;
+  const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
+  const rows = hostEntriesOf(spec).map(({ host, role }) => {
+    const others = [
+      ...(role === "control-plane" && balancers.includes(host.name) ? ["load-balancer"] : []),
+      ...("schedulable" in host && host.schedulable === true ? ["worker"] : []),
+    ];
+    const login = targetText(loginOf(settings, host.name));
+    return [host.name, host.address, [role, ...others].join(", "), login];
+  });
+  const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
+  say(
+    `Cluster ${name}, Kubernetes ${kubernetes.version}:`,
+    ...table(rows),
+    "",
+    ...table([
+      ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
+      ["networks", `pods ${network.podSubnet}, Services ${network.serviceSubnet}`],
+      ["login", `${keyText(access.keyFile)}${through}`],
+    ]),
+  );
+  const isFixed =
+    spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
+  const advice = [
+    ...(etcdMembersOf(spec).length === 1
+      ? ["The cluster is not highly available: that takes three control planes."]
+      : []),
+    ...(balancers.length === 1 && isFixed
+      ? [
+          `The API's address is that of ${balancers.join()}, and cannot change later.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
+        ]
+      : []),
+    ...adviceOf(spec),
+  ];
+  if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
+}
+
+/** Says what was written, and what to do next. @param isInstalled whether the project's program finds the package. */
+export function showResult(project: Project, stack: NewStack, isInstalled: boolean): void {
+  const files = [...project.missing.keys(), stack.fileName].join(", ");
+  const lines = [`Wrote ${files}. The stack ${stack.reference} is selected.`];
+  if (stack.needsLogin) lines.push("Pulumi's state is in ~/.pulumi. Back it up after each change.");
+  if (stack.passphrase !== undefined) {
+    lines.push(
+      "The passphrase is stored nowhere. `pulumi` asks for it, and kubeadm-ha's commands need it in the environment:",
+      "  read -rs PULUMI_CONFIG_PASSPHRASE; export PULUMI_CONFIG_PASSPHRASE",
+    );
+  }
+  if (!project.readsStackFile) {
+    lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
+  }
+  say(...lines);
+  const installation = isInstalled
+    ? ""
+    : "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
+  say(`To create the cluster, ${installation}run \`pulumi up\`.`);
+}
