@@ -1,4 +1,5 @@
 import { duration } from "../duration";
+import { table } from "../table";
 
 /** A backup, and where copies of it are. */
 export interface Backup {
@@ -38,9 +39,7 @@ export function backupTable(backups: readonly Backup[], now: Date): string {
       places.join(", "),
     ]),
   ];
-  const widths = rows[0]?.map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0))) ?? [];
-  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join("  "));
-  return lines.map((line) => `${line.trimEnd()}\n`).join("");
+  return table(rows);
 }
 
 /** A name begins with the time of its backup, such as 20270301T120000Z. */

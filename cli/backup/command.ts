@@ -9,6 +9,7 @@ import type { HostSpec } from "../../config/schema/spec";
 import { etcdMembersOf } from "../../config/facts/topology";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { onFirst } from "../firstHost";
 import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { backupsIn, backupTable } from "./backupList";
@@ -126,21 +127,4 @@ async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promis
   );
   const [revision = "", ...counts] = printed.trimEnd().split("\n");
   return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
-}
-
-/** Runs something on the first host where it succeeds. @throws Failure with all messages if it fails everywhere. */
-async function onFirst(
-  members: readonly HostSpec[],
-  run: (host: HostSpec) => Promise<string>,
-): Promise<{ readonly host: HostSpec; readonly printed: string }> {
-  const failures: string[] = [];
-  for (const host of members) {
-    try {
-      return { host, printed: await run(host) };
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      failures.push(error.message);
-    }
-  }
-  throw new Failure(failures.join("\n"));
 }

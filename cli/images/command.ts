@@ -1,0 +1,41 @@
+import type { Command } from "commander";
+
+import { stackCommand } from "../commandLine";
+import { readStack, type StackOptions } from "../stack";
+import { table } from "../table";
+import { downloadsOf, type Download, type Downloads } from "./downloads";
+
+/** `kubeadm-ha images`. */
+export function createCommand(): Command {
+  return stackCommand("images", {
+    summary: "list the images, packages and archives that a mirror needs",
+    description:
+      "Lists all that the hosts download with the stack's settings. If the stack has a mirror, a second column says where each image and archive must be. It contacts no host, and needs no cluster.",
+    examples: [
+      ["images", "see what to take across an air gap"],
+      ["images --json", "the same for a script that fills the mirror"],
+    ],
+  })
+    .option("--json", "print JSON")
+    .action(run);
+}
+
+async function run(options: StackOptions & { readonly json?: boolean }): Promise<void> {
+  const downloads = downloadsOf((await readStack(options)).settings.spec);
+  const json = `${JSON.stringify(downloads, undefined, 2)}\n`;
+  process.stdout.write(options.json === true ? json : textOf(downloads));
+  for (const warning of downloads.warnings) process.stderr.write(`warning: ${warning}\n`);
+}
+
+function textOf({ images, packages, archives }: Downloads): string {
+  const rows = (all: readonly Download[]): string =>
+    table(all.map(({ source, mirror }) => [source, mirror ?? ""]));
+  const names = table(packages.map(({ name, version }) => [name, version ?? ""]));
+  return [
+    `# Images\n${rows(images)}`,
+    `# Packages; add their dependencies\n${names}`,
+    ...(archives.length > 0
+      ? [`# Archives; only your hosts' architecture is needed\n${rows(archives)}`]
+      : []),
+  ].join("\n");
+}

@@ -1,0 +1,113 @@
+import { loadAll, YAMLException } from "js-yaml";
+
+import { etcdReleases, packagesOf } from "../../components/hosts/packages";
+import { podNetworkOf } from "../../components/network/podNetwork";
+import { areImagesKnown, kubeadmImages } from "../../config/facts/kubeadmImages";
+import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
+import { isTree } from "../../config/schema/fragments/tree";
+import type { Spec } from "../../config/schema/spec";
+import { readLocalFile } from "../../config/sources/readLocalFile";
+import { Failure } from "../failure";
+
+/** An image or an archive. */
+export interface Download {
+  /** Where it is published. */
+  readonly source: string;
+  /** Where hosts look for it; `null` if the stack has no mirror for its kind. */
+  readonly mirror: string | null;
+}
+
+/** All that the hosts of a cluster download: what `kubeadm-ha images --json` prints. */
+export interface Downloads {
+  /** The version of this format. */
+  readonly version: 1;
+  readonly images: readonly Download[];
+  /** Without their dependencies. `version` is Kubernetes' own, without the package's revision; `null` where any will do. */
+  readonly packages: readonly { readonly name: string; readonly version: string | null }[];
+  /** Those of an external etcd, for each processor architecture. */
+  readonly archives: readonly Download[];
+  /** Why the list may be incomplete. */
+  readonly warnings: readonly string[];
+}
+
+/** What a cluster with these settings needs. It contacts no host. */
+export function downloadsOf(spec: Spec): Downloads {
+  const { kubernetes, etcd, mirror, network } = spec;
+  const images = new Set([
+    ...kubeadmImages(kubernetes.version, kubernetes.cluster, etcd.topology === "stacked"),
+    ...podNetworkOf(spec).images,
+    ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
+  ]);
+  const ofRoles = hostEntriesOf(spec).flatMap(({ role }) =>
+    packagesOf(role, spec).PACKAGES.split(" "),
+  );
+  const ofSystem = [...new Set([...ofRoles, spec.containerd.package])].sort();
+  return {
+    version: 1,
+    images: [...images].map((source) => ({
+      source,
+      mirror: mirror.images === undefined ? null : inMirror(source, mirror.images),
+    })),
+    packages: [
+      ...["kubeadm", "kubectl", "kubelet"].map((name) => ({ name, version: kubernetes.version })),
+      ...ofSystem.map((name) => ({ name, version: null })),
+    ],
+    archives:
+      etcd.topology === "external" ? archivesOf(etcdVersionOf(spec, etcd), mirror.files) : [],
+    warnings: warningsOf(spec),
+  };
+}
+
+function archivesOf(version: string, files: string | undefined): readonly Download[] {
+  return ["amd64", "arm64"].map((architecture) => {
+    const name = `v${version}/etcd-v${version}-linux-${architecture}.tar.gz`;
+    return {
+      source: `${etcdReleases}/${name}`,
+      mirror: files === undefined ? null : `${files}/etcd/${name}`,
+    };
+  });
+}
+
+/** containerd asks the mirror for an image's path without its registry. Docker Hub's own images are in `library/`. */
+function inMirror(image: string, url: string): string {
+  const [, registry = "docker.io", name = ""] =
+    /^(?:(localhost|[^/]*[.:][^/]*)\/)?(.*)$/.exec(image) ?? [];
+  const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
+  return `${url.replace(/^https?:\/\/|\/v2$/g, "")}/${path}`;
+}
+
+function imagesOfManifest(file: string): readonly string[] {
+  try {
+    // Like kubectl, this accepts a key that is there twice.
+    return imagesIn(loadAll(readLocalFile(file) ?? "", null, { json: true }));
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    throw new Failure(`${file} (network.cni.file) is not valid YAML: ${error.reason}`);
+  }
+}
+
+function imagesIn(value: unknown): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap(imagesIn);
+  if (!isTree(value)) return [];
+  const own = [value["initContainers"], value["containers"]].flat().filter(isTree);
+  return [
+    ...own.map((container) => container["image"]).filter((image) => typeof image === "string"),
+    ...Object.values(value).flatMap(imagesIn),
+  ];
+}
+
+function warningsOf({ kubernetes: { version }, network: { cni } }: Spec): readonly string[] {
+  const warnings = [];
+  if (!areImagesKnown(version)) {
+    warnings.push(
+      `Kubernetes ${version} is newer than this kubeadm-ha, and may have other tags of etcd, CoreDNS and pause; compare them with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`,
+    );
+  }
+  if (cni.plugin === "none") warnings.push("add the images of your pod network");
+  if (cni.plugin === "manifest") {
+    warnings.push(
+      `if ${cni.file} installs an operator, add the images of the pods that it creates`,
+    );
+  }
+  return warnings;
+}

@@ -1,0 +1,77 @@
+import { gt, gte, minor } from "semver";
+
+import { valueAt, type Tree } from "../schema/fragments/tree";
+
+/** The tags that are built into a release of kubeadm, from this release on until the next row. */
+type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];
+
+/** From `cmd/kubeadm/app/constants` of the first and the newest release of each minor version, and of those around each change. */
+const tags: readonly [Tags, ...Tags[]] = [
+  ["1.30.0", "3.5.12-0", "v1.11.1", "3.9"],
+  ["1.30.5", "3.5.15-0", "v1.11.3", "3.9"],
+  ["1.31.0", "3.5.15-0", "v1.11.1", "3.10"],
+  ["1.31.1", "3.5.15-0", "v1.11.3", "3.10"],
+  ["1.31.14", "3.5.24-0", "v1.11.3", "3.10"],
+  ["1.32.0", "3.5.16-0", "v1.11.3", "3.10"],
+  ["1.32.10", "3.5.24-0", "v1.11.3", "3.10"],
+  ["1.33.0", "3.5.21-0", "v1.12.0", "3.10"],
+  ["1.33.6", "3.5.24-0", "v1.12.0", "3.10"],
+  ["1.34.0", "3.6.4-0", "v1.12.1", "3.10.1"],
+  ["1.34.2", "3.6.5-0", "v1.12.1", "3.10.1"],
+  ["1.35.0", "3.6.6-0", "v1.13.1", "3.10.1"],
+  ["1.36.0", "3.6.8-0", "v1.14.2", "3.10.2"],
+  ["1.37.0", "3.7.0-0", "v1.14.6", "3.10.2"],
+];
+
+/** The newest release of each minor version whose tags were compared. */
+const newestKnown = [
+  "1.30.14",
+  "1.31.14",
+  "1.32.13",
+  "1.33.13",
+  "1.34.4",
+  "1.35.12",
+  "1.36.8",
+  "1.37.3",
+];
+
+const upstream = "registry.k8s.io";
+
+/** Whether {@link kubeadmImages} is certain for a version. A later patch release may have another etcd, CoreDNS or pause image. */
+export function areImagesKnown(version: string): boolean {
+  return newestKnown.some((newest) => minor(newest) === minor(version) && !gt(version, newest));
+}
+
+/**
+ * What `kubeadm config images list` prints. Hosts ask their kubeadm; this is for a machine that has none.
+ *
+ * @param cluster the user's part of the ClusterConfiguration.
+ */
+export function kubeadmImages(
+  version: string,
+  cluster: Tree,
+  isStacked: boolean,
+): readonly string[] {
+  const [, etcd, coredns, pause] = tags.findLast(([since]) => gte(version, since)) ?? tags[0];
+  const setting = (path: string, otherwise: string): string => {
+    const value = valueAt(cluster, path);
+    return typeof value === "string" && value !== "" ? value : otherwise;
+  };
+  const isUsed = (addon: string): boolean => valueAt(cluster, `${addon}.disabled`) !== true;
+  const registry = setting("imageRepository", upstream);
+  const dnsRegistry = setting("dns.imageRepository", registry);
+  const dnsImage = `${dnsRegistry === upstream ? `${upstream}/coredns` : dnsRegistry}/coredns`;
+  const etcdImage = `${setting("etcd.local.imageRepository", registry)}/etcd`;
+  const components = [
+    "apiserver",
+    "controller-manager",
+    "scheduler",
+    ...(isUsed("proxy") ? ["proxy"] : []),
+  ];
+  return [
+    ...components.map((name) => `${registry}/kube-${name}:v${version}`),
+    ...(isUsed("dns") ? [`${dnsImage}:${setting("dns.imageTag", coredns)}`] : []),
+    `${registry}/pause:${pause}`,
+    ...(isStacked ? [`${etcdImage}:${setting("etcd.local.imageTag", etcd)}`] : []),
+  ];
+}

@@ -1,0 +1,94 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { downloadsOf } from "../../../cli/images/downloads";
+import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
+import { supportedMinors } from "../../../config/facts/versions";
+import { kubernetesReleases, olderReleases } from "../../../lab/build/versions";
+import { plan, standardInput } from "../../support/product";
+import { specOf } from "../../support/spec";
+import { agent, stackFile } from "../../support/stackFile";
+
+const spec = specOf(stackFile());
+const mirror = { images: "https://mirror.example.com:5000", files: "http://mirror/files" };
+const folder = mkdtempSync(path.join(tmpdir(), "images-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it.each([...kubernetesReleases, ...olderReleases])(
+  "has the lab's tags of $version",
+  ({ version, tags, etcd }) => {
+    expect(kubeadmImages(version, {}, true).slice(-3)).toEqual([
+      `registry.k8s.io/coredns/coredns:${tags.coredns}`,
+      `registry.k8s.io/pause:${tags.pause}`,
+      `registry.k8s.io/etcd:${Object.keys(etcd)[0]}`,
+    ]);
+  },
+);
+
+it("knows every supported minor version, and warns of a later patch release", () => {
+  for (let minor: number = supportedMinors.lowest; minor <= supportedMinors.highest; minor++)
+    expect([minor, areImagesKnown(`1.${minor}.0`)]).toEqual([minor, true]);
+  expect(downloadsOf(spec).warnings).toEqual([]);
+  const later = { ...spec, kubernetes: { ...spec.kubernetes, version: "1.36.99" } };
+  expect(downloadsOf(later).warnings).toEqual([
+    expect.stringContaining("--kubernetes-version v1.36.99"),
+  ]);
+});
+
+it("an external etcd needs archives instead of an image, and its roles' packages", () => {
+  const external = specOf(stackFile({ etcd: 3, kind: "nginx" }));
+  const { images, archives, packages } = downloadsOf({ ...external, mirror });
+  expect(images.filter(({ source }) => source.includes("etcd"))).toEqual([]);
+  expect(archives[0]).toEqual({
+    source:
+      "https://github.com/etcd-io/etcd/releases/download/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz",
+    mirror: "http://mirror/files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz",
+  });
+  expect(packages).toContainEqual({ name: "kubelet", version: spec.kubernetes.version });
+  const names = packages.map(({ name }) => name);
+  expect(names).toEqual(expect.arrayContaining(["containerd", "nginx", "libnginx-mod-stream"]));
+  expect(names).not.toContain("haproxy");
+  expect(downloadsOf(spec).archives).toEqual([]);
+});
+
+it("lists every package that a preparation installs", async () => {
+  const file = stackFile({ balancers: 2, virtualIp: true, etcd: 3 }, agent);
+  const { commands } = await plan(file);
+  const prepares = [...commands.values()].filter(({ name }) => name.endsWith("-prepare"));
+  const installed = prepares.flatMap((one) =>
+    standardInput(one).parameters["PACKAGES"]?.split(" "),
+  );
+  const listed = downloadsOf(specOf(file)).packages.map(({ name }) => name);
+  expect(new Set(listed)).toEqual(
+    new Set([...installed, "containerd", "kubeadm", "kubectl", "kubelet"]),
+  );
+}, 60_000);
+
+function withManifest(text: string) {
+  const file = path.join(folder, "network.yaml");
+  writeFileSync(file, text);
+  return downloadsOf({
+    ...spec,
+    mirror,
+    network: { ...spec.network, cni: { plugin: "manifest", file } },
+  });
+}
+
+it("finds the images of the user's pod network, with the names that containerd asks the mirror for", () => {
+  const { images } = withManifest(`kind: DaemonSet
+spec: { template: { spec: {
+  initContainers: [{ image: "busybox:1" }, { image: "localhost:5000/a/b:1" }],
+  containers: [{ image: "calico/node:v3" }, { image: "quay.io/cilium/cilium:v1" }, { image: "busybox:1" }] } } }
+---
+kind: CustomResourceDefinition
+spec: { properties: { containers: { type: array } } }
+---
+`);
+  expect(images.slice(-5).map((one) => one.mirror)).toEqual(
+    ["etcd:3.7.0-0", "library/busybox:1", "a/b:1", "calico/node:v3", "cilium/cilium:v1"].map(
+      (name) => `mirror.example.com:5000/${name}`,
+    ),
+  );
+  expect(() => withManifest("a: [")).toThrow("(network.cni.file) is not valid YAML");
+});
