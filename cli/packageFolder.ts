@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 
 const parent = path.dirname(__dirname);
@@ -7,3 +7,9 @@ const parent = path.dirname(__dirname);
 export const packageFolder: string = existsSync(path.join(parent, "docs"))
   ? parent
   : path.dirname(parent);
+
+/** kubeadm-ha's own version. */
+export function packageVersion(): string {
+  const manifest = readFileSync(path.join(packageFolder, "package.json"), "utf8");
+  return (JSON.parse(manifest) as { version: string }).version;
+}

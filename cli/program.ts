@@ -1,10 +1,9 @@
-import { readFileSync } from "node:fs";
 import path from "node:path";
 
 import { Help, type Command } from "commander";
 
 import { documentedCommand } from "./commandLine";
-import { packageFolder } from "./packageFolder";
+import { packageFolder, packageVersion } from "./packageFolder";
 
 /** All commands, in the order of the help. Each is a folder with a command.ts. */
 export const commandNames: readonly string[] = [
@@ -12,6 +11,11 @@ export const commandNames: readonly string[] = [
   "validate",
   "kubeconfig",
   "status",
+  "logs",
+  "ssh",
+  "support",
+  "etcd",
+  "images",
   "backup",
   "maintenance",
   "drill",
@@ -34,7 +38,6 @@ export function loadCommand(name: string): CommandModule {
 
 /** `kubeadm-ha` with these commands. Where commander would end the process, it throws a CommanderError. */
 export function createProgram(names: readonly string[] = commandNames): Command {
-  const manifest = readFileSync(path.join(packageFolder, "package.json"), "utf8");
   const program = documentedCommand("kubeadm-ha", {
     summary:
       "Sets up and operates highly available Kubernetes clusters. Run it in the folder of the Pulumi project; `pulumi up` creates and changes the cluster.",
@@ -47,7 +50,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
       "after",
       `\nThe manual, which messages call kubeadm-ha/docs: ${path.join(packageFolder, "docs")}`,
     )
-    .version((JSON.parse(manifest) as { version: string }).version)
+    .version(packageVersion())
     // What follows a command's name belongs to that command, even `--version`.
     .enablePositionalOptions();
   for (const name of names) program.addCommand(loadCommand(name).createCommand());

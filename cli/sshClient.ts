@@ -73,3 +73,21 @@ export function runSsh(
     child.on("close", (code) => resolve({ code: code ?? 128, ...printed }));
   });
 }
+
+/**
+ * Runs `ssh` with this process's outputs. It ends with this process at the latest.
+ *
+ * @param input the beginning of a standard input that stays open. Default: this process's standard input.
+ * @returns its exit status.
+ * @throws Failure if it cannot be started.
+ */
+export function attachSsh(args: readonly string[], input?: string): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const stdin = input === undefined ? "inherit" : "pipe";
+    const child = spawn("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
+    process.once("exit", () => child.kill());
+    child.stdin?.on("error", () => undefined).write(input);
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("exit", (code) => resolve(code ?? 255));
+  });
+}

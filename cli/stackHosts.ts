@@ -2,17 +2,18 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { installedStep } from "../components/steps/stepCommand";
+import { inspectionProgram } from "../components/steps/bundle";
+import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
-import type { Step, StepParameters } from "../components/steps/steps";
+import type { InspectionStep, Step, StepParameters } from "../components/steps/steps";
 import { assignments } from "../components/steps/assignments";
 import { knownHostsName } from "../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
 import { keyForOpenSsh } from "../config/sources/sshPrivateKey";
 import type { SshLogin } from "../config/facts/logins";
 import { Failure, Unreachable } from "./failure";
-import { runSsh, sshArguments } from "./sshClient";
+import { attachSsh, runSsh, sshArguments } from "./sshClient";
 import type { Stack } from "./stack";
 
 /** Groups of hosts that can be asked at the same time: a jump host accepts about ten logins at once. */
@@ -56,15 +57,64 @@ export class StackHosts {
    * @returns what it printed.
    * @throws Failure with the step's message, or Unreachable with ssh's.
    */
-  async run<S extends Step>(
+  run<S extends Step>(
     host: string,
     step: S,
     parameters: StepParameters[S],
     timeLimit?: AbortSignal,
   ): Promise<string> {
-    const login = loginOf(this.stack.settings, host);
-    const args = [...this.arguments(login), installedStep(step, login.user)];
-    const input = assignments(parameters as unknown as Record<string, string>);
+    const command = installedStep(step, this.loginOf(host).user);
+    return this.capture(host, step, command, inputOf(parameters), timeLimit);
+  }
+
+  /** The same for a step that brings its own program. */
+  inspect<S extends InspectionStep>(
+    host: string,
+    step: S,
+    parameters: StepParameters[S],
+    timeLimit: AbortSignal,
+  ): Promise<string> {
+    const { command, input } = this.inspection(host, step, parameters);
+    return this.capture(host, step, command, input, timeLimit);
+  }
+
+  /** Runs such a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */
+  watch<S extends InspectionStep>(
+    host: string,
+    step: S,
+    parameters: StepParameters[S],
+  ): Promise<number> {
+    const { command, input } = this.inspection(host, step, parameters);
+    return attachSsh([...this.arguments(host), command], input);
+  }
+
+  /**
+   * Runs a line of shell as the login user, or that user's shell if it is empty, with this process's input and outputs.
+   *
+   * @returns the exit status.
+   */
+  logIn(host: string, command: string): Promise<number> {
+    const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
+    return attachSsh([terminal, ...this.arguments(host), ...(command === "" ? [] : [command])]);
+  }
+
+  private inspection(
+    host: string,
+    step: InspectionStep,
+    parameters: object,
+  ): { readonly command: string; readonly input: string } {
+    const command = `${asRoot(step, this.loginOf(host).user)} bash -s`;
+    return { command, input: inputOf(parameters) + inspectionProgram(step) };
+  }
+
+  private async capture(
+    host: string,
+    step: Step,
+    command: string,
+    input: string,
+    timeLimit: AbortSignal | undefined,
+  ): Promise<string> {
+    const args = [...this.arguments(host), command];
     const { code, stdout: printed, stderr } = await runSsh(args, input, timeLimit);
     const stdout = ownOutput(printed);
     if (code === 0) return stdout;
@@ -73,6 +123,10 @@ export class StackHosts {
     // `timeout` finds no such program.
     if (code === 127)
       throw new Failure(`${host}: kubeadm-ha is not installed there\n  fix: run \`pulumi up\``);
+    if (message.includes(`/steps/${step}.sh: No such file`))
+      throw new Failure(
+        `${host}: has the scripts of an older kubeadm-ha\n  fix: run \`pulumi up\``,
+      );
     throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
   }
 
@@ -91,9 +145,17 @@ export class StackHosts {
     return copy;
   }
 
-  private arguments(login: SshLogin): string[] {
+  private loginOf(host: string): SshLogin {
+    return loginOf(this.stack.settings, host);
+  }
+
+  private arguments(host: string): string[] {
     const { bastion } = this.stack.settings;
     const knownHosts = path.join(this.folder, "known_hosts");
-    return sshArguments({ knownHosts, key: this.key, bastion }, login);
+    return sshArguments({ knownHosts, key: this.key, bastion }, this.loginOf(host));
   }
+}
+
+function inputOf(parameters: object): string {
+  return assignments(parameters as Record<string, string>);
 }

@@ -7,7 +7,7 @@ import { footprintArrays } from "../network/footprints";
 import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
-import type { PrepareStep } from "./steps";
+import type { InspectionStep, PrepareStep } from "./steps";
 
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
@@ -48,6 +48,11 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 /** The program of a preflight, which runs before anything is installed on a host. */
 export function preflightProgram(): string {
   return `${compact(preflightText(script))}run_step preflight\n`;
+}
+
+/** The program of a step that only reads. bash has read all of it when `main` begins. */
+export function inspectionProgram(step: InspectionStep): string {
+  return `${["sections", "log-files", step].map(script).join("")}main; exit\n`;
 }
 
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */

@@ -98,6 +98,8 @@ export interface OperationSteps {
     /** kubeadm's configuration with the cluster's name and endpoint. */
     KUBEADM_CONFIG: string;
   };
+  "list-etcd-members": EtcdHostsParameters;
+  "defragment-etcd": EtcdHostsParameters;
   "begin-drill": {
     HOST_NAME: string;
     ACTION: "kill" | "stop" | "isolate";
@@ -126,6 +128,13 @@ export interface OperationSteps {
   };
   "verify-host": MaintenanceParameters;
   "end-maintenance": { HOST_NAME: string; ROLE: Role };
+}
+
+/** Where etcd's members are. */
+interface EtcdHostsParameters {
+  HOST_NAME: string;
+  /** The hosts with an etcd member, by `hostLines`. */
+  MEMBERS: string;
 }
 
 /** What a host is responsible for in the cluster. */

@@ -1,5 +1,5 @@
 import type { Role } from "../../config/facts/topology";
-import type { Step } from "./steps";
+import type { InspectionStep, Step } from "./steps";
 
 const everyHost: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
 const allButWorkers: readonly Role[] = ["load-balancer", "etcd", "control-plane"];
@@ -93,8 +93,11 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   restore: etcdMembers,
 };
 
-/** The steps that are installed, with the roles that may have to run each. A preflight and a claim bring their own program. */
-const installedSteps: Readonly<Record<Exclude<Step, "preflight" | "claim">, readonly Role[]>> = {
+/** The others bring their own program. */
+type InstalledStep = Exclude<Step, "preflight" | "claim" | InspectionStep>;
+
+/** The steps that are installed, with the roles that may have to run each. */
+const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   // host/steps/
   "prepare-node": nodes,
   teardown: everyHost,
@@ -120,6 +123,8 @@ const installedSteps: Readonly<Record<Exclude<Step, "preflight" | "claim">, read
   "check-etcd-members": etcdHosts,
   "join-etcd": etcdHosts,
   "reconcile-etcd-members": etcdHosts,
+  "list-etcd-members": etcdMembers,
+  "defragment-etcd": etcdMembers,
 
   // kubernetes/steps/
   "certificates-control-plane": controlPlanes,

@@ -5,7 +5,7 @@ import type { Step } from "./steps";
 /**
  * How long a step may run before it is ended on its host, in seconds. A preparation downloads packages and images, which a slow
  * connection delays; `reconcile-members`, updates and `begin-maintenance` drain nodes, for as long as the stack file allows; backups
- * may be large.
+ * and databases may be large; and a person may follow a log.
  */
 const timeLimit = (step: Step): number =>
   step.startsWith("prepare-") || longSteps.includes(step) ? 3600 : 900;
@@ -14,6 +14,7 @@ const longSteps: readonly Step[] = [
   ...(["begin-maintenance", "verify-host"] as const),
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
   ...(["restore-etcd", "restore-control-plane", "stop-etcd"] as const),
+  ...(["defragment-etcd", "show-logs"] as const),
 ];
 
 /**

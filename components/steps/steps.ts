@@ -1,5 +1,6 @@
 import type { EtcdSteps } from "./etcdSteps";
 import type { HostSteps } from "./hostSteps";
+import type { InspectionSteps } from "./inspectionSteps";
 import type { KubernetesSteps } from "./kubernetesSteps";
 import type { LoadBalancerSteps } from "./loadBalancerSteps";
 import type { OperationSteps } from "./operationSteps";
@@ -9,13 +10,22 @@ import type { OperationSteps } from "./operationSteps";
  * holds the two together.
  */
 export interface StepParameters
-  extends HostSteps, LoadBalancerSteps, EtcdSteps, KubernetesSteps, OperationSteps {}
+  extends
+    HostSteps,
+    LoadBalancerSteps,
+    EtcdSteps,
+    KubernetesSteps,
+    OperationSteps,
+    InspectionSteps {}
 
 /** The name of a step: a file in components/scripts/steps; `claim` is in `launch`. */
 export type Step = keyof StepParameters;
 
 /** Steps that prepare a host for its role. */
 export type PrepareStep = "prepare-load-balancer" | "prepare-etcd" | "prepare-node";
+
+/** Steps that only read, and bring their own program. */
+export type InspectionStep = keyof InspectionSteps;
 
 /** Steps that install keys and certificates. */
 export type CertificatesStep =

@@ -82,6 +82,9 @@ it("an error names the host, and has what a step has printed", async () => {
   const fails = "echo one; echo 'sudo: a password is required' >&2; exit 1";
   await expect(run(fails)).rejects.toEqual(failure);
   await expect(run("exit 127")).rejects.toThrow("cp1: kubeadm-ha is not installed there");
+  const older =
+    "echo 'load.sh: line 5: /x/steps/list-backups.sh: No such file or directory' >&2; exit 1";
+  await expect(run(older)).rejects.toThrow("cp1: has the scripts of an older kubeadm-ha");
 });
 
 it("a host that does not answer is reported when its time is over", async () => {

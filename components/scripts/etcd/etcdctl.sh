@@ -195,3 +195,19 @@ healthy_successor() {
 status_field() {
   sed -n "s/^\"$1\" : \"\{0,1\}\([^\"]*\)\"\{0,1\}\$/\1/p" | tail -n 1
 }
+
+# quota_of ADDRESS: prints that member's quota in bytes. Before etcd 3.6 its status does not have it.
+quota_of() {
+  etcd_metric "$1" etcd_server_quota_backend_bytes
+}
+
+# etcd_metric ADDRESS NAME: prints a whole number, or nothing if the member does not answer.
+etcd_metric() {
+  curl -sf -m 5 --cacert "$PKI/etcd/ca.crt" --cert "$PKI/etcd/client.crt" --key "$PKI/etcd/client.key" "https://$1:2379/metrics" |
+    awk -v name="$2" '$1 == name { printf "%.0f", $2 }' || true
+}
+
+# require_etcdctl: for steps that a user may start after a first run that failed.
+require_etcdctl() {
+  [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || die "etcd is not set up on this host yet" "run \`pulumi up\`"
+}

@@ -3,7 +3,7 @@
 # Most fixes end with these words. A step that Pulumi does not run sets them to its own command.
 RUN_AGAIN="run \`pulumi up\` again"
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/etcd.md (delete what fills it,\
- compact, defragment every member, disarm the alarm), then $RUN_AGAIN"
+ and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 
 # run_logged COMMAND...: if the command fails, the step ends with the errors in its output.
 run_logged() {

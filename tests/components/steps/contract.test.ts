@@ -35,6 +35,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
+  "describe-host": ["log-files"],
 };
 
 /** A step's whole contract: the preparation of every host begins with prepare-base.sh. */
@@ -74,7 +75,10 @@ it("every step has a script, and every script is installed on the hosts of some 
     ),
   );
   const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
-  expect(missing.sort()).toEqual(["peers", "preflight", "preflight-warnings", "sftp"]);
+  const ofInspections = ["describe-cluster", "describe-host", "log-files", "sections", "show-logs"];
+  expect(missing.sort()).toEqual(
+    [...ofInspections, "peers", "preflight", "preflight-warnings", "sftp"].sort(),
+  );
 });
 
 describe.each([...typed.keys()])("%s", (step) => {

@@ -16,7 +16,7 @@ const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
   ...(["observe", "begin-drill"] as const),
-  ...(["issue-kubeconfig"] as const),
+  ...(["issue-kubeconfig", "list-etcd-members", "defragment-etcd"] as const),
 ] as const;
 
 /** The commands that a Command runs with sudo, without sudo's options; a preflight does so on standard input. */

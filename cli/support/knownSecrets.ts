@@ -1,0 +1,43 @@
+import type { Spec } from "../../config/schema/spec";
+import type { ClusterState } from "../state";
+
+/** What `backupSettings` adds to the credentials. */
+const publicSettings = /^(RESTIC_REPOSITORY|SNAPSHOTS_\w+|REPOSITORY_DAYS)$/;
+
+/**
+ * The user's secrets that hosts have got: the backups' credentials, and what may be secret in `secretFiles`. Unlike keys, they cannot be
+ * recognized by their looks. They are taken from the state, which has them wherever the program got them from.
+ */
+export function knownSecretsIn(
+  { resources }: ClusterState,
+  { kubernetes }: Spec,
+): readonly string[] {
+  const secrets = resources
+    .filter(({ name }) => name.endsWith("-certificates"))
+    .flatMap(({ inputs: { stdin } }) => {
+      const parameters = assigned(typeof stdin === "string" ? stdin : "");
+      const credentials = [...assigned(parameters.get("BACKUP_SETTINGS") ?? "")];
+      const files = JSON.parse(parameters.get("FILES") ?? "{}") as Record<string, string>;
+      return [
+        ...credentials.flatMap(([name, value]) => (publicSettings.test(name) ? [] : [value])),
+        ...Object.entries(files).flatMap(([name, text]) =>
+          Object.hasOwn(kubernetes.files, name) ? [] : secretWordsIn(text),
+        ),
+      ];
+    });
+  // A shorter text, such as `true`, is also part of much that is no secret.
+  return [...new Set(secrets)].filter((secret) => secret.length >= 6);
+}
+
+/** Reads what `assignments` has written. */
+function assigned(text: string): ReadonlyMap<string, string> {
+  const found = [...text.matchAll(/^(\w+)='([^']*(?:'\\''[^']*)*)'$/gm)];
+  return new Map(found.map(([, name = "", value = ""]) => [name, value.replaceAll(`'\\''`, "'")]));
+}
+
+/** A file's whole text, and its words that are long or have letters and digits. Names of APIs, such as `v1beta1`, are none. */
+function secretWordsIn(text: string): readonly string[] {
+  const words = text.split(/[\s"',:=]+/).filter((word) => !word.includes(".k8s.io/"));
+  const isMixed = (word: string): boolean => /\d/.test(word) && /[a-z]/i.test(word);
+  return [text.trim(), ...words.filter((word) => word.length >= (isMixed(word) ? 8 : 16))];
+}

@@ -1,0 +1,87 @@
+// The archive only gets what should have no secret. This is the second line of defense, for what programs and people put into logs.
+
+const mark = "[redacted]";
+
+/** The ends of names whose values are secret. `tokenFile` and `secretName` are not among them. */
+const name = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
+/** Text in quotes, which may themselves be escaped in a log's message. */
+const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
+/** What follows a name and is no secret: a switch, nothing, or further settings. */
+const harmless = String.raw`(?!["']?(?:true|false|null)\b|[{[]|""|''|[|>][+-]?$)`;
+
+type Rule = readonly [pattern: RegExp, replacement: (found: string, ...groups: string[]) => string];
+
+const afterPrefix = (_: string, prefix = ""): string => prefix + mark;
+
+/** Replaces a value, and keeps its quotes, so that JSON stays valid. */
+const value = (_: string, prefix = "", text = ""): string => {
+  const quote = /^(\\?"|')/.exec(text)?.[0] ?? "";
+  return prefix + quote + mark + quote;
+};
+
+const rules: readonly Rule[] = [
+  // PEM, also with escaped line breaks or with a journal's prefix on each line.
+  [
+    /-----BEGIN[^\n]{0,30}?PRIVATE.{1,3}KEY[^]{0,30000}?-----END[^\n]{0,30}?PRIVATE.{1,3}KEY[A-Z ]*-*/g,
+    () => mark,
+  ],
+  [/^[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD[^\n\uFFFD]*\uFFFD.*$/gm, () => "[binary data]"],
+  // Passwords in URLs, and in a proxy's address without a scheme.
+  [/(:\/\/)[^\s/"]{0,200}:[^\s"]{1,500}(?=@(?!sha256:))/g, afterPrefix],
+  [/(_proxy=["']?)(?!\w+:\/\/)\S{1,700}(?=@)/gi, afterPrefix],
+  [/\b((?:Bearer|Basic) +)(?![A-Z]?[a-z]+\b(?![+/=]))[\w.+/=~-]{6,}/g, afterPrefix],
+  [/\b((?:auth_pass|stats auth|insecure-password) +).+/g, afterPrefix],
+  // A line of YAML or of an environment file, whose value may have spaces or be a block.
+  [new RegExp(String.raw`^(( *)[\w.-]{0,80}${name}: *)[|>][+-]?(?:\n\2 +.*)+`, "gim"), afterPrefix],
+  [
+    new RegExp(
+      String.raw`^([ -]*(?:export )?[\w.-]{0,80}${name} *[:=] *)${harmless}(${quoted}|\S.*)`,
+      "gim",
+    ),
+    value,
+  ],
+  [
+    new RegExp(String.raw`(${name}(?:\\?["'])? *[:=] *)${harmless}(${quoted}|[^\s"&\\]+)`, "gim"),
+    value,
+  ],
+  [
+    new RegExp(String.raw`(--[\w-]{0,40}${name} +)(?!-)${harmless}(${quoted}|[^\s"]+)`, "gim"),
+    value,
+  ],
+  // Tokens of service accounts, and bootstrap tokens.
+  [/\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g, () => mark],
+  [/\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g, () => mark],
+  // Bytes as openssl and Go print them.
+  [/(?:[0-9a-f]{2}:){9,}[0-9a-f]{0,2}/gi, () => mark],
+  [/(?<=[[{])(?:(?:0x[0-9a-f]{1,2}|\d{1,3})(?:, ?| )){23,}\w*/g, () => mark],
+  // A key in hexadecimal looks like a container's id, whose first digits are enough to recognize it.
+  [/[0-9a-f]{32,}/gi, (found) => `${found.slice(0, 12)}…`],
+  // Base64: a whole key or kubeconfig, or a line of a key whose beginning was cut off.
+  [/(?<!\\)[\w+/-]{32,}={0,2}/g, (found) => (looksRandom(found) ? mark : found)],
+];
+
+/** Paths and names have the characters of base64, too, but few capitals, or no small letters. */
+function looksRandom(text: string): boolean {
+  const share = (pattern: RegExp): number => (text.match(pattern)?.length ?? 0) / text.length;
+  const capitals = share(/[A-Z]/g);
+  const hasDigits = share(/[0-9+]/g) > 0;
+  return share(/[a-z]/g) >= 0.1 && capitals >= (hasDigits ? 0.12 : 0.25);
+}
+
+/** A function that removes these secrets from a text, also in the usual encodings, and then all that looks like a secret. */
+export function redactor(secrets: readonly string[]): (text: string) => string {
+  const forms = secrets.flatMap((secret) => [
+    secret,
+    JSON.stringify(secret).slice(1, -1),
+    encodeURIComponent(secret),
+    Buffer.from(secret).toString("hex"),
+    Buffer.from(secret).toString("base64").replace(/=+$/, ""),
+  ]);
+  // One secret may contain another.
+  const known = [...new Set(forms)].sort((a, b) => b.length - a.length);
+  return (text) =>
+    rules.reduce(
+      (left, [pattern, replacement]) => left.replace(pattern, replacement),
+      known.reduce((left, secret) => left.replaceAll(secret, mark), text),
+    );
+}

@@ -1,0 +1,97 @@
+# shellcheck disable=SC2034 # shared scripts use what seems unused here
+# Gives the unused space in etcd's databases back, and prints a line for each result. A member does not answer meanwhile, so they take
+# turns, and only while all are healthy. MEMBERS has a line for each host with an etcd member: name address.
+: "${HOST_NAME:?}" "${MEMBERS:?}"
+
+RUN_AGAIN="run \`kubeadm-ha etcd defragment\` again"
+ETCD_HOSTS=$MEMBERS
+SEE_MEMBERS="\`kubeadm-ha etcd members\` shows their state; repair etcd, then $RUN_AGAIN"
+
+main() {
+  local members alarms id name client
+  require_etcdctl
+  find_healthy_member || die "etcd has no majority, or no member can be reached" "$SEE_MEMBERS"
+  require_all_healthy
+  members=$(leader_last)
+  alarms=$(current_alarms)
+  if [[ -n $alarms ]]; then compact_history; fi
+  while read -r id name client; do
+    defragment_member "$id" "$name" "$(host_of "$client")"
+    wait_until 120 "etcd's members" every_member_serves || require_all_healthy
+  done <<<"$members"
+  alarms=$(current_alarms)
+  if [[ -n $alarms ]]; then disarm_if_room "$members"; fi
+}
+
+# every_member_serves: sets UNHEALTHY to the names of the members that do not serve. A learner never does.
+every_member_serves() {
+  local members name peer
+  UNHEALTHY="the member at $HEALTHY_MEMBER"
+  members=$(etcd_members 2>>"$LOG") || return 1
+  UNHEALTHY=''
+  while read -r name peer; do
+    serves "$(host_of "$peer")" || UNHEALTHY+="${UNHEALTHY:+, }${name/#-/$(host_of "$peer")}"
+  done < <(pick etcd 'name peer' <<<"$members")
+  [[ -z $UNHEALTHY ]]
+}
+
+require_all_healthy() {
+  every_member_serves || die "members are only defragmented while all are healthy, and these are not: $UNHEALTHY" "$SEE_MEMBERS"
+}
+
+# current_alarms: prints the alarms NOSPACE, and ends the step if there is another one: etcdctl can only disarm all of them.
+current_alarms() {
+  local alarms others
+  alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || die "etcd does not list its alarms" "$SEE_MEMBERS"
+  others=$(grep -v NOSPACE <<<"$alarms") || true
+  [[ -z $others ]] || die "etcd reports ${others//$'\n'/, }" "replace that member (kubeadm-ha/docs/replacing-hosts.md), then $RUN_AGAIN"
+  printf '%s' "$alarms"
+}
+
+# own_status ADDRESS FIELD
+own_status() {
+  etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field "$2"
+}
+
+# leader_last: prints `id name client` for each member. So the leadership changes only once.
+leader_last() {
+  local leader members
+  leader=$(printf %x "$(own_status "$HEALTHY_MEMBER" Leader)")
+  members=$(etcd_members)
+  pick etcd 'id name client' id!="$leader" <<<"$members"
+  pick etcd 'id name client' id="$leader" <<<"$members"
+}
+
+# compact_history: drops the former values of all keys. The API servers do that every five minutes, but not while they cannot write.
+compact_history() {
+  local revision said
+  revision=$(own_status "$HEALTHY_MEMBER" Revision)
+  said=$(ETCDCTL_SECONDS=620 etcdctl_at "$HEALTHY_MEMBER" --command-timeout=10m compact --physical "$revision" 2>&1) ||
+    [[ $said == *"has been compacted"* ]] || die "etcd does not compact its history: ${said##*$'\n'}" "$SEE_MEMBERS"
+  printf 'compacted the history up to revision %s\n' "$revision"
+}
+
+# defragment_member ID NAME ADDRESS
+defragment_member() {
+  local before said
+  before=$(own_status "$3" DBSize)
+  hand_over_leadership "$1" "$3"
+  note "defragmenting $2"
+  said=$(ETCDCTL_SECONDS=620 etcdctl_at "$3" --command-timeout=10m defrag 2>&1) ||
+    die "$2 was not defragmented: ${said##*$'\n'}" "its disk needs room for a copy of the data; see \`kubeadm-ha logs $2 etcd\`, then $RUN_AGAIN"
+  printf '%s: %s MiB before, %s MiB now\n' "$2" $((before >> 20)) $(($(own_status "$3" DBSize) >> 20))
+}
+
+# disarm_if_room MEMBERS: with less than a tenth of a quota free, the alarm would soon return.
+disarm_if_room() {
+  local name client size quota
+  while read -r _ name client; do
+    size=$(own_status "$(host_of "$client")" DBSize)
+    quota=$(quota_of "$(host_of "$client")")
+    [[ -n $quota ]] || die "$name does not report its quota, so the alarm NOSPACE stays" "$SEE_MEMBERS"
+    ((size * 10 <= quota * 9)) || die "$name still uses $((size >> 20)) of its $((quota >> 20)) MiB, so the alarm NOSPACE stays" \
+      "delete what fills etcd, or raise its quota (\"No space left\" in kubeadm-ha/docs/etcd.md), then $RUN_AGAIN"
+  done <<<"$1"
+  etcdctl_at "$HEALTHY_MEMBER" alarm disarm >>"$LOG" 2>&1 || die "etcd does not disarm the alarm NOSPACE" "$SEE_MEMBERS"
+  printf 'disarmed the alarm NOSPACE: etcd accepts writes again\n'
+}

@@ -1,0 +1,27 @@
+# Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/etcd/members.ts reads it). Without a majority etcd does
+# not list its members, but each still reports its status. MEMBERS has a line for each host with an etcd member: name address.
+: "${HOST_NAME:?}" "${MEMBERS:?}"
+
+export WITHOUT_LOCK=yes ETCDCTL_SECONDS=5 ETCD_HOSTS=$MEMBERS
+
+main() {
+  local listed='' address
+  require_etcdctl
+  if find_healthy_member; then listed=$(etcd_members 2>>"$LOG") || true; fi
+  pick etcd 'id name peer learner' <<<"$listed" | sed 's/^/member /'
+  for address in $( (pick host address <<<"$MEMBERS" && pick etcd peer <<<"$listed" | sed 's|^https://||; s|[:,].*||') | sort -u); do
+    report_member "$address" &
+  done
+  wait
+}
+
+# report_member ADDRESS: prints one line, or nothing if the member does not answer.
+report_member() {
+  local status health=unhealthy quota used
+  status=$(etcdctl_at "$1" endpoint status -w fields 2>>"$LOG") || return 0
+  if serves "$1"; then health=healthy; fi
+  quota=$(quota_of "$1")
+  # etcdctl 3.5 does not print this field.
+  used=$(etcd_metric "$1" etcd_mvcc_db_total_size_in_use_in_bytes)
+  printf 'status %s %s %s %s %s\n' "$1" "$health" "${quota:--}" "${used:--}" "${status//$'\n'/$'\t'}"
+}

@@ -1,0 +1,18 @@
+# Reads logs in files: those of steps, containers and nginx. The kubelet and the API server are not needed for that.
+
+# A program of sed that removes what containerd writes between the time and a container's line.
+export WITHOUT_STREAM='s/^([^ ]+) std(out|err) [FP] /\1 /'
+
+# log_lines PATTERN LINES [SECONDS]: prints the last lines of these files and of their uncompressed former ones. LINES may be `all`.
+# Files and lines that are older than the seconds are left out; a line without a date has that of the one before it.
+log_lines() {
+  local since=''
+  [[ -z ${3:-} ]] || since=$(date -d "$3 seconds ago" +%FT%T)
+  # shellcheck disable=SC2086 # a pattern
+  find $1* -maxdepth 0 -type f ! -name '*.gz' ! -name '*.tmp' ${since:+-newermt "$since"} -printf '%T@ %p\n' 2>/dev/null |
+    sort -n | cut -d ' ' -f 2- | xargs -rd '\n' cat -- | awk -v since="$since" '
+    /^[0-9][0-9][0-9][0-9].[0-9][0-9].[0-9][0-9].[0-9][0-9]:/ {
+      is_old = substr($0, 1, 4) "-" substr($0, 6, 2) "-" substr($0, 9, 2) "T" substr($0, 12, 8) < since
+    }
+    !is_old' | tail -n "${2/all/+1}" | sed -E "$WITHOUT_STREAM"
+}

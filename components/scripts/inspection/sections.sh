@@ -1,0 +1,23 @@
+# What the steps that only read a host share. Unlike other steps they go on after an error, and need nothing that a run installs.
+
+# shellcheck disable=SC2034 # The steps use it.
+STATE_FOLDER=/var/lib/kubeadm-ha
+export LC_ALL=C SYSTEMD_PAGER='' SYSTEMD_COLORS=0
+# The cluster cannot be reached through an HTTP proxy.
+unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
+
+# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/support/sections.ts). Each has
+# 15 seconds, and keeps its last two MiB. After 90 seconds no more are started, so that a slow host still answers.
+section() {
+  local line
+  printf '\036%s\n' "$1"
+  for line in "${@:2}"; do
+    (($# == 2)) || printf '\n$ %s\n' "$line"
+    if ((SECONDS >= 90)); then
+      printf '(left out: the time for this host was over)\n'
+      continue
+    fi
+    timeout --kill-after=1 15 bash -c "$line" </dev/null 2>&1 | tail -c 2M | tr -d '\000\036'
+    ((PIPESTATUS[0] != 124 && PIPESTATUS[0] != 137)) || printf '(ended after 15 s)\n'
+  done
+}

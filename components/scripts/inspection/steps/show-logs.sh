@@ -1,0 +1,53 @@
+# Prints logs for `kubeadm-ha logs`. With FOLLOW=yes it goes on until its standard input ends, which shows that the connection is closed.
+# JOURNAL has options of journalctl, and LOG_FILES patterns, both separated by spaces. LAST_LINES is a number or `all`.
+: "${HOST_NAME:?}" "${JOURNAL?}" "${LOG_FILES?}" "${LAST_LINES:?}" "${SINCE_SECONDS?}" "${FOLLOW:?}"
+
+main() {
+  local pattern patterns
+  read -ra patterns <<<"$LOG_FILES"
+  if [[ -z $JOURNAL && -z $(existing_logs) ]]; then
+    printf '%s: there is no such log yet (%s)\n' "$HOST_NAME" "$LOG_FILES" >&2
+    [[ $FOLLOW == yes ]] || return 1
+  fi
+  for pattern in "${patterns[@]}"; do log_lines "$pattern" "$LAST_LINES" "$SINCE_SECONDS"; done
+  if [[ $FOLLOW == yes ]]; then
+    follow_logs
+  elif [[ -n $JOURNAL ]]; then
+    (show_journal)
+  fi
+}
+
+existing_logs() {
+  local file
+  for file in $LOG_FILES; do [[ ! -f $file ]] || printf '%s\n' "$file"; done
+}
+
+# show_journal [OPTION]: replaces the shell that calls it, so that this one's end is that of journalctl.
+show_journal() {
+  # shellcheck disable=SC2086 # a list of options
+  exec journalctl --no-pager --no-hostname --output=short-iso $JOURNAL "--lines=$LAST_LINES" \
+    ${SINCE_SECONDS:+"--since=-${SINCE_SECONDS}s"} "$@"
+}
+
+# follow_logs: looks for new files every second, because each start of a container writes another one. It also ends when a reader does,
+# which happens if nobody takes the output any more.
+follow_logs() {
+  local file from=0 readers=()
+  local -A followed=()
+  if [[ -n $JOURNAL ]]; then
+    show_journal --follow </dev/null &
+    readers+=($!)
+  fi
+  while true; do
+    for file in $(existing_logs); do
+      [[ -z ${followed[$file]:-} ]] || continue
+      followed[$file]=yes
+      tail -n "$from" -F -- "$file" </dev/null 2>/dev/null > >(sed -uE "$WITHOUT_STREAM") &
+      readers+=($!)
+    done
+    from=+1
+    read -r -t 1 _
+    (($? > 128 && $(jobs -rp | wc -l) == ${#readers[@]})) || break
+  done
+  kill "${readers[@]}" 2>/dev/null || true
+}

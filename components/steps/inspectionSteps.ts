@@ -1,0 +1,25 @@
+/** Steps that only read. They bring their own program, so they also work on a host that no run has prepared. */
+export interface InspectionSteps {
+  "show-logs": {
+    HOST_NAME: string;
+    /** The options of journalctl that select entries, separated by spaces; empty for no journal. */
+    JOURNAL: string;
+    /** Patterns of log files, separated by spaces; may be empty. */
+    LOG_FILES: string;
+    /** How many of the last lines, or `all`. */
+    LAST_LINES: string;
+    /** How many seconds back; empty for no limit. */
+    SINCE_SECONDS: string;
+    FOLLOW: "yes" | "no";
+  };
+  "describe-host": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    /** What the host has: `load-balancer`, `node`, `control-plane` and `etcd`, separated by spaces. */
+    PARTS: string;
+    /** A line for each log: `name journal OPTION...` or `name files PATTERN...`. */
+    LOGS: string;
+    LAST_LINES: string;
+  };
+  "describe-cluster": { HOST_NAME: string; ADDRESS: string };
+}
