@@ -16,6 +16,7 @@ import path from "node:path";
 import { homeOfUser, homeWithPlugins } from "../toolchain/home";
 import { installedPulumi } from "../toolchain/installed";
 import { toolchainVersions } from "../toolchain/versions";
+import { yamlHost } from "../toolchain/yamlHost";
 
 let directory: string;
 const at = (...names: string[]): string => path.join(directory, ...names);
@@ -44,6 +45,13 @@ test("the CLI reports the version that is built", () => {
     path.join(__dirname, "../../lab/toolchain/pulumi-cli/go.mod"),
     "utf8",
   );
+  expect(module).toContain(`github.com/pulumi/pulumi/pkg/v3 v${toolchainVersions.pulumi} `);
+});
+
+test("the host of Pulumi YAML reports the version that is built, and shares the CLI's libraries", () => {
+  const module = readFileSync(path.join(__dirname, "../../lab/toolchain/yaml-host/go.mod"), "utf8");
+  const version = /pulumi-yaml v(\S+)/.exec(module)?.[1];
+  expect(yamlHost.name).toBe(`pulumi-language-yaml-${version}`);
   expect(module).toContain(`github.com/pulumi/pulumi/pkg/v3 v${toolchainVersions.pulumi} `);
 });
 

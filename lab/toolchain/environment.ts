@@ -8,6 +8,7 @@ import { lines, type Progress } from "../output";
 import { homeOfUser, homeWithPlugins } from "./home";
 import { installedPulumi } from "./installed";
 import { toolchain } from "./recipes";
+import { yamlHost } from "./yamlHost";
 
 /** How to run Pulumi. */
 export interface PulumiEnvironment {
@@ -20,6 +21,25 @@ export interface PulumiEnvironment {
 /** The recipes that are needed to run Pulumi; none if Pulumi is installed. */
 export function toolchainRecipes(): readonly Recipe[] {
   return installedPulumi() === undefined ? [toolchain] : [];
+}
+
+/** The further recipes for a program in Pulumi YAML; none if Pulumi is installed, because it comes with that language. */
+export function yamlRecipes(): readonly Recipe[] {
+  return installedPulumi() === undefined ? [yamlHost] : [];
+}
+
+/**
+ * What a project in Pulumi YAML needs as `plugins.languages` in its Pulumi.yaml. The language host is built if it is not in the cache.
+ *
+ * @throws Failure if it cannot be built.
+ */
+export async function yamlLanguages(
+  report: Progress = lines(),
+): Promise<readonly { readonly name: string; readonly path: string }[]> {
+  if (yamlRecipes().length === 0) return [];
+  await requireGo();
+  const directories = await ensure([yamlHost], report);
+  return [{ name: "yaml", path: directories.get(yamlHost.name) ?? "" }];
 }
 
 /**

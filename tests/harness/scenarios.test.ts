@@ -4,7 +4,7 @@ import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
 
 import { hostEntry, moved, type Origin } from "../e2e/support/suite/stackFile";
-import { fitting, slowness, type Budget } from "../runner/budget";
+import { fitting, slowness, versionsOf, type Budget } from "../runner/budget";
 import {
   chosenGroups,
   patternsOf,
@@ -99,7 +99,8 @@ describe("the choice of what fits into the time", () => {
 
   test("counts a slow machine, and the builds that are missing", () => {
     expect(within(46, { slowness: 2 })).toEqual(["a1", "b1"]);
-    expect(within(46, { buildMinutes: ({ length }) => length * 7 })).toEqual(["a1", "a2", "a3"]);
+    const buildMinutes: Budget["buildMinutes"] = (some) => versionsOf(some).length * 7;
+    expect(within(46, { buildMinutes })).toEqual(["a1", "a2", "a3"]);
   });
 
   test("takes the machine's speed from the layers before, and never counts on a fast one", () => {

@@ -14,8 +14,8 @@ export interface Budget {
   readonly minutesLeft: number;
   /** See {@link slowness}. */
   readonly slowness: number;
-  /** The usual minutes of the builds that are missing for these versions of Kubernetes. */
-  readonly buildMinutes: (kubernetes: readonly string[]) => number;
+  /** The usual minutes of the builds that are missing for these scenarios. */
+  readonly buildMinutes: (scenarios: readonly Scenario[]) => number;
 }
 
 /**
@@ -46,7 +46,7 @@ export function fitting(groups: readonly Group[], budget: Budget): readonly Scen
   for (const group of groups) {
     for (const next of group.scenarios) {
       const all = [...chosen, next];
-      const usual = minutesOf(all) + budget.buildMinutes(versionsOf(all));
+      const usual = minutesOf(all) + budget.buildMinutes(all);
       if (usual * budget.slowness * margin + reservedMinutes > budget.minutesLeft) break;
       chosen.push(next);
     }

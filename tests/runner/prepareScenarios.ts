@@ -6,7 +6,7 @@ import { Failure } from "../../lab/failure";
 import { checkout } from "../../lab/lab";
 import { lines } from "../../lab/output";
 import { capture } from "../../lab/process";
-import { toolchainRecipes } from "../../lab/toolchain/environment";
+import { toolchainRecipes, yamlRecipes } from "../../lab/toolchain/environment";
 import { fitting, slowness, versionsOf } from "./budget";
 import { chosenGroups, minutesOf, type Group, type Scenario, type Wanted } from "./scenarios";
 
@@ -34,7 +34,7 @@ export async function prepareScenarios(
   const notRun = selected.filter((one) => !chosen.includes(one)).map(({ scenario }) => scenario);
   if (notRun.length > 0) report.line(`not run, for lack of time: ${notRun.join(", ")}`);
   if (chosen.length === 0) throw new Failure("no scenario fits into the time that is left");
-  await ensureArtefacts(report, { kubernetes: versionsOf(chosen) });
+  await ensureArtefacts(report, { kubernetes: versionsOf(chosen), further: languagesOf(chosen) });
   return { chosen, notRun };
 }
 
@@ -57,17 +57,22 @@ function withinTime(
   return chosen;
 }
 
-/** The usual minutes of the builds that are missing for versions of Kubernetes. */
-export function buildMinutes(kubernetes: readonly string[]): number {
+/** The usual minutes of the builds that are missing for scenarios. */
+export function buildMinutes(scenarios: readonly Scenario[]): number {
   const missing = new Map<string, number>();
   const visit = (recipe: Recipe): void => {
     if (missing.has(recipe.name) || isBuilt(recipe)) return;
     missing.set(recipe.name, recipe.usual ?? 0);
     recipe.needs?.forEach(visit);
   };
-  const releases = servedReleases(kubernetes);
-  [sites(releases), images(releases)].forEach(visit);
+  const releases = servedReleases(versionsOf(scenarios));
+  [sites(releases), images(releases), ...languagesOf(scenarios)].forEach(visit);
   return [...missing.values()].reduce((sum, usual) => sum + usual, 0) / 60;
+}
+
+/** The language hosts that scenarios need besides the toolchain's. */
+function languagesOf(scenarios: readonly Scenario[]): readonly Recipe[] {
+  return scenarios.some(({ yaml }) => yaml) ? yamlRecipes() : [];
 }
 
 /** The number of commits; in a shallow clone, which does not know it, a number from the commit's hash. */

@@ -11,6 +11,8 @@ export interface Scenario {
   readonly minutes: number;
   /** Older versions of Kubernetes whose programs it needs, such as "1.36.7": the lab builds them before the first scenario. */
   readonly kubernetes?: readonly string[];
+  /** Whether it runs a program in Pulumi YAML: the lab builds that language's host before the first scenario. */
+  readonly yaml?: boolean;
 }
 
 /** Scenarios that run one after the other, and share clusters. */
