@@ -1,3 +1,4 @@
+import { AsyncResource } from "node:async_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
@@ -39,7 +40,11 @@ export function rememberForMessages(name: string, command: Remembered): void {
 export function connectionHooks({ hasDelete }: { hasDelete: boolean }): pulumi.ResourceHookBinding {
   before ??= [new pulumi.ResourceHook("kubeadm-ha-contact", ({ name }) => beforeConnecting(name))];
   onError ??= [
-    new pulumi.ErrorHook("kubeadm-ha-connection", ({ name, errors }) => afterError(name, errors)),
+    new pulumi.ErrorHook(
+      "kubeadm-ha-connection",
+      // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+      AsyncResource.bind(({ name, errors }: pulumi.ErrorHookArgs) => afterError(name, errors)),
+    ),
   ];
   return { beforeCreate: before, beforeUpdate: before, ...(!hasDelete && { onError }) };
 }

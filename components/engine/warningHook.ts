@@ -1,3 +1,5 @@
+import { AsyncResource } from "node:async_hooks";
+
 import * as pulumi from "@pulumi/pulumi";
 
 import { warningsIn } from "../steps/warnings";
@@ -13,11 +15,12 @@ let hook: pulumi.ResourceHook | undefined;
 export function warningHook(): pulumi.ResourceHook {
   hook ??= new pulumi.ResourceHook(
     "kubeadm-ha-warnings",
-    async ({ newOutputs }) => {
+    // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+    AsyncResource.bind(async ({ newOutputs }: pulumi.ResourceHookArgs) => {
       for (const text of warningsIn(String(newOutputs?.["stdout"] ?? ""))) {
         await pulumi.log.warn(text);
       }
-    },
+    }),
     // A warning that cannot be given is no reason to fail.
     { ignoreErrors: true },
   );
