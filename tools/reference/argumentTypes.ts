@@ -2,24 +2,22 @@ import { lateKindOf } from "../../library/lateValues";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 
 /** The type of a value, in terms that both TypeScript and Pulumi's package schema have. */
-export type ValueType =
+export type ValueType = Shape & {
+  /** Whether a preview need not know the value. */
+  readonly isLate?: boolean;
+};
+
+type Shape =
   | {
       readonly kind: "string" | "integer" | "number" | "boolean" | "any";
       /** The only values that are allowed, if there are few. */
       readonly values?: readonly (string | number)[];
-      /** Whether a preview need not know the value. */
-      readonly isLate?: boolean;
     }
   | { readonly kind: "list" | "map"; readonly of: ValueType }
   | { readonly kind: "object"; readonly name: string }
-  | {
-      readonly kind: "union";
-      readonly of: readonly ValueType[];
-      /** The key whose value says which object it is. */
-      readonly discriminator?: string;
-    };
+  | { readonly kind: "union"; readonly of: readonly ValueType[] };
 
-/** An argument, or a key of an object in one. */
+/** An argument or an output, or a key of an object in one. */
 export interface Property {
   readonly key: string;
   readonly type: ValueType;
@@ -29,7 +27,7 @@ export interface Property {
   readonly isSecret: boolean;
 }
 
-/** An object in the arguments. */
+/** An object in the arguments or the outputs. */
 export interface ObjectType {
   readonly description: string;
   readonly properties: readonly Property[];
@@ -69,7 +67,7 @@ const secrets: readonly Property[] = [
   },
   {
     key: "secretFiles",
-    type: { kind: "map", of: lateText } as const,
+    type: { kind: "map", of: lateText, isLate: true } as const,
     description:
       "Secret files on the control planes, such as an EncryptionConfiguration: text by file name. See `kubernetes.files`.",
   },
@@ -114,7 +112,7 @@ export function argumentTypes(): ReadonlyMap<string, ObjectType> {
       const of = variants.map(({ one, key, value }) =>
         define(`${capitalized(value)}${name}`, `\`${path}\` with \`${key}: ${value}\`.`, one, path),
       );
-      return { kind: "union", of, discriminator: variants[0]?.key };
+      return { kind: "union", of };
     }
     if (anyOf) {
       const of = [...new Set(anyOf.map(({ type }) => type))].map((type) => typeOf({ type }, path));

@@ -2,6 +2,7 @@ import { commandsMarkdown } from "./commands";
 import { argumentInterfaces } from "./interfaces";
 import { stackFileJsonSchema } from "./jsonSchema";
 import { configurationMarkdown } from "./markdown";
+import { packageSchema } from "./packageSchema";
 
 /** The generated documents: their texts by path below the project's folder. */
 export function documents(): ReadonlyMap<string, string> {
@@ -10,5 +11,6 @@ export function documents(): ReadonlyMap<string, string> {
     ["docs/configuration.md", configurationMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
     ["library/args.ts", argumentInterfaces()],
+    ["library/plugin/schema.json", `${JSON.stringify(packageSchema(), null, 2)}\n`],
   ]);
 }

@@ -20,12 +20,18 @@ export function argumentInterfaces(): string {
   return `${[head, ...interfaces].map((lines) => lines.join("\n")).join("\n\n")}\n`;
 }
 
-function member({ key, type, description, isRequired, isSecret }: Property): string[] {
-  const text = isSecret && type.kind === "map" ? `Input<${textOf(type)}>` : textOf(type);
-  return [...comment(description, "  "), `  readonly ${key}${isRequired ? "" : "?"}: ${text};`];
+function member({ key, type, description, isRequired }: Property): string[] {
+  return [
+    ...comment(description, "  "),
+    `  readonly ${key}${isRequired ? "" : "?"}: ${textOf(type)};`,
+  ];
 }
 
 function textOf(type: ValueType): string {
+  return type.isLate ? `Input<${plainTextOf(type)}>` : plainTextOf(type);
+}
+
+function plainTextOf(type: ValueType): string {
   switch (type.kind) {
     case "object":
       return `${type.name}Args`;
@@ -42,8 +48,7 @@ function textOf(type: ValueType): string {
     case "string":
     case "boolean": {
       const all = type.kind === "integer" ? "number" : type.kind;
-      const text = type.values?.map((value) => JSON.stringify(value)).join(" | ") ?? all;
-      return type.isLate ? `Input<${text}>` : text;
+      return type.values?.map((value) => JSON.stringify(value)).join(" | ") ?? all;
     }
   }
 }

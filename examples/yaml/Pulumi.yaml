@@ -1,0 +1,33 @@
+# A cluster on three machines, as a program in Pulumi YAML.
+#
+#   pulumi config set --secret sshPrivateKey < ~/.ssh/id_ed25519
+name: cluster
+runtime: yaml
+requiredPulumiVersion: ">=3.259.0"
+
+# `npm install` of the package puts the plugin there.
+plugins:
+  providers:
+    - { name: kubeadm-ha, path: node_modules/.bin }
+
+config:
+  sshPrivateKey: { type: string, secret: true }
+
+resources:
+  cluster:
+    type: kubeadm-ha:HighlyAvailableCluster
+    properties:
+      kubernetes: { version: 1.37.2 }
+      ssh: { user: admin, trustOnFirstUse: true }
+      sshPrivateKey: ${sshPrivateKey}
+      loadBalancer: { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: 192.168.1.9 }
+      # For a machine that this program creates, write `address: ${server.ipv4Address}` and `machineId: ${server.id}`.
+      controlPlanes:
+        - { name: node1, address: 192.168.1.11, schedulable: true }
+        - { name: node2, address: 192.168.1.12, schedulable: true }
+        - { name: node3, address: 192.168.1.13, schedulable: true }
+
+outputs:
+  endpoint: ${cluster.endpoint}
+  kubeconfig: ${cluster.kubeconfig}
+  health: ${cluster.health}
