@@ -37,7 +37,8 @@ export default tseslint.config(
   ...tseslint.configs.recommended,
   {
     files: ["**/*.ts"],
-    ignores: tests,
+    // The types of the examples' providers are not installed here.
+    ignores: [...tests, "examples/**"],
     extends: tseslint.configs.recommendedTypeCheckedOnly,
     languageOptions: { parserOptions: { project: "./tsconfig.check.json" } },
     rules: {
