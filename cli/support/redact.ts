@@ -6,8 +6,8 @@ const mark = "[redacted]";
 const name = String.raw`(?:pass(?:word|wd|phrase)|_pass|secret|token|credentials?|auth|signature|\bsig|_sas|key-data|(?:api|access|account|application|private|certificate|secret|client)[-_]?key(?:_id)?)`;
 /** Text in quotes, which may themselves be escaped in a log's message. */
 const quoted = String.raw`\\"(?:(?!\\").)*\\"|"(?:\\.|[^"\\\n])*"|'[^'\n]*'`;
-/** What follows a name and is no secret: a switch, nothing, or further settings. */
-const harmless = String.raw`(?!["']?(?:true|false|null)\b|[{[]|""|''|[|>][+-]?$)`;
+/** What follows a name and is no secret: a switch, a file's path, nothing, or further settings. */
+const harmless = String.raw`(?!["']?(?:(?:true|false|null)\b|\/(?:etc|run|var)\/)|[{[]|""|''|[|>][+-]?$)`;
 
 type Rule = readonly [pattern: RegExp, replacement: (found: string, ...groups: string[]) => string];
 
@@ -50,7 +50,7 @@ const rules: readonly Rule[] = [
   ],
   // Tokens of service accounts, and bootstrap tokens.
   [/\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g, () => mark],
-  [/\b[a-z0-9]{6}\.[a-z0-9]{16}\b/g, () => mark],
+  [/(?<![\w-])[a-z0-9]{6}\.[a-z0-9]{16}\b/g, () => mark],
   // Bytes as openssl and Go print them.
   [/(?:[0-9a-f]{2}:){9,}[0-9a-f]{0,2}/gi, () => mark],
   [/(?<=[[{])(?:(?:0x[0-9a-f]{1,2}|\d{1,3})(?:, ?| )){23,}\w*/g, () => mark],

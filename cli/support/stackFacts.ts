@@ -37,5 +37,8 @@ export function runsText(history: string): string {
 
 /** The names of the resources that exist, which show how far a run has come. Their inputs and outputs are left out. */
 export function resourcesText({ resources }: ClusterState): string {
-  return table([["NAME", "TYPE"], ...resources.map(({ name, type }) => [name, type])]);
+  return table([
+    ["NAME", "TYPE"],
+    ...resources.map(({ name, type }) => [name, type.replace(/.*:/, "")]),
+  ]);
 }

@@ -94,7 +94,7 @@ it("keeps every line of another cluster, and changes nothing the second time", (
 it("takes other names if another cluster has the same", () => {
   merge(issued("prod", "kubernetes-admin", otherCa), [file]);
   const before = read();
-  for (const _ of ["first", "again"]) expect(merge(prod, [file]).context).toBe(`${context}-2`);
+  for (let i = 0; i < 2; i++) expect(merge(prod, [file]).context).toBe(`${context}-2`);
   expect(names("clusters")).toEqual(["prod", "prod-2"]);
   for (const list of ["clusters", "users", "contexts"])
     expect(read()[list][0]).toEqual(before[list][0]);

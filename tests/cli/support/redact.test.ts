@@ -76,6 +76,7 @@ it.each([
 it.each([
   "    - --enable-bootstrap-token-auth=true",
   "    - --service-account-key-file=/etc/kubernetes/pki/sa.pub",
+  "    - --kubelet-client-key=/etc/kubernetes/pki/apiserver-kubelet-client.key",
   "    - --authorization-mode=Node,RBAC",
   "      tokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token",
   "-A KUBE-SERVICES -j KUBE-SVC-NPX46M4PTMTKRN6Y",

@@ -108,7 +108,11 @@ describe("on hosts that no run has prepared, with the narrow sudo rule", () => {
   });
 
   it("support has the hosts, and names what is missing", async () => {
-    const files = await supportFiles("unprepared");
+    await pair.outputOf("lb", "systemctl stop ssh");
+    const files = await supportFiles("unprepared").finally(() =>
+      pair.outputOf("lb", "systemctl start ssh"),
+    );
+    expect(files["missing.txt"]).toContain("hosts/lb: lb: cannot connect by SSH");
     expect(files["hosts/w1/logs/steps.log"]).toContain("earlier");
     expect(files["hosts/cp1/network.txt"]).toContain(pair.addressOf("cp1"));
     expect(files["missing.txt"]).toMatch(/has no cluster[^]*cp1: its API server does not answer/);
@@ -159,7 +163,7 @@ describe("with a cluster", () => {
   });
 
   it("support's archive has no secret, not even one that was logged", async () => {
-    const secrets = new Secrets().addText(passphrase, "the passphrase");
+    const secrets = new Secrets();
     await keySearch(pair, hosts).learn(secrets);
     // The cluster's real keys get into logs that the archive has, so the redaction must remove them.
     const leak = "cat /etc/kubernetes/pki/{ca,sa}.key /var/lib/kubeadm-ha/admin.conf";
@@ -176,6 +180,11 @@ describe("with a cluster", () => {
     expect(secretsInEach(Object.entries(files), all)).toEqual({
       "hosts/cp1/logs/steps.log": ["the canary's word"],
     });
+    // The lab's builds have Pulumi's passphrase as their commit, and print it in their logs.
+    const ofThisMachine = Object.entries(files).filter(
+      ([name]) => !/^(hosts|cluster)\//.test(name),
+    );
+    expect(secretsInEach(ofThisMachine, new Secrets().addText(passphrase, "it").all)).toEqual({});
     expect(files).toMatchObject({
       "hosts/cp1/logs/steps/canary.log": "[redacted]\n",
       "missing.txt": "Nothing is missing.\n",
