@@ -42,6 +42,7 @@ describe("the list of scenarios", () => {
         "journey",
         "guards",
         "externalJourney",
+        "installed",
         shards[turn % shards.length]?.name,
       ]);
     }
@@ -58,7 +59,11 @@ describe("the list of scenarios", () => {
   test("selects a scenario by its name, with or without its folder, and all of a folder", () => {
     expect(names({ names: ["lastRelease"] })).toEqual(["upgrade/lastRelease"]);
     expect(names({ names: ["faults/restore"] })).toEqual(["faults/restore"]);
-    expect(names({ names: ["journey"] })).toEqual(["journey/stacked", "journey/external"]);
+    expect(names({ names: ["journey"] })).toEqual([
+      "journey/stacked",
+      "journey/external",
+      "journey/installed",
+    ]);
     expect(() => names({ names: ["nothing"] })).toThrow("there is no scenario nothing");
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 
-import { readmeCommands } from "../e2e/support/runbooks/readme";
+import { cloneCommands } from "../e2e/support/runbooks/manual";
 import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 
 const document = (...lines: readonly string[]): string => ["# Guide", "", ...lines, ""].join("\n");
@@ -54,10 +54,10 @@ describe("the blocks of a document", () => {
   });
 });
 
-test("the README's commands for a stack are of the kinds that the journey can run on the lab", () => {
+test("the manual's commands for a clone are of the kinds that the journey can run on the lab", () => {
   const known =
     /^(pulumi (preview|up)$|mkdir -p ~\/|\(umask 077; pulumi stack output |export KUBECONFIG=|kubectl get nodes)/;
-  const commands = readmeCommands();
+  const commands = cloneCommands();
   expect(commands.filter((command) => !known.test(command))).toEqual([]);
   expect(commands.join("\n")).toContain("> ~/.kube/prod.conf");
 });

@@ -10,7 +10,7 @@ import { powerOff } from "../support/faults/machines";
 import { removeSftp } from "../support/faults/sshServer";
 import { expectClean, filterRules, leftovers } from "../support/hosts/leftovers";
 import { keptUpload, uploadsOn } from "../support/hosts/traces";
-import { followReadme } from "../support/runbooks/readme";
+import { followInClone } from "../support/runbooks/manual";
 import { changedSteps } from "../support/suite/pulumiRun";
 import type { Edit } from "../support/suite/stackFile";
 import { controlPlanes } from "../support/suite/stackedCluster";
@@ -167,10 +167,10 @@ describe("without a change", () => {
     expect(await stacked.sshLoginsOf(hosts)).toEqual(before);
   });
 
-  it("the README's commands give a kubeconfig that works, and that only its owner can read", async () => {
+  it("the manual's commands give a kubeconfig that works, and that only its owner can read", async () => {
     const home = mkdtempSync(path.join(os.tmpdir(), "kubeadm-ha-readme-"));
     try {
-      const printed = await followReadme(stacked, home);
+      const printed = await followInClone(stacked, home);
       expect(printed).toMatch(/^Resources:\n *\d+ unchanged$/m);
       expect(printed).toMatch(/^w1 +Ready/m);
       const file = path.join(home, ".kube", "prod.conf");

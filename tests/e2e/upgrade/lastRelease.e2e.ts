@@ -1,21 +1,49 @@
-import { mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
 
 import { checkout } from "../../../lab/lab";
 import { attempt, run } from "../../../lab/process";
+import { stateDirectory } from "../../../lab/state";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
+import { copySources } from "../../support/package";
 import { expectCorednsReady } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
-import { succeed } from "../support/suite/pulumiRun";
+import { commandsBelow, followIn } from "../support/runbooks/manual";
+import { Project } from "../support/suite/project";
+import { changesIn, succeed } from "../support/suite/pulumiRun";
 import { moved, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const cluster = suite("pair");
-const release = path.join(checkout, ".lab", "last-release");
+const { stack } = cluster.lab;
+const stackFile = `Pulumi.${stack}.yaml`;
+
+// The state stays in the lab's backend, where the next scenarios find the cluster.
+const backend = `file://${stateDirectory(cluster.lab)}`;
+const project = new Project({ PULUMI_BACKEND_URL: undefined });
+const release = project.clone;
+const todaysClone = new Project({ PULUMI_BACKEND_URL: backend });
+
+/** Follows a section of the manual, whose stack is called `prod`. */
+function follow(heading: string): Promise<string> {
+  const commands = commandsBelow("docs/updating.md", heading);
+  return followIn(
+    project,
+    commands.map((command) => command.replace(/\bprod\b/, stack)),
+  );
+}
+
+/** Copies the files that the stack file names by relative paths. */
+function copyKeysTo({ folder }: Project): void {
+  const keys = path.join(".lab", stack);
+  mkdirSync(path.join(folder, keys), { recursive: true });
+  for (const name of ["id_ed25519", "known_hosts"]) {
+    copyFileSync(path.join(checkout, keys, name), path.join(folder, keys, name));
+  }
+}
 
 /** Unpacks the release's code. Through the links it has this checkout's packages, and the lab's state and keys. */
 async function unpackRelease(): Promise<void> {
-  rmSync(release, { recursive: true, force: true });
   mkdirSync(release, { recursive: true });
   const archive = path.join(release, "release.tar");
   const git = await attempt("git", ["archive", "--output", archive, lastRelease], {
@@ -36,10 +64,11 @@ async function unpackRelease(): Promise<void> {
 /** The release's own stack file, with one control plane and one worker. */
 function writeStackFile(): void {
   const text = readFileSync(path.join(checkout, lastReleaseFolder, "Pulumi.dev.yaml"), "utf8");
-  const stack = moved(text, cluster.origin);
-  stack.config["kubeadm-ha:controlPlanes"].splice(1);
-  stack.config["kubeadm-ha:workers"].splice(1);
-  save(cluster.lab.stackFile, stack);
+  const file = moved(text, cluster.origin);
+  file.config["kubeadm-ha:controlPlanes"].splice(1);
+  file.config["kubeadm-ha:workers"].splice(1);
+  save(cluster.lab.stackFile, file);
+  save(path.join(release, stackFile), file);
 }
 
 /** A line for each service and each container of the cluster, with an id that is new after a restart. */
@@ -68,7 +97,8 @@ let before: string[];
 beforeAll(async () => {
   await unpackRelease();
   writeStackFile();
-  await cluster.freshHosts();
+  await Promise.all([cluster.freshHosts(), project.packInClone()]);
+  await project.pulumi(["login", backend]);
   await succeed({ ...cluster.lab, root: release }, ["up", "--yes", "--skip-preview"]);
   await cluster.kubectl("create configmap marker --from-literal=by=last-release");
   kubeconfig = await cluster.stackOutput<string>("kubeconfig");
@@ -76,14 +106,29 @@ beforeAll(async () => {
   before = await running();
 });
 
-// Its link leads back to the folder that it is in, which searches of .lab must not meet.
-afterAll(() => rmSync(release, { recursive: true, force: true }));
+afterAll(() => [project, todaysClone].forEach((one) => one.remove()));
 
-it("today's code takes over a cluster of the last release, and replaces and deletes nothing", async () => {
-  const { changed } = await cluster.pulumiUp();
+it("in the project that the manual writes, validate names the files that have stayed in the clone", async () => {
+  await follow("Write the project");
+  const validate = () => project.kubeadmHa(["validate", "--stack", stack]);
+  expect(await validate()).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`cannot read the file .lab/${stack}/id_ed25519`),
+  });
+  copyKeysTo(project);
+  expect(await validate()).toMatchObject({ code: 0 });
+});
+
+it("the package takes over a cluster of the last release, and replaces and deletes nothing", async () => {
+  const printed = await follow("Take over the stack");
+  const changed = changesIn(printed);
   // Positive control: the hosts have got other scripts.
   expect(changed).toContain("updated cp1-prepare");
   expect(changed.filter((change) => /^(deleted|replaced)/.test(change))).toEqual([]);
+  // The summaries of the previews and of the run.
+  expect(printed).toMatch(/^ +~ \d+ to update$/m);
+  expect(printed).not.toMatch(/^ +[-+]+ ?\d+ (to replace|to delete|replaced|deleted)$/m);
+  expect(printed).toMatch(new RegExp(`^${stack} is healthy `, "m"));
   expect(await readyNodes(cluster)).toEqual(["cp1", "w1"]);
 });
 
@@ -95,7 +140,18 @@ it("the former kubeconfig is still the stack's, and reads what was written befor
 });
 
 it("the next preview has no changes", async () => {
-  expect((await cluster.pulumiPreview(["--expect-no-changes"])).changed).toEqual([]);
+  expect((await project.pulumi(["preview", "--expect-no-changes"])).changed).toEqual([]);
+});
+
+it("a clone of today, installed without the tools for development, has no changes either and shows the status", async () => {
+  await copySources(todaysClone.folder);
+  await todaysClone.output("npm", ["ci", "--omit=dev"]);
+  todaysClone.write(stackFile, project.read(stackFile));
+  copyKeysTo(todaysClone);
+  await todaysClone.pulumi(["preview", "--stack", stack, "--expect-no-changes"]);
+  const status = await todaysClone.output("npm", ["run", "-s", "status", "--", "--stack", stack]);
+  expect(status).toMatch(new RegExp(`^${stack} is healthy `));
+  expect(existsSync(path.join(todaysClone.folder, "dist"))).toBe(false);
 });
 
 // Last, so that the kubelets have had the time to report a restart.

@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
@@ -7,6 +15,7 @@ import { passphrase } from "../../../../lab/pulumi";
 import { readStack } from "../../../../lab/stack";
 import { pulumiEnvironment } from "../../../../lab/toolchain/environment";
 import { homeOfUser } from "../../../../lab/toolchain/home";
+import { name, version } from "../../../../package.json";
 import { outsideOfCheckout, packedPackage } from "../../../support/package";
 import { changesIn, type PulumiRun } from "./pulumiRun";
 import { read } from "./stackFile";
@@ -23,6 +32,8 @@ export class Project {
   private readonly top = realpathSync(mkdtempSync(path.join(tmpdir(), "kubeadm-ha-project-")));
   readonly folder = path.join(this.top, "cluster");
   readonly home = path.join(this.top, "home");
+  /** Where the manual has the user's clone: next to the project. */
+  readonly clone = path.join(this.top, "kubeadm-ha");
 
   /** @param env further variables for all programs; undefined removes one. */
   constructor(private readonly env: Environment = {}) {
@@ -35,16 +46,22 @@ export class Project {
     await this.output("npm", ["install", await packedPackage(), ...others]);
   }
 
+  /** Puts the tarball where `npm pack` in {@link clone} would, for commands of the manual. */
+  async packInClone(): Promise<void> {
+    mkdirSync(this.clone, { recursive: true });
+    copyFileSync(await packedPackage(), path.join(this.clone, `${name}-${version}.tgz`));
+  }
+
   /** Writes a file of the project. */
-  write(name: string, text: string): void {
-    const file = path.join(this.folder, name);
-    mkdirSync(path.dirname(file), { recursive: true });
-    writeFileSync(file, text);
+  write(file: string, text: string): void {
+    const full = path.join(this.folder, file);
+    mkdirSync(path.dirname(full), { recursive: true });
+    writeFileSync(full, text);
   }
 
   /** Reads a file of the project. */
-  read(name: string): string {
-    return readFileSync(path.join(this.folder, name), "utf8");
+  read(file: string): string {
+    return readFileSync(path.join(this.folder, file), "utf8");
   }
 
   /** Runs a program in the project's folder, and accepts any exit status. */
