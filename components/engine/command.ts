@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Role } from "../../config/facts/topology";
 import { refuseReplacementHook } from "./existingResources";
 import { assignments } from "../steps/assignments";
+import { baselineParameter } from "../steps/baselines";
 import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
 import { connectionHooks, rememberForMessages } from "./connectionHook";
@@ -87,6 +88,7 @@ export function command(
   rememberForMessages(name, { host: target.host, step });
   const dials = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
+  const stdin = pulumi.concat(baselineParameter(step), args.stdin);
   const warns = dials && publicOutput === true;
   const own: pulumi.CustomResourceOptions = {
     ...(warns && hooked(() => ({ afterCreate: [warningHook()], afterUpdate: [warningHook()] }))),
@@ -101,7 +103,7 @@ export function command(
       ...args,
       ...(dials && { create }),
       connection: target.connection,
-      stdin: secret === true ? pulumi.secret(args.stdin) : args.stdin,
+      stdin: secret === true ? pulumi.secret(stdin) : stdin,
       // Live status lines would show what a script prints, and a long line makes the plugin hang.
       logging: remote.Logging.None,
       // The plugin would send it as environment variables, which sshd refuses with a warning at every update.

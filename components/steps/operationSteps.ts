@@ -100,6 +100,7 @@ export interface OperationSteps {
   };
   "list-etcd-members": EtcdHostsParameters;
   "defragment-etcd": EtcdHostsParameters;
+  drift: { HOST_NAME: string; CLUSTER_ID: string };
   "begin-drill": {
     HOST_NAME: string;
     ACTION: "kill" | "stop" | "isolate";

@@ -106,7 +106,7 @@ install_file() {
   local mode=0600
   if [[ $1 == *.crt ]]; then mode=0644; fi
   if cmp -s "$PKI/etcd/$1" "$ETCD_PKI/$1" &&
-    [[ $(stat -c '%a %u' "$ETCD_PKI/$1") == "${mode#0} $(id -u "$2")" ]]; then return; fi
+    [[ $(stat -c '%a %u %g' "$ETCD_PKI/$1") == "${mode#0} $(id -u "$2") $(id -g "$2")" ]]; then return; fi
   install -m "$mode" -o "$2" -g "$2" "$PKI/etcd/$1" "$ETCD_PKI/$1.new"
   mv -f "$ETCD_PKI/$1.new" "$ETCD_PKI/$1"
 }

@@ -24,6 +24,9 @@ configure_containerd() {
   text=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$config" 2>>"$LOG" || true && echo "${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}")
   said=$(check_drop_ins "$text") || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
   keep_original "$config"
+  # The baseline has the wanted text, even if the file only gets it with this node's update.
+  text_to_baseline "$config" <<<"$text"
+  to_baseline containerd_keys "$config"
   rm -f "$WANTED_CONTAINERD_TOML"
   if joined_before && ! has_settings "$text" && [[ -f $config ]] && has_cri; then
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
@@ -37,7 +40,9 @@ configure_containerd() {
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   guard_containerd
   if configure_containerd_service; then changed=yes; fi
+  unmask containerd.service
   run_logged systemctl enable containerd
+  service_to_baseline containerd
   if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
     write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && { [[ ! -f $WANTED_CONTAINERD_TOML ]] || toml_keys <"$WANTED_CONTAINERD_TOML"; })"
@@ -63,9 +68,15 @@ has_settings() {
 refuse_lost_settings() {
   local lost
   [[ -f $CONTAINERD_TOML ]] && { is_ours "$CONTAINERD_TOML" || joined_before; } || return 0
-  lost=$(toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG")) || return 0
+  lost=$(lost_settings)
+  [[ -n $lost ]] || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
     "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/operations.md), or delete them, then $RUN_AGAIN"
+}
+
+# lost_settings: prints the keys in containerd's configuration that are not ours.
+lost_settings() {
+  toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG") || true
 }
 
 # guard_containerd: a drop-in may be added between two runs, so each start checks them. This needs no restart.

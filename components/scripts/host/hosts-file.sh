@@ -9,10 +9,15 @@ write_hosts_entries() {
 
 # write_block FILE TEXT: does nothing if the file does not exist.
 write_block() {
-  local text
+  local text block
   [[ -f $1 ]] || return 0
   text=$(sed '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/d' "$1")
-  [[ -z $2 ]] || text+=$'\n# begin kubeadm-ha\n'"${2%$'\n'}"$'\n# end kubeadm-ha'
+  if [[ -n $2 ]]; then
+    block=$'# begin kubeadm-ha\n'"${2%$'\n'}"$'\n# end kubeadm-ha'
+    text+=$'\n'$block
+    to_baseline block "$1"
+    text_to_baseline "$1" <<<"$block"
+  fi
   # The file is written in place: in a container /etc/hosts is a mount point, which a rename cannot replace.
   [[ $text == "$(cat "$1")" ]] || printf '%s\n' "$text" >"$1"
 }

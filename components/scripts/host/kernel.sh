@@ -9,6 +9,7 @@ load_modules() {
   for module in "${MODULES[@]}"; do
     feature_present "$module" || modprobe "$module" 2>>"$LOG" || feature_present "$module" ||
       die "the kernel has no $module" "install the kernel's modules package"
+    to_baseline module "$module"
   done
 }
 
@@ -29,6 +30,20 @@ set_sysctls() {
   # In a container, the others may be read-only.
   attempt sysctl -p "$SYSCTLS"
   attempt raise_inotify_limits
+  sysctls_to_baseline
+}
+
+# sysctls_to_baseline: leaves out those that this host does not let us set.
+sysctls_to_baseline() {
+  local setting now
+  for setting in $(<"$SYSCTLS"); do
+    now=$(sysctl -n "${setting%=*}" 2>>"$LOG") || continue
+    [[ $now != "${setting#*=}" ]] || to_baseline sysctl "${setting%=*}" "$now"
+  done
+  for setting in "${INOTIFY_LIMITS[@]}"; do
+    now=$(sysctl -n "${setting%=*}" 2>>"$LOG") || continue
+    ((now < ${setting#*=})) || to_baseline limit "${setting%=*}" "${setting#*=}"
+  done
 }
 
 # turn_swap_off: also for later boots. Removing lines from /etc/fstab would not be enough, because systemd finds swap partitions by
@@ -40,4 +55,5 @@ turn_swap_off() {
     run_logged systemctl mask swap.target
   fi
   [[ $(wc -l </proc/swaps) -le 1 ]] || run_or_die "" "free some memory: the contents of the swap must fit into it" swapoff -a
+  to_baseline swap swap.target
 }

@@ -5,7 +5,7 @@ KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
 # install_kubernetes: a member's kubelet and kubectl are only downloaded here. They are installed when it is this node's turn to be
 # upgraded (update-node.sh).
 install_kubernetes() {
-  local own=("${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}") wanted
+  local own=("${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}") wanted name
   wanted=("$CONTAINERD_PACKAGE" "${own[@]}")
   if joined_before; then wanted=("$CONTAINERD_PACKAGE" "kubeadm=$KUBERNETES_VERSION" kubelet kubectl); fi
   if [[ -n $(missing_packages "$CONTAINERD_PACKAGE" "${own[@]}") ]]; then
@@ -18,4 +18,8 @@ install_kubernetes() {
   rm -rf "$KUBELET_PACKAGES"
   download_packages "$KUBELET_PACKAGES" "${own[@]}"
   hold_packages "${KUBERNETES_PACKAGES[@]}"
+  for name in "${KUBERNETES_PACKAGES[@]}"; do
+    to_baseline package "$name" "$KUBERNETES_VERSION"
+    to_baseline hold "$name"
+  done
 }

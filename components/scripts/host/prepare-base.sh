@@ -7,6 +7,7 @@ prepare_base() {
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
   install_scripts
+  to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
   write_if_changed "$MARKER" 0600 "cluster=$CLUSTER_ID
 name=$HOST_NAME

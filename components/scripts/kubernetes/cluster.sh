@@ -105,20 +105,24 @@ is_of_this_cluster() {
 }
 
 # install_pki: copies the cluster's CAs and keys from our own folder to where kubeadm looks for them, and installs the files that the
-# components' settings name. With an external etcd, control planes lack the key of etcd's CA, so kubeadm cannot issue the API server's
-# certificate for etcd, and gets ours.
+# components' settings name.
 install_pki() {
+  local original copy
   mkdir -p /etc/kubernetes/pki/etcd
   install_files "$WANTED_FILES"
+  while read -r original copy; do install -m 0600 "$original" "$copy"; done < <(key_copies)
+}
+
+# key_copies: prints a line for each of those keys, with its path in our folder and in kubeadm's. With an external etcd, control planes
+# lack the key of etcd's CA, so kubeadm cannot issue the API server's certificate for etcd, and gets ours.
+key_copies() {
   local file
   for file in ca.crt ca.key front-proxy-ca.crt front-proxy-ca.key sa.key sa.pub etcd/ca.crt; do
-    install -m 0600 "$PKI/$file" "/etc/kubernetes/pki/$file"
+    echo "$PKI/$file /etc/kubernetes/pki/$file"
   done
-  if [[ -f $PKI/etcd/ca.key ]]; then
-    install -m 0600 "$PKI/etcd/ca.key" /etc/kubernetes/pki/etcd/ca.key
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then
+    echo "$PKI/etcd/ca.key /etc/kubernetes/pki/etcd/ca.key"
   else
-    for file in crt key; do
-      install -m 0600 "$PKI/etcd/client.$file" "/etc/kubernetes/pki/apiserver-etcd-client.$file"
-    done
+    for file in crt key; do echo "$PKI/etcd/client.$file /etc/kubernetes/pki/apiserver-etcd-client.$file"; done
   fi
 }

@@ -80,7 +80,7 @@ reset_kubeadm() {
   if [[ -d /var/lib/etcd ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
   remove_links
-  rm -rf "${NETWORK_ADDRESS_FOLDERS[@]}" "$STATE"/{stopped-manifests,former-manifests,former-kubelet}
+  rm -rf "${NETWORK_ADDRESS_FOLDERS[@]}" "$STATE"/{stopped-manifests,former-manifests,former-kubelet} "$BASELINES/update"
 }
 
 # reload_networkd: if it runs.

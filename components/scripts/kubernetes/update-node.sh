@@ -9,7 +9,10 @@ update_node() {
   local version
   version=$(kubelet_version)
   UPGRADE=no
-  if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]]; then begin_upgrade "$version"; fi
+  # There are also downloads if somebody has installed other packages, which the running kubelet does not show.
+  if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_downloads "$KUBELET_PACKAGES"; then
+    begin_upgrade "$version"
+  fi
   write_node_settings
   if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML"; then
@@ -19,6 +22,7 @@ update_node() {
   rm -f "$WANTED_CONTAINERD_TOML"
   [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
   end_cordon
+  kubelet_to_baseline
 }
 
 # begin_upgrade VERSION: prepares the upgrade from this version. Kubernetes requires that a node is drained before it gets another minor
@@ -37,7 +41,8 @@ write_node_settings() {
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
-  [[ ! -f $WANTED_CONTAINERD_TOML ]] || write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
+  # This file is in the preparation's baseline.
+  [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   if [[ $UPGRADE == yes ]]; then
     # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
     # CoreDNS.

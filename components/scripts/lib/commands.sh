@@ -15,6 +15,12 @@ attempt() {
   "$@" >>"$LOG" 2>&1 || note "\`${*:1:3}\` failed; continuing"
 }
 
+# unmask UNIT: undoes `systemctl mask`, after which a unit can neither be enabled nor started.
+unmask() {
+  [[ ! /etc/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask "$1"
+  [[ ! /run/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask --runtime "$1"
+}
+
 # run_or_die WHAT FIX COMMAND...: works like run_logged, with a message that explains the failure.
 run_or_die() {
   local what=$1 advice=$2 lines said

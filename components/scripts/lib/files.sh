@@ -1,9 +1,10 @@
 # Writing files so that an interruption leaves no half of one, and keeping the files that the host had before.
 
 # write_file PATH MODE [COMMAND...] < TEXT: replaces the file as a whole or not at all, even if the power fails. Returns 1 if the file
-# already had this text. The command runs just before the old text is replaced.
+# already had this text. The command runs just before the old text is replaced. The file becomes part of the step's baseline.
 write_file() {
   local path=$1 mode=$2 temporary
+  written_to_baseline "$path"
   mkdir -p "${path%/*}"
   # Callers test the return status, which disables `set -e` here: failures are handled explicitly.
   if ! { temporary=$(mktemp "$path.XXXXXX") && cat >"$temporary" && chmod "$mode" "$temporary"; }; then
@@ -11,7 +12,7 @@ write_file() {
     die "cannot write $path"
   fi
   if cmp -s "$temporary" "$path"; then
-    chmod "$mode" "$path"
+    set_access "$mode" "$path"
     rm -f "$temporary"
     return 1
   fi
@@ -19,6 +20,12 @@ write_file() {
     rm -f "$temporary"
     die "cannot write $path"
   fi
+}
+
+# set_access MODE PATH: also gives the file back to root.
+set_access() {
+  [[ -O $2 && -G $2 ]] || chown 0:0 "$2"
+  chmod "$1" "$2"
 }
 
 # write_if_changed PATH MODE TEXT

@@ -20,7 +20,9 @@ run_step() {
   umask 022
   [[ ${WITHOUT_LOCK:-no} == yes ]] || take_lock
   note "begin"
+  [[ -z ${BASELINE:-} ]] || begin_baseline
   main </dev/null
+  [[ -z ${BASELINE:-} ]] || save_baseline "$BASELINE"
   note "end"
 }
 

@@ -35,6 +35,7 @@ WantedBy=timers.target
 EOF
   if [[ $changed == yes ]]; then run_logged systemctl daemon-reload; fi
   run_logged systemctl enable --now "$name.timer"
+  service_to_baseline "$name.timer"
 }
 
 # unschedule STEP: removes its timer, and ends the step if it is running.

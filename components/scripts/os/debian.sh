@@ -154,6 +154,11 @@ missing_packages() {
   done
 }
 
+# installed_version NAME: prints the version of the package's program, or nothing if it is not installed.
+installed_version() {
+  dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$1" 2>/dev/null | sed -nE 's/^installed ([^-]*).*/\1/p' || true
+}
+
 # download_packages FOLDER PACKAGE...: downloads those that are missing, for install_downloads.
 download_packages() {
   local missing
@@ -179,6 +184,11 @@ install_downloads() {
 # hold_packages NAME...: keeps the operating system's updates from changing them.
 hold_packages() {
   run_logged apt_retry apt-mark hold "$@"
+}
+
+# is_held NAME: asks dpkg, because apt-mark would write apt's cache.
+is_held() {
+  grep -qxF "$1" <(dpkg_packages_in 'h..')
 }
 
 # unhold_packages NAME...: succeeds even if they are unknown.

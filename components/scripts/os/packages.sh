@@ -11,11 +11,12 @@ brought() {
 # install_without_start SERVICES NAME[=VERSION]...: installs packages, and keeps their services from starting with the package's own
 # configuration. SERVICES are separated by spaces, and each has the name of its package.
 install_without_start() {
-  local service services
+  local service services package
   read -ra services <<<"$1"
   for service in "${services[@]}"; do
     [[ -z $(missing_packages "$service") ]] || run_logged systemctl mask --runtime "$service"
   done
   install_packages "${@:2}"
+  for package in "${@:2}"; do to_baseline package "${package%%=*}"; done
   [[ -z $1 ]] || run_logged systemctl unmask --runtime "${services[@]}"
 }

@@ -166,6 +166,7 @@ describe("secrets", () => {
   it("of the CAs are on no worker", () => {
     const { parameters } = standardInput(product.command("w1-certificates"));
     expect(Object.keys(parameters)).toEqual([
+      "BASELINE",
       "GENERATION",
       "HOST_NAME",
       "CA_CERTIFICATE",

@@ -61,7 +61,7 @@ const hosts: Role[][] = [
 /** These steps call some functions only on hosts of certain roles, so it is enough that one role with the step has each function. */
 const branchOnRole = [
   ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
-  ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd"],
+  ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd", "drift"],
 ];
 const sharedWith = (step: string): string[] =>
   hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));
@@ -93,8 +93,9 @@ describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => 
 
 it("a preflight brings every function that it calls, once", () => {
   const { defines, calls } = parse(preflightProgram());
-  // run_step does not take the lock for a preflight.
-  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(["take_lock"]);
+  // run_step neither takes the lock nor writes a baseline for a preflight.
+  const unused = ["take_lock", "begin_baseline", "save_baseline"];
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
   expect(twice(defines)).toEqual([]);
 });
 

@@ -15,7 +15,7 @@ const more = {
 const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
-  ...(["observe", "begin-drill"] as const),
+  ...(["observe", "drift", "begin-drill"] as const),
   ...(["issue-kubeconfig", "list-etcd-members", "defragment-etcd"] as const),
 ] as const;
 

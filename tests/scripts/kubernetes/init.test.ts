@@ -96,6 +96,7 @@ describe("the initialization", () => {
   });
 
   it("creates no data with an external etcd", () => {
+    for (const part of ["crt", "key"]) machine.write(`${state}/pki/etcd/client.${part}`, "ours\n");
     expect(init({ ETCD_TOPOLOGY: "external" })).toEqual(succeeded);
     expect(machine.calls("systemd-run")).toEqual([]);
   });

@@ -27,7 +27,15 @@ $(last_errors)" "$DAMAGED"
   run_logged systemctl enable etcd
   verify_certificates
   remove_old_releases
+  member_to_baseline
   member_id
+}
+
+# member_to_baseline: names the files, because a run that only promotes a learner writes none.
+member_to_baseline() {
+  local file
+  for file in "$ETCD_SETTINGS" "$ETCD_SERVICE" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}}; do to_baseline file "$file"; done
+  service_to_baseline etcd
 }
 
 remove_old_releases() {

@@ -6,6 +6,7 @@ main() {
   if [[ ! -f $EXPORTER_UNIT_FILE ]]; then stop_packaged_exporter; fi
   write_if_changed "$METRICS_RULES_FILE" 0644 "$METRICS_RULES"
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
+  to_baseline nftables "inet kubeadm-ha-metrics"
   if nftables_settings | write_file "$NFTABLES_SETTINGS" 0644; then run_logged systemctl daemon-reload; fi
   if [[ $WRITES_METRICS == yes ]]; then
     schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
@@ -18,6 +19,7 @@ ADDRESS=$ADDRESS"
   fi
   systemctl is-enabled -q "$EXPORTER" || run_logged systemctl enable "$EXPORTER"
   run_logged systemctl start "$EXPORTER"
+  service_to_baseline "$EXPORTER"
   wait_until 20 "the exporter" exporter_answers ||
     die "the exporter of this host's metrics does not answer at $ADDRESS:$EXPORTER_PORT" \
       "journalctl -u $EXPORTER; if another program has the port, move that one"

@@ -17,11 +17,13 @@ main() {
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   install_kubernetes
   record_containerd_source
-  # A member's kubelet gets new arguments when it is this node's turn to be updated (update-node.sh).
-  joined_before || write_kubelet_arguments
+  # A member's kubelet gets new arguments when it is this node's turn to be updated (update-node.sh), whose baseline has them.
+  joined_before || DRAFT='' write_kubelet_arguments
   write_registry_mirror
   configure_containerd
+  unmask kubelet.service
   run_logged systemctl enable kubelet
+  to_baseline enabled kubelet
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
   pull_images
   if [[ $HAS_ETCD == yes ]]; then install_etcd_programs; fi

@@ -41,5 +41,5 @@ renew_etcd_client() {
   [[ -f $file.crt ]] && ! cmp -s "$PKI/etcd/client.crt" "$file.crt" || return 0
   note "renewing the API server's certificate for etcd"
   # A renewed certificate has the same key, so the pair matches at every moment.
-  for part in key crt; do write_file "$file.$part" 0600 <"$PKI/etcd/client.$part" || true; done
+  for part in key crt; do DRAFT='' write_file "$file.$part" 0600 <"$PKI/etcd/client.$part" || true; done
 }

@@ -8,10 +8,12 @@ main() {
   if is_member; then
     note "already a member"
     [[ $ROLE == worker ]] || mark_control_plane
+    joined_before || save_joined_node
   else
     # Without the API, kubeadm would wait without a message.
     reach_api 60 /readyz
     join_cluster $SECONDS
+    save_joined_node
   fi
   [[ $ETCD_TOPOLOGY == external || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
@@ -20,6 +22,14 @@ main() {
   wait_until 90 "the kubelet to register its Node" own_node_uid ||
     die "the kubelet does not register its Node" "journalctl -u kubelet"
   own_node_uid
+}
+
+# save_joined_node: what kubeadm has just written is the baseline until the next update, which is the step that can write it again.
+save_joined_node() {
+  begin_baseline
+  kubelet_to_baseline
+  [[ $ROLE == worker ]] || control_plane_to_baseline
+  save_baseline update
 }
 
 # reach_api SECONDS PATH

@@ -8,17 +8,18 @@ SETTINGS_FILE=$STATE/kubeadm-settings.yaml
 
 main() {
   local node version limit
+  undo_kubelet_edits
   if ! has_joined; then
-    note "not a member yet"
+    leave_to_join "not a member yet"
     return
   fi
   renew_kubelet_certificate
   # An interrupted run may have left the kubelet stopped.
   run_logged systemctl start kubelet
-  if [[ -d $FORMER_MANIFESTS ]]; then restore_api; fi
+  if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
   if [[ -z $node ]]; then
-    note "its Node was deleted: \`join\` lets it join again"
+    leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
   # Its static pods cannot restart without etcd.
@@ -43,7 +44,14 @@ main() {
   # A new kubelet may restart all containers, as that of 1.31 does.
   [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
+  control_plane_to_baseline
   rm -rf "$RENDERED" "$SETTINGS_FILE"
+}
+
+# leave_to_join WHY: the join will also write this step's baseline.
+leave_to_join() {
+  note "$1"
+  unset BASELINE
 }
 
 # remove_former_kubeconfig: deletes that of a login user who no longer gets one.
@@ -111,7 +119,10 @@ render() {
 # keep_initial_cluster: copies etcd's list of members from the running manifest. kubeadm renders this host as the only member, and a change
 # of the list would restart etcd.
 keep_initial_cluster() {
-  sed -i "s|.*--initial-cluster=.*|$(grep -e '--initial-cluster=' "$MANIFESTS/etcd.yaml")|" "$RENDERED/etcd.yaml"
+  local line
+  # If somebody has deleted the manifest, any list will do: a member with data does not use it.
+  line=$(grep -s -m 1 -e '^ *- --initial-cluster=' "$MANIFESTS/etcd.yaml") || return 0
+  sed -i "s|.*--initial-cluster=.*|$line|" "$RENDERED/etcd.yaml"
 }
 
 # update_static_pods: replaces those that have changed, and sets RESTARTED to their names.
@@ -135,6 +146,7 @@ update_static_pods() {
   # The proof also runs after an interrupted run, which has replaced the static pods and not seen them work.
   [[ -d $FORMER_MANIFESTS ]] || return 0
   prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
+  keep_proved_manifests
   rm -rf "$FORMER_MANIFESTS"
 }
 

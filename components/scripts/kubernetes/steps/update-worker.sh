@@ -3,5 +3,7 @@
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 
 main() {
+  undo_kubelet_edits
+  run_logged systemctl start kubelet
   update_node
 }

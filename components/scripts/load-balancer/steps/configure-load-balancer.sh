@@ -79,7 +79,9 @@ load() {
 
 # activate FILE: replaces it with FILE.new, where they differ.
 activate() {
+  to_baseline file "$1"
   if cmp -s "$1.new" "$1"; then
+    set_access 0644 "$1"
     rm -f "$1.new"
     return
   fi
@@ -89,7 +91,9 @@ activate() {
 
 # enable SERVICE: lets it start at each boot. `systemctl enable` takes a second, so it only runs where needed.
 enable() {
+  unmask "$1.service"
   systemctl is-enabled -q "$1" || run_logged systemctl enable "$1"
+  service_to_baseline "$1"
 }
 
 # A virtual IP that is new to this host must be free, or be held by another load balancer of this cluster.
@@ -142,6 +146,7 @@ table ip kubeadm-ha-vrrp {
   }
 }"
   run_logged nft -f "$VRRP_RULES"
+  to_baseline nftables "ip kubeadm-ha-vrrp"
 }
 
 # Debian's keepalived ends with a signal even when a file is correct, so only its output counts.

@@ -1,0 +1,153 @@
+# Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. Prints these lines, with tabs between the columns
+# (cli/drift/hostAnswer.ts):
+# - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
+# - `baseline NAME`, before the lines about it;
+# - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;
+# - `added-settings`, if the preparation would refuse to overwrite containerd's configuration.
+: "${HOST_NAME:?}" "${CLUSTER_ID:?}"
+
+export WITHOUT_LOCK=yes
+
+main() {
+  local list kind name value
+  [[ $(owner) == "$CLUSTER_ID $HOST_NAME "* ]] || die "this machine is not the one that the stack has prepared: $MARKER differs" \
+    "check its address; for another machine see kubeadm-ha/docs/operations.md, \"Replacing a host\""
+  if [[ -e $IN_MAINTENANCE ]]; then
+    echo maintenance
+    return
+  fi
+  wait_for_quiet
+  for list in "$BASELINES"/*/list; do
+    [[ -f $list ]] || continue
+    name=${list%/list}
+    TEXTS=$name/texts
+    printf 'baseline\t%s\n' "${name##*/}"
+    while IFS=$'\t' read -r kind name value; do
+      "compare_$kind" "$name" "$value" </dev/null
+    done <"$list"
+  done
+}
+
+# wait_for_quiet: a host that is being changed, or is starting, differs for good reasons. The shared lock keeps steps from beginning.
+wait_for_quiet() {
+  local later="try again when that has ended"
+  wait_until 60 "the boot" has_booted || die "the host is still starting" "$later; \`systemctl list-jobs\` shows what it waits for"
+  ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "$later"
+  [[ -e $LOCK ]] || return 0
+  exec 9<"$LOCK"
+  wait_until 60 "another step" flock --shared --nonblock 9 || die "another step is changing this host" "$later"
+}
+
+has_booted() {
+  [[ $(systemctl is-system-running || true) != @(initializing|starting) ]]
+}
+
+# differs KIND NAME EXPECTED FOUND [DIFF]
+differs() {
+  local IFS=$'\t'
+  printf 'differs\t%s\n' "$*"
+}
+
+# compare_file PATH 'MODE OWNER DIGEST'
+compare_file() {
+  local access=${2% *} now text=$TEXTS$1
+  if [[ ! -f $1 ]]; then
+    differs file "$1" present missing
+    return
+  fi
+  now=$(access_of "$1")
+  [[ $now == "$access" ]] || differs mode "$1" "$access" "$now"
+  if [[ ! -f $text ]]; then
+    [[ $(digest_of "$1") == "${2##* }" ]] || differs file "$1" unchanged changed
+  # A link may lead to any file, and whoever has hidden a file from other users may have put a secret into it.
+  elif [[ -L $1 ]] || { is_public "$access" && ! is_public "$now"; }; then
+    cmp -s "$text" "$1" || differs file "$1" unchanged changed
+  else
+    compare_text "$1" "$1"
+  fi
+}
+
+# compare_text PATH FILE: compares the file with the baseline's text of the path. The diff is cut after a thousand lines.
+compare_text() {
+  local lines
+  lines=$(diff_from "$TEXTS$1" "$2") || differs file "$1" unchanged changed "$(sed '1001s/.*/…/; 1002,$d' <<<"$lines" | base64 -w 0)"
+}
+
+# compare_block PATH: only our lines count.
+compare_block() {
+  # The preparation would not create it.
+  [[ ! -f $1 ]] || compare_text "$1" <(sed -n '/^# begin kubeadm-ha$/,/^# end kubeadm-ha$/p' "$1")
+}
+
+# compare_copy PATH ORIGINAL: the original is secret, and in another baseline.
+compare_copy() {
+  [[ ! -f $2 ]] || compare_file "$1" "600 root:root $(digest_of "$2")"
+}
+
+compare_credential() {
+  [[ -e $1 ]] || differs credential "$1" present missing
+}
+
+# compare_folder PATH DIGEST
+compare_folder() {
+  [[ $(digest_of "$1") == "$2" ]] || differs file "$1" unchanged changed
+}
+
+compare_containerd_keys() {
+  [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
+}
+
+# compare_package NAME [VERSION]
+compare_package() {
+  local version
+  [[ -n $(missing_packages "$1${2:+=$2}") ]] || return 0
+  version=$(installed_version "$1")
+  differs package "$1" "${2:-installed}" "${version:-missing}"
+}
+
+compare_hold() {
+  is_held "$1" || differs hold "$1" held "not held"
+}
+
+# compare_sysctl NAME VALUE
+compare_sysctl() {
+  local now
+  now=$(sysctl -n "$1" 2>>"$LOG") || true
+  [[ $now == "$2" ]] || differs sysctl "$1" "$2" "${now:-missing}"
+}
+
+# compare_limit NAME LOWEST
+compare_limit() {
+  local now
+  now=$(sysctl -n "$1")
+  ((now >= $2)) || differs sysctl "$1" "at least $2" "$now"
+}
+
+compare_module() {
+  feature_present "$1" || differs module "$1" loaded "not loaded"
+}
+
+# compare_swap TARGET
+compare_swap() {
+  local now
+  now=$(systemctl is-enabled "$1" 2>>"$LOG") || true
+  [[ $now == masked ]] || differs unit "$1" masked "${now:-missing}"
+  [[ $(wc -l </proc/swaps) -le 1 ]] || differs swap swap off on
+}
+
+compare_enabled() {
+  local now
+  now=$(systemctl is-enabled "$1" 2>>"$LOG") || true
+  [[ $now == enabled ]] || differs unit "$1" enabled "${now:-missing}"
+}
+
+compare_active() {
+  local now
+  now=$(systemctl is-active "$1" 2>>"$LOG") || true
+  [[ $now == @(active|reloading) ]] || differs unit "$1" active "${now:-missing}"
+}
+
+# compare_nftables 'FAMILY TABLE'
+compare_nftables() {
+  nft list table "${1% *}" "${1#* }" &>/dev/null || differs nftables "$1" loaded "not loaded"
+}

@@ -1,0 +1,48 @@
+# A control plane's files in the baseline `update`: its static pods, the files that they read, and the cluster's keys.
+
+control_plane_to_baseline() {
+  local name file
+  for name in $(static_pods); do settings_to_baseline "$MANIFESTS/$name.yaml"; done
+  for file in "$WANTED_FILES"/*; do
+    name=$USED_FILES/${file##*/}
+    [[ -f $name ]] || continue
+    set_access 0600 "$name"
+    to_baseline copy "$name" "$file"
+  done
+  while read -r file name; do
+    # A key that somebody has changed in our own folder must not replace the one in use.
+    if [[ -f $file ]] && grep -qsF "$(digest_of "$file")" "$BASELINES/certificates/list"; then
+      DRAFT='' write_file "$name" 0600 <"$file" || true
+    fi
+    to_baseline copy "$name" "$file"
+  done < <(key_copies)
+}
+
+# keep_proved_manifests: brings the baseline's manifests up to date at once. The update may still fail, and undo_manifest_edits must not
+# return to an older etcd then.
+keep_proved_manifests() {
+  local name file
+  for name in $(static_pods); do
+    file=$MANIFESTS/$name.yaml
+    [[ ! -f $UPDATED_TEXTS$file ]] || write_file "$UPDATED_TEXTS$file" 0600 <"$file" || true
+  done
+}
+
+# undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers. An update needs one. While
+# the API works, the update replaces them itself, with all its precautions.
+undo_manifest_edits() {
+  local name file edited=()
+  for name in $(static_pods); do
+    file=$MANIFESTS/$name.yaml
+    [[ -f $UPDATED_TEXTS$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
+    diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null || edited+=("$name")
+  done
+  if ((${#edited[@]} == 0)) || works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
+  note "the API does not answer: undoing manual changes of ${edited[*]}"
+  rm -rf "$RENDERED"
+  run_logged cp -r "$UPDATED_TEXTS$MANIFESTS" "$RENDERED"
+  run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
+  without_kubelet replace_static_pods "$RENDERED" "${edited[@]}"
+  wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer, although this host has its manifests back" \
+    "see /var/log/pods on this host, and the other control planes; etcd needs a majority (kubeadm-ha/docs/disaster-recovery.md)"
+}

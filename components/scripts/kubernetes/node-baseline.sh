@@ -1,0 +1,41 @@
+# The kubelet's files in the baseline `update`. kubeadm writes most of them, so write_file does not add them.
+
+# The copies of the files with which the last update or join has succeeded.
+UPDATED_TEXTS=$BASELINES/update/texts
+# Without one of these, a node has to join again.
+KUBELET_CREDENTIALS=(/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki)
+
+kubelet_to_baseline() {
+  local path
+  settings_to_baseline "$KUBELET_CONFIG_FILE"
+  if is_ours "$KUBELET_ARGUMENTS_FILE"; then to_baseline file "$KUBELET_ARGUMENTS_FILE"; fi
+  for path in "${KUBELET_CREDENTIALS[@]}"; do
+    [[ ! -e $path ]] || to_baseline credential "$path"
+  done
+  to_baseline active kubelet
+}
+
+# settings_to_baseline FILE: adds a file of kubeadm's with its text. kubeadm keeps the mode of a file that exists, so it is set here.
+settings_to_baseline() {
+  [[ -f $1 ]] || return 0
+  set_access 0600 "$1"
+  to_baseline file "$1"
+  # shellcheck disable=SC2094 # the copy goes elsewhere
+  text_to_baseline "$1" <"$1"
+}
+
+# undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
+# them. Keeping the present ones as the former ones makes update_node restart the kubelet and prove the node.
+undo_kubelet_edits() {
+  local file edited=()
+  # An interrupted update has newer files than the baseline.
+  [[ ! -d $FORMER_NODE_FILES ]] || return 0
+  for file in "${KUBELET_CREDENTIALS[@]}"; do [[ -e $file ]] || return 0; done
+  for file in "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"; do
+    [[ ! -f $UPDATED_TEXTS$file ]] || cmp -s "$UPDATED_TEXTS$file" "$file" || edited+=("$file")
+  done
+  ((${#edited[@]} > 0)) || return 0
+  note "undoing manual changes of ${edited[*]}"
+  keep_node_files
+  for file in "${edited[@]}"; do DRAFT='' write_file "$file" 0600 <"$UPDATED_TEXTS$file" || true; done
+}

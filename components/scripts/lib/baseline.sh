@@ -1,0 +1,102 @@
+# The baseline: what the steps have put on this host, with which `kubeadm-ha drift` compares it. A step whose parameter BASELINE has a name
+# (components/steps/baselines.ts) collects a draft while it works, which replaces the baseline of that name when the step has succeeded.
+# So a baseline is as old as the step's inputs in Pulumi's state, and what a step no longer writes is no longer expected.
+
+# Each baseline is a folder. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.
+BASELINES=$STATE/baselines
+# The folder of the draft; empty while there is none. `DRAFT='' write_file …` keeps a file out of the baseline.
+DRAFT=''
+
+begin_baseline() {
+  DRAFT=/run/kubeadm-ha/baseline
+  rm -rf "$DRAFT"
+  mkdir -p "$DRAFT/texts"
+  : >"$DRAFT/list"
+}
+
+# to_baseline KIND NAME [VALUE]: each kind has a function compare_KIND in steps/drift.sh. A `file` counts as it is at the end of the step.
+to_baseline() {
+  [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"
+}
+
+# written_to_baseline PATH: adds a file that a step has written, unless it is one of the steps' own notes.
+written_to_baseline() {
+  case $1 in
+    "$PKI"/* | "$STATE"/files/* | "$STATE"/scheduled/* | "$STATE"/admin.conf | "$STATE"/*.env) ;;
+    "$STATE"/* | /run/*) return 0 ;;
+  esac
+  to_baseline file "$1"
+}
+
+# text_to_baseline PATH < TEXT: keeps the text that the file must have, so that differences can be shown. It must not be secret.
+text_to_baseline() {
+  [[ -n $DRAFT ]] || return 0
+  mkdir -p "$DRAFT/texts${1%/*}"
+  cat >"$DRAFT/texts$1"
+}
+
+# service_to_baseline UNIT: adds a service or a timer that is enabled and runs.
+service_to_baseline() {
+  to_baseline enabled "$1"
+  to_baseline active "$1"
+}
+
+# save_baseline NAME: leaves the folder alone if nothing has changed.
+save_baseline() {
+  local kind name value list new=$BASELINES/.new
+  list=$(sort -u "$DRAFT/list")
+  while IFS=$'\t' read -r kind name value; do
+    if [[ $kind == file ]]; then
+      # The step has removed it again.
+      [[ -f $name ]] || continue
+      value=$(describe_file "$name")
+    fi
+    [[ -z $kind ]] || printf '%s\t%s\t%s\n' "$kind" "$name" "$value"
+  done <<<"$list" >"$DRAFT/list"
+  if ! diff -rq "$DRAFT" "$BASELINES/$1" &>/dev/null; then
+    rm -rf "$new" "$BASELINES/.old"
+    install -d -m 0700 "$BASELINES"
+    cp -r "$DRAFT" "$new"
+    find "$new" -type f -exec sync -d {} +
+    [[ ! -e $BASELINES/$1 ]] || mv -T "$BASELINES/$1" "$BASELINES/.old"
+    mv -T "$new" "$BASELINES/$1"
+  fi
+  rm -rf "$DRAFT" "$BASELINES/.old"
+  DRAFT=''
+}
+
+# describe_file PATH: prints its mode, its owner and its digest. A file that everybody may read is no secret, so its text is kept too,
+# unless it is a certificate or a public key, whose lines say nothing.
+describe_file() {
+  local access
+  access=$(access_of "$1")
+  if is_public "$access" && [[ $1 != *.@(crt|asc) && ! -e $DRAFT/texts$1 ]]; then cp --parents --no-preserve=mode "$1" "$DRAFT/texts"; fi
+  printf '%s %s' "$access" "$(digest_of "$1")"
+}
+
+# access_of PATH: prints its mode and its owner, such as `644 root:root`.
+access_of() {
+  stat -Lc '%a %U:%G' "$1"
+}
+
+# is_public ACCESS: succeeds if everybody may read a file with this mode.
+is_public() {
+  [[ ${1%% *} == *[4-7] ]]
+}
+
+# digest_of PATH: that of a folder covers the names and texts of its files.
+digest_of() {
+  local sum
+  if [[ -d $1 ]]; then
+    sum=$(find "$1" -type f -exec sha256sum {} + | sort | sha256sum)
+  else
+    sum=$(sha256sum <"$1")
+  fi
+  printf '%s' "${sum%% *}"
+}
+
+# diff_from TEXT-FILE PATH: prints the differences, and fails if there are any. etcd's list of members does not count: it only matters at
+# a member's first start, and changes whenever the member joins again.
+diff_from() {
+  diff --unified --ignore-matching-lines='^ *- --initial-cluster=' --label stack --label host "$1" "$2"
+}
