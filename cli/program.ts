@@ -11,6 +11,7 @@ export const commandNames: readonly string[] = [
   "validate",
   "kubeconfig",
   "status",
+  "drift",
   "logs",
   "ssh",
   "support",

@@ -10,6 +10,7 @@ import {
 import { nodes } from "../support/cluster/nodes";
 import { actions, fault } from "../support/faults/fault";
 import { expectSurvival } from "../support/faults/trials";
+import { expectNoDrift } from "../support/hosts/drift";
 import { expectClean, leftovers } from "../support/hosts/leftovers";
 import {
   allHosts,
@@ -234,6 +235,8 @@ describe("no acknowledged write is lost, and the API recovers quickly when", () 
     ),
   );
 });
+
+it("kubeadm-ha drift finds nothing after these outages", () => expectNoDrift(external, allHosts));
 
 describe("pulumi destroy", () => {
   it("cleans all hosts and deletes etcd's data", async () => {

@@ -8,6 +8,7 @@ import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
 import { powerOff } from "../support/faults/machines";
 import { removeSftp } from "../support/faults/sshServer";
+import { expectNoDrift } from "../support/hosts/drift";
 import { expectClean, filterRules, leftovers } from "../support/hosts/leftovers";
 import { keptUpload, uploadsOn } from "../support/hosts/traces";
 import { followInClone } from "../support/runbooks/manual";
@@ -246,6 +247,9 @@ describe("the first control plane, permanently lost", () => {
     }
   });
 });
+
+it("kubeadm-ha drift finds nothing after these changes", () =>
+  expectNoDrift(stacked, ["lb", "cp2", "cp3", "cp4", "w1", "w2"]));
 
 describe("pulumi destroy", () => {
   it("cleans all hosts that are left", async () => {

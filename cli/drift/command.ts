@@ -1,0 +1,55 @@
+import { styleText } from "node:util";
+
+import type { Command } from "commander";
+
+import { stackCommand } from "../commandLine";
+import { withProgress } from "../progress";
+import { readStack, type StackOptions } from "../stack";
+import { StackHosts } from "../stackHosts";
+import { findDrift } from "./findDrift";
+import { report } from "./report";
+
+interface Options extends StackOptions {
+  readonly json?: true;
+}
+
+const exitStatus = { clean: 0, drifted: 1, incomplete: 2 } as const;
+
+/** The exit status after an error. */
+export const failed: number = exitStatus.incomplete;
+
+/** `kubeadm-ha drift`. */
+export function createCommand(): Command {
+  return stackCommand("drift", {
+    summary: "show manual changes on the hosts, and the command that undoes them",
+    description:
+      "Shows what differs on the hosts from what the last runs put there: files, packages, kernel settings, services and timers. It changes nothing, and prints the command that repairs it. Hosts in maintenance are skipped.",
+    examples: [
+      ["drift --stack prod", "check all hosts"],
+      ["drift cp1 lb1", "check two of them"],
+      ["drift --json", "for a nightly job"],
+    ],
+    exitStatus: "0 no drift, 1 drift, 2 something could not be checked, or the command has failed",
+  })
+    .argument("[hosts...]", "the names of the hosts (default: all)")
+    .option("--json", "print the result as JSON")
+    .action(run);
+}
+
+async function run(names: readonly string[], options: Options): Promise<void> {
+  const stack = await readStack(options);
+  const source = {
+    stack: options.stack ?? stack.name,
+    configFile: options.configFile,
+    spec: stack.settings.spec,
+    state: await stack.state(),
+    hosts: new StackHosts(stack),
+  };
+  const drift = await withProgress("comparing the hosts", findDrift(source, names));
+  process.stdout.write(
+    options.json
+      ? `${JSON.stringify(drift, undefined, 2)}\n`
+      : report(drift, (color, text) => styleText(color, text)),
+  );
+  process.exitCode = exitStatus[drift.state];
+}

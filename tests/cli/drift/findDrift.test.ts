@@ -1,0 +1,203 @@
+import { execFileSync } from "node:child_process";
+
+import { findDrift, type Drift } from "../../../cli/drift/findDrift";
+import { repairCommand } from "../../../cli/drift/repair";
+import { report } from "../../../cli/drift/report";
+import { Failure, Unreachable } from "../../../cli/failure";
+import type { StateResource } from "../../../cli/state";
+import type { SpecInput } from "../../../config/schema/spec";
+import { plan, standardInput } from "../../support/product";
+import { specOf } from "../../support/spec";
+import { agent, stackFile } from "../../support/stackFile";
+
+const external = stackFile(
+  { controlPlanes: 2, workers: 1, balancers: 2, virtualIp: true, etcd: 3 },
+  { ...agent, monitoring: { scrapers: ["192.168.1.40"] } },
+);
+
+let state: StateResource[];
+/** The baselines that each step is told to write, by the resource's name. */
+const written = new Map<string, string>();
+
+beforeAll(async () => {
+  const { commands } = await plan(external);
+  state = [...commands].map(([name, command]) => {
+    const baseline = standardInput(command).parameters["BASELINE"];
+    if (baseline !== undefined) written.set(name, baseline);
+    return {
+      urn: "",
+      type: command.type,
+      name: `prod-${name}`,
+      inputs: command.inputs,
+      outputs: {},
+    };
+  });
+});
+
+const differs = (...columns: string[]): string => `differs\t${columns.join("\t")}\n`;
+const changed = (file: string, diff?: string): string =>
+  differs("file", file, "unchanged", "changed", ...(diff ? [btoa(diff)] : []));
+
+interface Situation {
+  /** The lines about each baseline, by the resource's name; `null` if the host lacks it. */
+  readonly lines?: Record<string, string | null>;
+  /** What hosts answer instead. */
+  readonly answers?: Record<string, string | Failure>;
+  readonly resources?: StateResource[];
+  readonly settings?: SpecInput;
+  readonly names?: string[];
+}
+
+let asked: string[];
+
+function look({ lines = {}, answers = {}, names = [], ...more }: Situation = {}): Promise<Drift> {
+  asked = [];
+  const run = (host: string): Promise<string> => {
+    asked.push(host);
+    const own = [...written].filter(
+      ([name]) => name.startsWith(`${host}-`) && lines[name] !== null,
+    );
+    const answer =
+      answers[host] ?? own.map(([name, one]) => `baseline\t${one}\n${lines[name] ?? ""}`).join("");
+    return answer instanceof Failure ? Promise.reject(answer) : Promise.resolve(answer);
+  };
+  const source = {
+    stack: "acme/live",
+    configFile: undefined,
+    spec: specOf(more.settings ?? external),
+    state: { component: "prod", resources: more.resources ?? state },
+    hosts: { run },
+  };
+  return findDrift(source, names);
+}
+
+const replaced = ({ repair }: Drift): string[] =>
+  [...(repair ?? "").matchAll(/--replace '\*\*Command::prod-(.*?)'/g)].map(([, name = ""]) => name);
+const notClean = ({ hosts }: Drift): unknown[] =>
+  hosts.flatMap(({ name, state, reason }) => (state === "clean" ? [] : [[name, state, reason]]));
+const containing = (text: string): unknown => expect.stringContaining(text);
+
+it("each baseline has the name of the resource that writes it", () => {
+  expect(written.size).toBeGreaterThan(30);
+  for (const [name, baseline] of written) expect(name).toMatch(new RegExp(`^\\w+-${baseline}$`));
+});
+
+it("finds nothing on hosts that have all their baselines", async () => {
+  const drift = await look();
+  expect([drift.state, drift.repair, drift.hosts.length]).toEqual(["clean", null, 8]);
+  expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n");
+});
+
+it("notices each baseline that a host lacks", async () => {
+  for (const name of written.keys()) {
+    const drift = await look({ lines: { [name]: null } });
+    expect([drift.state, replaced(drift)]).toEqual(["incomplete", [name]]);
+  }
+});
+
+it("reports differences with the command that repairs them", async () => {
+  const drift = await look({
+    lines: {
+      "lb1-configure": changed("/etc/haproxy/haproxy.cfg", "-maxconn 1\n+maxconn 2\x1b[2J\n"),
+      "etcd2-schedule-backups": differs("unit", "kubeadm-ha-backup.timer", "active", "inactive"),
+      "cp2-certificates": changed("/var/lib/kubeadm-ha/pki/ca.key"),
+    },
+  });
+  expect(drift.state).toBe("drifted");
+  expect(report(drift, (_, text) => text)).toBe(`lb1
+  /etc/haproxy/haproxy.cfg differs
+    -maxconn 1
+    +maxconn 2\\x1b[2J
+
+etcd2
+  unit kubeadm-ha-backup.timer is inactive, not active
+
+cp2
+  /var/lib/kubeadm-ha/pki/ca.key differs
+
+3 hosts with drift, 5 hosts without drift
+
+To repair it, run:
+  pulumi up --stack acme/live --replace '**Command::prod-lb1-configure' --replace '**Command::prod-etcd2-schedule-backups' --replace '**Command::prod-cp2-certificates'
+`);
+});
+
+it.each([
+  ["w1-prepare", changed("/etc/containerd/config.toml"), ["w1-update"]],
+  ["w1-prepare", differs("package", "kubelet", "1.37.2", "1.37.3"), ["w1-update"]],
+  ["cp1-prepare", differs("package", "kubeadm", "1.37.2", "1.38.0"), ["check-members"]],
+  ["w1-update", differs("credential", "/x", "present", "missing"), ["w1-certificates", "w1-join"]],
+  ["lb2-configure", differs("unit", "keepalived", "active", "inactive"), ["lb2-verify"]],
+])("the repair by %s of %j also needs %j", async (resource, line, more) => {
+  const names = replaced(await look({ lines: { [resource]: line } }));
+  expect(names).toEqual([resource, ...more]);
+  for (const name of names) expect(state.map((one) => one.name)).toContain(`prod-${name}`);
+});
+
+it("lists a missing package once, and says what a repair of containerd needs first", async () => {
+  const lines = [
+    differs("package", "kubectl", "installed", "missing"),
+    differs("package", "kubectl", "1.37.2", "missing"),
+    changed("/etc/containerd/config.toml"),
+    "added-settings\n",
+  ];
+  const { hosts } = await look({ lines: { "w1-prepare": lines.join("") }, names: ["w1"] });
+  expect(hosts[0]?.differences).toEqual([
+    { kind: "package", name: "kubectl", expected: "1.37.2", found: "missing" },
+    expect.objectContaining({ note: containing("first move them") }),
+  ]);
+});
+
+it("skips hosts in maintenance, and still finds the cluster clean", async () => {
+  const workers = external.workers?.map((one) => ({ ...one, maintenance: true })) ?? [];
+  const drift = await look({
+    settings: { ...external, workers },
+    answers: { lb2: "maintenance\n" },
+  });
+  expect(notClean(drift)).toEqual([
+    ["lb2", "skipped", containing("kubeadm-ha maintenance")],
+    ["w1", "skipped", containing("maintenance: true")],
+  ]);
+  expect([drift.state, asked.includes("w1")]).toEqual(["clean", false]);
+});
+
+it("says what it could not check, and reports the other hosts' drift", async () => {
+  const older = (one: StateResource): StateResource => ({
+    ...one,
+    inputs: { ...one.inputs, stdin: String(one.inputs["stdin"]).replace(/^BASELINE=.*\n/, "") },
+  });
+  const drift = await look({
+    resources: state
+      .filter(({ name }) => !["prod-etcd3-prepare", "prod-cp2-join"].includes(name))
+      .map((one) => (one.name === "prod-etcd1-prepare" ? older(one) : one)),
+    settings: { ...external, workers: [] },
+    answers: { lb1: new Unreachable("lb1: cannot connect by SSH: timed out") },
+    lines: { "cp1-update": changed("/var/lib/kubelet/config.yaml"), "cp2-update": null },
+  });
+  expect(notClean(drift)).toEqual([
+    ["lb1", "incomplete", "cannot connect by SSH: timed out"],
+    ["etcd1", "incomplete", containing("an older version")],
+    ["etcd3", "incomplete", containing("no run has prepared it")],
+    ["cp1", "drifted", undefined],
+    ["cp2", "incomplete", "these steps have never succeeded: join\n  fix: run `pulumi up`"],
+    ["w1", "incomplete", containing("no run has removed it")],
+  ]);
+  expect([drift.state, replaced(drift)]).toEqual(["incomplete", ["cp1-update"]]);
+});
+
+it("asks only the named hosts, and refuses an unknown name", async () => {
+  await look({ names: ["w1", "lb2"] });
+  expect(asked).toEqual(["lb2", "w1"]);
+  await expect(look({ names: ["w1", "w9"] })).rejects.toThrow(/^there is no host w9\n {2}fix: /);
+  expect(asked).toEqual([]);
+});
+
+it("a shell reads the repair's words as they are", () => {
+  const target = { stack: "live", configFile: "my files/$x.yaml", component: "it's `a` cluster" };
+  const line = repairCommand(target, ["w1-update", "w1-update"]);
+  const words = execFileSync("sh", ["-c", `printf '%s\\n' ${line}`], { encoding: "utf8" });
+  expect(words.trimEnd().split("\n")).toEqual([
+    ...["pulumi", "up", "--stack", "live", "--config-file", "my files/$x.yaml"],
+    ...["--replace", "**Command::it's `a` cluster-w1-update"],
+  ]);
+});
