@@ -16,7 +16,10 @@ export function runPulumi(args: readonly string[]): Promise<string> {
       if (error === null) resolve(stdout);
       else if (error.code === "ENOENT")
         reject(new Failure("pulumi is not installed, or not in $PATH"));
-      else reject(new Failure(stderr.trim() || `pulumi ${args[0] ?? ""} failed`));
+      else
+        reject(
+          new Failure(stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`),
+        );
     });
   });
 }
