@@ -55,7 +55,10 @@ export interface HighlyAvailableClusterArgs {
   readonly loginUserKubeconfig?: boolean;
   /** The text of the SSH private key, without a passphrase. Alternatives: `ssh.privateKeyFile` or `ssh.agent`. */
   readonly sshPrivateKey?: Input<string>;
-  /** The password and the keys of the backup repository, as lines `NAME=value`: see docs/disaster-recovery.md. */
+  /**
+   * The password and the keys of the backup repository, as lines `NAME=value`: see
+   * kubeadm-ha/docs/disaster-recovery.md.
+   */
   readonly backupCredentials?: Input<string>;
   /**
    * Secret files on the control planes, such as an EncryptionConfiguration: text by file name. See `kubernetes.files`.

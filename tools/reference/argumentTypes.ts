@@ -63,7 +63,7 @@ const secrets: readonly Property[] = [
     key: "backupCredentials",
     type: lateText,
     description:
-      "The password and the keys of the backup repository, as lines `NAME=value`: see docs/disaster-recovery.md.",
+      "The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/disaster-recovery.md.",
   },
   {
     key: "secretFiles",
