@@ -24,6 +24,12 @@ install_kubelet() {
   hold_packages kubelet kubectl
 }
 
+# has_other_packages: succeeds if somebody has installed another version of the kubelet or kubectl, which the running kubelet does not
+# show, and prepare-node has downloaded the right one.
+has_other_packages() {
+  has_downloads "$KUBELET_PACKAGES" && [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=$KUBERNETES_VERSION") ]]
+}
+
 # kubelet_version: prints the version of the running kubelet, without a leading v.
 kubelet_version() {
   local version

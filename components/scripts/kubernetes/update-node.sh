@@ -9,10 +9,7 @@ update_node() {
   local version
   version=$(kubelet_version)
   UPGRADE=no
-  # There are also downloads if somebody has installed other packages, which the running kubelet does not show.
-  if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_downloads "$KUBELET_PACKAGES"; then
-    begin_upgrade "$version"
-  fi
+  if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_other_packages; then begin_upgrade "$version"; fi
   write_node_settings
   if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML"; then
