@@ -124,7 +124,9 @@ describe("the tarball", () => {
       .flatMap((text) => [...text.matchAll(/\b(?:require|import)\("((?:@[^/]+\/)?[^./"][^/"]*)/g)])
       .map(([, name]) => name);
     expect(needed).toContain("@pulumi/pulumi");
-    expect(needed.filter((name) => !isBuiltin(name) && !declared.includes(name))).toEqual([]);
+    // The program that `init` writes has the package's own name.
+    const known = [...declared, manifest.name];
+    expect(needed.filter((name) => !isBuiltin(name) && !known.includes(name))).toEqual([]);
   });
 
   it("cannot be published, and is no provider's SDK, for which Pulumi would download a plugin", () => {
