@@ -18,6 +18,8 @@ export function repairOf(host: string, baseline: string, { kind, name }: Differe
   if (kind === "package" && ["kubelet", "kubectl"].includes(name)) return steps("update");
   // After a manual `kubeadm upgrade`, this check keeps the control planes from going back to an older minor version.
   if (kind === "package" && name === "kubeadm") return [...steps(), "check-members"];
+  // It starts the member at once. Other members may need it for a majority while they restart.
+  if (kind === "unit" && name === "etcd") return steps("certificates");
   // It reports a keepalived that cannot stay up, because it does not hear the others.
   if (kind === "unit" && name === "keepalived") return steps("verify");
   return steps();

@@ -127,6 +127,7 @@ it.each([
   ["w1-prepare", differs("package", "kubelet", "1.37.2", "1.37.3"), ["w1-update"]],
   ["cp1-prepare", differs("package", "kubeadm", "1.37.2", "1.38.0"), ["check-members"]],
   ["w1-update", differs("credential", "/x", "present", "missing"), ["w1-certificates", "w1-join"]],
+  ["etcd3-join", differs("unit", "etcd", "active", "inactive"), ["etcd3-certificates"]],
   ["lb2-configure", differs("unit", "keepalived", "active", "inactive"), ["lb2-verify"]],
 ])("the repair by %s of %j also needs %j", async (resource, line, more) => {
   const names = replaced(await look({ lines: { [resource]: line } }));

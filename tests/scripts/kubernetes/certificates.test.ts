@@ -164,6 +164,18 @@ describe("certificates-etcd", () => {
     expect(machine.has("/etc/etcd")).toBe(false);
   });
 
+  it("starts a stopped member, which the others may need for their majority, but none without data", () => {
+    validFrom(new Date(Date.now() - 60_000));
+    machine.stub("systemctl", "[[ $1 != is-active ]]");
+    machine.write("/etc/systemd/system/etcd.service", "");
+    machine.write("/var/lib/kubeadm-ha/etcd-member", "c1 id\n");
+    expect(install()).toEqual(succeeded);
+    expect(machine.calls("systemctl")).toEqual([]);
+    machine.write("/var/lib/etcd/member/wal/0.wal", "");
+    expect(install()).toEqual(succeeded);
+    expect(machine.calls("systemctl")).toContain("systemctl start --no-block etcd");
+  });
+
   it("replaces expired ones in etcd at once, because no member reaches the others with them", () => {
     machine.write(
       "/etc/passwd",

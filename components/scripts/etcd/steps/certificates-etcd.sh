@@ -17,4 +17,7 @@ main() {
   for name in server peer client; do wait_for_clock "$PKI/etcd/$name.crt"; done
   # Members with expired certificates do not reach each other. There is no majority to wait for then, so all get the new ones at once.
   [[ ! -f $ETCD_PKI/peer.crt ]] || openssl x509 -in "$ETCD_PKI/peer.crt" -noout -checkend 0 >>"$LOG" || install_certificates
+  # This step runs on all hosts at once. A member that somebody has stopped must not wait for its turn to join, because those before it
+  # may need it for their majority.
+  if [[ -f $ETCD_MEMBER && -f $ETCD_SERVICE ]] && has_data && ! systemctl is-active -q etcd; then start_etcd; fi
 }
