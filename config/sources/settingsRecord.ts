@@ -30,7 +30,12 @@ export interface SettingsRecord {
 }
 
 /** The record of these settings. */
-export function recordOf({ spec, args, logins, bastion }: StackSettings & Pick<SettingsRecord, "args">): SettingsRecord {
+export function recordOf({
+  spec,
+  args,
+  logins,
+  bastion,
+}: StackSettings & Pick<SettingsRecord, "args">): SettingsRecord {
   const machines = hostEntriesOf(spec).flatMap(({ role, host }) => {
     const { name, address, machineId, generation } = host;
     const login = logins.get(name);

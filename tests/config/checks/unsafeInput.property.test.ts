@@ -36,6 +36,7 @@ const complete: SpecInput = {
     agent: true,
     knownHosts: "~/.ssh/known_hosts",
     checkHostKeys: true,
+    trustOnFirstUse: true,
     bastion: { host: "jump.example.com", port: 22, user: "jumper" },
   },
   loadBalancer: {
@@ -66,6 +67,7 @@ const complete: SpecInput = {
       address: "192.168.1.101",
       ssh: { host: "192.168.1.201", port: 2222, user: "root" },
       generation: 2,
+      machineId: "i-0123",
       gone: false,
       maintenance: false,
       zone: "a",
@@ -119,9 +121,12 @@ const others: readonly SpecInput[] = [
   { ...stackFile(), loadBalancer: { kind: "nginx", hosts: hosts("lb", 1, 10), port: 6443 } },
 ];
 
-/** Texts that are only used on the machine that runs Pulumi: paths, host keys, and a restore's reason, of which hosts get a digest. */
+/**
+ * Texts that are only used on the machine that runs Pulumi: paths, host keys, a restore's reason, of which hosts get a digest, and
+ * machines' ids, which no script reads.
+ */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|restore\.reason|.*\.hostKey)$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|restore\.reason|.*\.(hostKey|machineId))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;
