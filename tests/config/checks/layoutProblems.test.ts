@@ -61,7 +61,7 @@ async function problems(text: string): Promise<string[]> {
   const ofProgram = await Promise.resolve()
     .then(loadConfig)
     .then(() => [], lines);
-  const options = { stack: stackName, "config-file": file };
+  const options = { stack: stackName, configFile: file };
   expect(await readStack(options).then(() => [], lines)).toEqual(ofProgram);
   return ofProgram;
 }

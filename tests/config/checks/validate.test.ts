@@ -49,6 +49,7 @@ describe("a valid stack file", () => {
           user: "admin",
           port: 22,
           sftp: true,
+          trustOnFirstUse: false,
           agent: false,
           knownHosts: "~/.ssh/known_hosts",
           checkHostKeys: true,
