@@ -74,7 +74,8 @@ describe("kubeadm-ha maintenance", () => {
       "w1: installing package updates: 1",
       "w1: rebooting",
     ]);
-    expect(lines.at(-1)).toBe("cp1: nothing to do");
+    expect(lines).toContain("cp1: nothing to do");
+    expect(lines.at(-1)).toBe("the probe has passed");
     expect(await three.outputOf("w1", "dpkg-query -W -f '${Version}' kha-update")).toBe("2");
   });
 });
