@@ -13,6 +13,9 @@ type Outputs = Readonly<Record<string, unknown>>;
 /** What the engine says of a stack's resources, by URN. */
 type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
+/** The URNs of a cluster's steps and settings. A host's component or a resource of the user's may have the same logical name. */
+const ownUrn = /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|kubeadm-ha:index:Settings)::/;
+
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for
  * the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
@@ -20,10 +23,11 @@ type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 export async function readExistingResources(): Promise<void> {
   const state = isMocked() ? {} : await readState(stackName());
   existing = new Set(Object.keys(state));
-  byName = new Map(Object.entries(state).map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));
+  const own = Object.entries(state).filter(([urn]) => ownUrn.test(urn));
+  byName = new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));
 }
 
-/** Whether the stack's state has a resource with this logical name, as it was when this run began. */
+/** Whether the stack's state has a cluster's step or settings with this logical name, as it was when this run began. */
 export function isInState(name: string): boolean {
   return byName.has(name);
 }

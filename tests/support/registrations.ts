@@ -157,7 +157,7 @@ export async function registrations<T>(
     if (token === "pulumi:pulumi:readStackResourceOutputs") {
       const { inState = [], outputsInState = {} } = options;
       const entries = inState.map((name) => [
-        `urn::${name}`,
+        urnInState(name),
         { outputs: outputsInState[name] ?? {} },
       ]);
       return { outputs: Object.fromEntries(entries) };
@@ -183,6 +183,11 @@ export async function registrations<T>(
     Object.defineProperty(Error, "stackTraceLimit", { value: stackTraceLimit, writable: true });
     Error.prepareStackTrace = prepareStackTrace;
   }
+}
+
+function urnInState(name: string): string {
+  const type = name.endsWith("-settings") ? "kubeadm-ha:index:Settings" : "command:remote:Command";
+  return `urn:pulumi:test::project::kubeadm-ha:index:HighlyAvailableCluster$${type}::${name}`;
 }
 
 function keyOf({ type, name }: { type: string; name: string }): string {

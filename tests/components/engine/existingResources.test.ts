@@ -1,6 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { readExistingResources, refusal } from "../../../components/engine/existingResources";
+import {
+  isInState,
+  outputsInState,
+  readExistingResources,
+  refusal,
+} from "../../../components/engine/existingResources";
 import { plan } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 
@@ -40,4 +45,27 @@ it("the hook checks all keys, CAs and the cluster's id before they are created, 
   );
   expect(checked.map(({ urn }) => urn)).toEqual(permanent.map(({ urn }) => urn));
   expect(checked.length).toBeGreaterThan(10);
+});
+
+it("a host or a user's resource with the name of a step or of the settings is not taken for them", async () => {
+  const cluster = "my:index:Platform$kubeadm-ha:index:HighlyAvailableCluster";
+  const state = [
+    [`${cluster}$kubeadm-ha:index:Settings::prod-settings`, "recorded"],
+    [`${cluster}$kubeadm-ha:index:Host::prod-settings`],
+    [`${cluster}$kubeadm-ha:index:Host$command:remote:Command::prod-cp1-prepare`],
+    [`${cluster}$kubeadm-ha:index:Host$command:remote:CopyToRemote::prod-cp1-upload`],
+    [`${cluster}$kubeadm-ha:index:Host::prod-cp1-host-key`],
+    ["kubernetes:core/v1:ConfigMap::prod-settings"],
+    ["command:remote:Command::prod-init"],
+  ].map(([urn, settings = "other"]) => [
+    `urn:pulumi:test::infra::${urn}`,
+    { outputs: { settings } },
+  ]);
+  const call = () => ({ outputs: Object.fromEntries(state) });
+  const mocks = { call, newResource: () => ({ id: "", state: {} }) };
+  await pulumi.runtime.setMocks(mocks, "infra", "test", false, "organization");
+  await readExistingResources();
+  expect(outputsInState("prod-settings")).toEqual({ settings: "recorded" });
+  const names = ["prod-cp1-prepare", "prod-cp1-upload", "prod-cp1-host-key", "prod-init"];
+  expect(names.filter(isInState)).toEqual(["prod-cp1-prepare", "prod-cp1-upload"]);
 });
