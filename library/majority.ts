@@ -2,13 +2,14 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { isInState } from "../components/engine/existingResources";
 import { formerSettings } from "../components/settings";
-import { majorityOf } from "../config/facts/topology";
+import { hostEntriesOf, majorityOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/sources/settingsRecord";
 import type { StackSettings } from "../config/sources/stackSettings";
 
 /**
  * Refuses a plan that replaces so many of etcd's machines that the rest is no majority. Pulumi replaces machines before any step of the
- * cluster runs, so only a preview can prevent that. What it does not know of a machine yet counts as changed.
+ * cluster runs, so only a preview can prevent that. What it does not know of a machine yet counts as changed, and
+ * members that are gone or in maintenance do not count as the rest.
  *
  * @param name that of the cluster's component.
  * @throws RunError
@@ -23,17 +24,25 @@ export function refuseLossOfEtcd(name: string, settings: StackSettings): void {
   const replaced = members.filter((member) =>
     now.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
   );
-  const spare = members.length - majorityOf(members.length);
+  const absent = [...settings.lostHosts, ...hostEntriesOf(settings.spec)]
+    .filter(({ host }) => host.gone || host.maintenance)
+    .map(({ host }) => host.name)
+    .filter((host) => members.some((one) => one.name === host && !replaced.includes(one)));
+  const spare = Math.max(0, members.length - majorityOf(members.length) - absent.length);
   if (replaced.length <= spare) return;
 
   const outcome = pulumi.runtime.isDryRun()
     ? "nothing was changed"
     : "no host of the cluster was changed";
-  const gently =
-    spare > 0 ? `replace at most ${spare} in a run` : "add two members before you replace this one";
+  const without = absent.length > 0 ? `, and it is without ${absent.join(", ")} already` : "";
+  const first =
+    absent.length > 0
+      ? `replace or bring back ${absent.join(", ")} first`
+      : "add two members before you replace this one";
+  const gently = spare > 0 ? `replace at most ${spare} in a run` : first;
   throw new pulumi.RunError(
     `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((one) => one.name).join(", ")}, ` +
-      `which are ${replaced.length} of etcd's ${members.length} members; ${outcome}\n` +
+      `which are ${replaced.length} of etcd's ${members.length} members${without}; ${outcome}\n` +
       `  fix: ${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
       "  if no machine is replaced, give each host a machineId; if they are lost already, set restore, with a new reason",
   );

@@ -107,3 +107,17 @@ it("a cluster that was never initialized has nothing to lose", async () => {
     await refusal(settings({}, ids()), settings({}, ids("cp1", "cp2")), ["prod-settings"]),
   ).toBeUndefined();
 });
+
+it.each(["gone", "maintenance"])("a member with %s: true is not among the rest", async (key) => {
+  const without =
+    (absent: string, ...replaced: string[]): Change =>
+    (host) => ({ ...ids(...replaced)(host), ...(host.name === absent && { [key]: true }) });
+  const of = (shape: Partial<Shape>, change: Change) =>
+    refusal(settings(shape, ids()), settings(shape, change));
+  expect(await of({}, without("cp3", "cp2"))).toMatch(
+    /without cp3 already[^]*bring back cp3 first/,
+  );
+  expect(await of({}, without("cp3"))).toBeUndefined();
+  expect(await of({}, without("w1", "cp2"))).toBeUndefined();
+  expect(await of({ controlPlanes: 5 }, without("cp3", "cp2"))).toBeUndefined();
+});
