@@ -1,10 +1,11 @@
+import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { SshLogin } from "../../config/facts/logins";
 import { hostEntriesOf } from "../../config/facts/topology";
 import { withPinnedKeys } from "../../config/sources/settingsRecord";
-import type { StepTarget } from "../engine/command";
+import { standardInput, type StepTarget } from "../engine/command";
 import { connectionOf } from "../engine/connection";
 import { isInState } from "../engine/existingResources";
 import { hostKeyFile, readHostKey } from "../engine/hostCommands";
@@ -62,15 +63,28 @@ async function trusted(
       readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
     return login;
   }
-  const { stdout } = readHostKey(name, target, { parent, dependsOn: [] });
+  const read = readHostKey(name, target, { parent, dependsOn: [] });
+  const { stdout } = read;
   const { known } = await settle(stdout);
   if (known === undefined && pulumi.runtime.isDryRun()) {
     return { ...login, hostKey: `ssh-ed25519 ${wordFor(stdout)}` };
   }
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
-  if (hostKey !== undefined) return { ...login, hostKey };
+  if (hostKey !== undefined && !(await isOfFormerMachine(read, target)))
+    return { ...login, hostKey };
   throw new pulumi.RunError(
     `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed\n` +
       "  fix: run `pulumi up` without --target, or set the host's `hostKey`",
   );
+}
+
+/** A Command that `--target` leaves out keeps its outputs. The former machine's key must not be pinned for the new one. */
+async function isOfFormerMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
+  const { host, port } = target.host.login;
+  const { known } = await settle(
+    pulumi.all([read.stdin, read.connection, standardInput(target, {})]),
+  );
+  if (known === undefined) return false;
+  const [stdin, connection, wanted] = known.value;
+  return stdin !== wanted || connection.host !== host || connection.port !== port;
 }

@@ -1,6 +1,9 @@
+import { readExistingResources } from "../../../components/engine/existingResources";
+import { withTrustedKeys } from "../../../components/hosts/hostKeys";
 import type { SettingsRecord } from "../../../config/sources/settingsRecord";
+import { configOfArgs } from "../../../library/configOfArgs";
 import { onNewMachines, runProgram } from "../../support/program";
-import type { Registration } from "../../support/registrations";
+import { registrations, type Registration } from "../../support/registrations";
 import { hostKey } from "../../support/stackFile";
 
 const cp1 = { name: "cp1", address: "192.168.1.11", machineId: "m1" };
@@ -71,3 +74,18 @@ it("a preview that knows no key has all resources of the update", async () => {
   expect(urns(preview)).toEqual(urns(await runProgram(program)));
   expect(JSON.stringify(preview)).not.toMatch(/NotKnownYet|198\.19\./);
 });
+
+it.each([{ machineId: "m2" }, { generation: 2 }, { address: "192.168.1.12" }])(
+  "after %j, a run that leaves out the new machine does not pin the former one's key",
+  async (change) => {
+    const former = (await runProgram(() => args())).find(({ name }) => name === inState[0]);
+    const program = async () => {
+      await readExistingResources();
+      const config = await configOfArgs("cluster", args({ ...cp1, ...change }) as any);
+      return withTrustedKeys("cluster", config, undefined as any).catch(String);
+    };
+    const kept = () => ({ ...former?.inputs, stdout: pinned });
+    const { result } = await registrations(program, kept, { project: "infra", stack: "test" });
+    expect(result).toMatch(/cp1: its host key could not be read[^]*without --target/);
+  },
+);
