@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+
 import type { ClientAccess } from "../components/outputs";
 import {
   settingsIn,
@@ -32,7 +34,7 @@ export interface Stack {
   readonly settings: StackSettings;
   /** The SSH private key, if it is a secret of the stack. */
   readonly sshPrivateKey: string | undefined;
-  /** The text of the stack file. That of a program has no settings of the cluster, and may be empty. */
+  /** The text of the stack file. That of a program has no settings of the cluster. */
   readonly file: string;
   /** What `pulumi stack export` prints. Its secrets are encrypted. */
   exportState(): Promise<string>;
@@ -71,7 +73,8 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
   };
   const access = async (): Promise<Access> => {
     const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki");
-    if (own.kubeconfig !== undefined) return own;
+    // A program's outputs may be those of another cluster.
+    if (own.kubeconfig !== undefined || recordIn(await state())?.args !== undefined) return own;
     // Earlier releases have them only in the stack's outputs.
     return JSON.parse(
       await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
@@ -80,7 +83,8 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
   return {
     name,
     ...(await settingsOf(stackFile, anyState, cluster)),
-    file: text,
+    // A backup needs a file to keep.
+    file: text === "" ? "config: {}\n" : text,
     exportState: () => runPulumi(["stack", "export", ...selected]),
     state,
     history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
@@ -112,9 +116,9 @@ async function settingsOf(
   const own = validated(file);
   const isValid = !(own instanceof InvalidStackFile);
   const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
-  const kept: Kept = needsState ? outputsOf(await state(), settingsType) : {};
-  const record =
-    kept.settings === undefined ? undefined : (JSON.parse(kept.settings) as SettingsRecord);
+  const found = needsState ? await state() : undefined;
+  const kept: Kept = outputsOf(found, settingsType);
+  const record = recordIn(found);
 
   if (record?.args === undefined) {
     if (isValid)
@@ -123,13 +127,19 @@ async function settingsOf(
       "controlPlanes" in file.values
         ? ""
         : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
-    throw new Failure(own.message + hint);
+    const missing = `there is no ${file.fileName} here; run this command in the project's folder`;
+    throw new Failure((existsSync(file.fileName) ? own.message : missing) + hint);
   }
   const settings = settingsIn(record);
   if (settings !== undefined) return { settings, sshPrivateKey: kept.sshPrivateKey };
   throw new Failure(
     "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
   );
+}
+
+function recordIn(state: ClusterState | undefined): SettingsRecord | undefined {
+  const { settings }: Kept = outputsOf(state, settingsType);
+  return settings === undefined ? undefined : (JSON.parse(settings) as SettingsRecord);
 }
 
 function validated(file: StackFile): StackSettings | InvalidStackFile {

@@ -1,3 +1,4 @@
+import { withEmptySections } from "../checks/emptySections";
 import { validate } from "../checks/validate";
 import type { SshLogin } from "../facts/logins";
 import { separateLostHosts } from "../facts/lostHosts";
@@ -49,7 +50,7 @@ export function recordOf({
 /** The settings in the record of a program's cluster; `undefined` if this release refuses them. */
 export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   const { name, args, machines, bastion } = record;
-  const validation = validate({ name, ...args });
+  const validation = validate(withEmptySections({ name, ...args }));
   if (!validation.ok) return undefined;
   const logins = new Map(machines.map((machine) => [machine.name, machine.login]));
   return { ...separateLostHosts({ ...validation.spec, name }), logins, bastion };

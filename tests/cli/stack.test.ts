@@ -104,6 +104,10 @@ it("one of several clusters has to be chosen", async () => {
 it("a stack without settings and state says that both are possible", async () => {
   project(undefined, []);
   await expect(readStack(prod)).rejects.toThrow(
+    /^there is no Pulumi\.prod\.yaml here[^]*as arguments, run `pulumi up` first/,
+  );
+  project({}, []);
+  await expect(readStack(prod)).rejects.toThrow(
     /controlPlanes: [^]*as arguments, run `pulumi up` first/,
   );
 });
@@ -129,4 +133,19 @@ it("a stack file's hosts get the keys that the state pins", async () => {
 it("the kubeconfig of an earlier release is the stack's output", async () => {
   project(values, saved("cluster", values).slice(0, 1), { kubeconfig: "the output" });
   expect(await (await readStack(prod)).kubeconfig()).toBe("the output");
+});
+
+it("a program's cluster without a kubeconfig does not get the stack's output", async () => {
+  project(undefined, saved("blue", values).slice(0, 2), { kubeconfig: "that of green" });
+  await expect((await readStack(prod)).kubeconfig()).rejects.toThrow("has no kubeconfig yet");
+});
+
+it("a program without a stack file has one for its backup", async () => {
+  project(undefined, saved("blue", values));
+  expect((await readStack(prod)).file).toBe("config: {}\n");
+});
+
+it("a section that a program has left empty is read as the run has read it", async () => {
+  project(undefined, saved("blue", { ...values, network: null }));
+  expect((await readStack(prod)).settings.spec.network.cni.plugin).toBe("flannel");
 });
