@@ -18,14 +18,10 @@ control_plane_to_baseline() {
   done < <(key_copies)
 }
 
-# keep_proved_manifests: brings the baseline's manifests up to date at once. The update may still fail, and undo_manifest_edits must not
-# return to an older etcd then.
+# keep_proved_manifests: undo_manifest_edits must never return to an older etcd, which may be unable to read the data.
 keep_proved_manifests() {
-  local name file
-  for name in $(static_pods); do
-    file=$MANIFESTS/$name.yaml
-    [[ ! -f $UPDATED_TEXTS$file ]] || write_file "$UPDATED_TEXTS$file" 0600 <"$file" || true
-  done
+  local name
+  for name in $(static_pods); do keep_proved "$MANIFESTS/$name.yaml"; done
 }
 
 # undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers. An update needs one. While

@@ -81,7 +81,7 @@ return_to_etcd() {
 }
 
 join_etcd_again() {
-  local id
+  local id image copy=$UPDATED_TEXTS$MANIFESTS/etcd.yaml
   note "joining etcd again"
   stop_stacked_etcd
   put_data_aside
@@ -89,9 +89,11 @@ join_etcd_again() {
   run_or_die "etcd accepts no new member" "see that all its members are healthy" \
     etcdctl_at "$HEALTHY_MEMBER" member add "$HOST_NAME" --peer-urls="https://$ADDRESS:2380" --learner
   id=$(member_ids "$ADDRESS")
-  # The image is set too, because during an upgrade the other members may already have the next version.
-  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" \
-    -e "${KUBERNETES_VERSION:+s|image: .*|image: $(kubeadm_images | grep /etcd:)|}" "$STOPPED_MANIFESTS/etcd.yaml"
+  # The image is set too, because during an upgrade the other members may already have the next version. The baseline's copy gets
+  # it as well, or undo_manifest_edits could return to the older one.
+  image=${KUBERNETES_VERSION:+s|image: .*|image: $(kubeadm_images | grep /etcd:)|}
+  sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$image" "$STOPPED_MANIFESTS/etcd.yaml"
+  [[ -z $image || ! -f $copy ]] || sed -i "$image" "$copy"
   start_static_pods etcd
   wait_until 180 "the etcd member to start" learner_started "$id" || die "the etcd member does not start" \
     "see /var/log/pods/kube-system_etcd-$HOST_NAME*"

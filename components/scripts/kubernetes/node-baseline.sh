@@ -24,6 +24,15 @@ settings_to_baseline() {
   text_to_baseline "$1" <"$1"
 }
 
+# keep_proved FILE...: brings the baseline's copies up to date at once. The update may still fail, and the next one must not take these
+# files for manual changes.
+keep_proved() {
+  local file
+  for file; do
+    [[ ! -f $UPDATED_TEXTS$file ]] || write_file "$UPDATED_TEXTS$file" 0600 <"$file" || true
+  done
+}
+
 # undo_kubelet_edits: puts back the files that somebody has changed or deleted, because the update may start the kubelet before it writes
 # them. Keeping the present ones as the former ones makes update_node restart the kubelet and prove the node.
 undo_kubelet_edits() {

@@ -20,6 +20,7 @@ return_to_former_manifests() {
   wait_for_static_pods ||
     die "$failed does not work, neither with the new settings nor with the former ones: $said" \
       "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
+  if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then keep_proved "$MANIFESTS/etcd.yaml"; fi
   rm -rf "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, then $RUN_AGAIN; this control plane has its former settings back,\

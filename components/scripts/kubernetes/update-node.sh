@@ -14,6 +14,7 @@ update_node() {
   if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] ||
     differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML"; then
     change_node
+    keep_proved "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
   fi
   forget_former_node
   rm -f "$WANTED_CONTAINERD_TOML"

@@ -106,6 +106,58 @@ describe("a control plane's update", () => {
     expect(host.started()).toEqual(["kube-apiserver"]);
   });
 
+  describe("after an update that has failed", () => {
+    const answers = "/cluster/api/192.168.1.21:6443";
+    const newEtcd = { etcd: { local: { imageTag: "3.7.3-0" } } };
+
+    /** Runs only this beginning of the next update, because the rest would write the files again. */
+    function beginUpdate(undo: string): void {
+      const parameters = "HOST_NAME=cp1 ADDRESS=192.168.1.21 ETCD_TOPOLOGY=stacked";
+      const outcome = host.bash(`${parameters}; main() { ${undo}; }; run_step test`);
+      expect(outcome).toMatchObject({ code: 0, stderr: "" });
+    }
+
+    /** The API does not answer, and only a repair of its manifest can bring it back. @returns the static pods that were started. */
+    function repairApi(): string[] {
+      host.extendStub("kubectl", `[[ -e ${answers} ]] || { echo 'no route' >&2; exit 1; }`);
+      shell(`rm ${manifests}/kube-apiserver.yaml /host/{pods,ids}/kube-apiserver ${answers}`);
+      host.forget();
+      beginUpdate("undo_manifest_edits");
+      return host.started();
+    }
+
+    beforeEach(() => update());
+
+    it("does not take the new etcd, which a rollback keeps, for a manual change", () => {
+      const cluster = { ...newEtcd, ...argument("apiServer", "broken", "no").cluster };
+      const { stderr } = host.update({ cluster }, withBaseline("update"));
+      expect(stderr).toContain("this control plane has its former settings back");
+      expect(repairApi()).toEqual(["kube-apiserver"]);
+      expect(host.manifest("etcd")).toContain("3.7.3-0");
+    });
+
+    it("does not take the image with which etcd has joined again for a manual change", () => {
+      const texts = "/var/lib/kubeadm-ha/baselines/update/texts";
+      shell(`sed -i 's/image: .*/image: etcd:3.6.8-0/' {${texts},}${manifests}/etcd.yaml`);
+      host.delete("/var/lib/etcd/member");
+      host.etcd.stop("192.168.1.21");
+      const { stderr } = host.update({}, withBaseline("update"));
+      expect(stderr).toContain("the etcd member does not start");
+      expect(host.manifest("etcd")).toContain("etcd:3.7.0-0");
+      expect(drift.differences("update")).not.toContain(`file ${manifests}/etcd.yaml changed`);
+    });
+
+    it("does not take the kubelet's new settings, which have worked, for a manual change", () => {
+      const changes = { kubernetesVersion: "1.37.3", kubelet: { maxPods: 77 } };
+      host.download("1.37.3");
+      host.extendStub("kubeadm", "[[ $* != *--skip-phases=* ]] || rm /etcd/up/192.168.1.21");
+      const { stderr } = host.update(changes, withBaseline("update"));
+      expect(stderr).toContain("etcd does not work with the new kubelet");
+      beginUpdate("undo_kubelet_edits");
+      expect(host.read(config)).toContain("maxPods: 77");
+    });
+  });
+
   it("puts back a key in use, but only from an original that is unchanged", () => {
     const [original, used] = ["/var/lib/kubeadm-ha/pki/sa.key", "/etc/kubernetes/pki/sa.key"];
     host.bash(
