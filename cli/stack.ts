@@ -5,6 +5,7 @@ import {
   settingsIn,
   settingsType,
   withPinnedKeys,
+  type RecordKind,
   type SettingsRecord,
 } from "../config/sources/settingsRecord";
 import {
@@ -72,7 +73,7 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
     throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
   };
   const access = async (): Promise<Access> => {
-    const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki");
+    const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
     // A program's outputs may be those of another cluster.
     if (own.kubeconfig !== undefined || recordIn(await state())?.args !== undefined) return own;
     // Earlier releases have them only in the stack's outputs.
@@ -117,12 +118,11 @@ async function settingsOf(
   const isValid = !(own instanceof InvalidStackFile);
   const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
   const found = needsState ? await state() : undefined;
-  const kept: Kept = outputsOf(found, settingsType);
   const record = recordIn(found);
+  const pins = recordIn(found, "trusted-keys") ?? record;
 
   if (record?.args === undefined) {
-    if (isValid)
-      return { settings: withPinnedKeys(own, record), sshPrivateKey: file.sshPrivateKey };
+    if (isValid) return { settings: withPinnedKeys(own, pins), sshPrivateKey: file.sshPrivateKey };
     const hint =
       "controlPlanes" in file.values
         ? ""
@@ -131,14 +131,20 @@ async function settingsOf(
     throw new Failure((existsSync(file.fileName) ? own.message : missing) + hint);
   }
   const settings = settingsIn(record);
-  if (settings !== undefined) return { settings, sshPrivateKey: kept.sshPrivateKey };
+  if (settings !== undefined) {
+    return { settings: withPinnedKeys(settings, pins), sshPrivateKey: keptIn(found).sshPrivateKey };
+  }
   throw new Failure(
     "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
   );
 }
 
-function recordIn(state: ClusterState | undefined): SettingsRecord | undefined {
-  const { settings }: Kept = outputsOf(state, settingsType);
+function keptIn(state: ClusterState | undefined, kind: RecordKind = "settings"): Kept {
+  return outputsOf(state, settingsType, kind);
+}
+
+function recordIn(state: ClusterState | undefined, kind?: RecordKind): SettingsRecord | undefined {
+  const { settings } = keptIn(state, kind);
   return settings === undefined ? undefined : (JSON.parse(settings) as SettingsRecord);
 }
 
@@ -151,6 +157,11 @@ function validated(file: StackFile): StackSettings | InvalidStackFile {
   }
 }
 
-function outputsOf(state: ClusterState | undefined, type: string): StateResource["outputs"] {
-  return state?.resources.find((one) => one.type === type)?.outputs ?? {};
+function outputsOf(
+  state: ClusterState | undefined,
+  type: string,
+  suffix: string,
+): StateResource["outputs"] {
+  const name = `${state?.component ?? ""}-${suffix}`;
+  return state?.resources.find((one) => one.type === type && one.name === name)?.outputs ?? {};
 }

@@ -8,7 +8,7 @@ import { hideStandIns } from "./engine/standIns";
 import { EtcdBackups } from "./etcd/etcdBackups";
 import { EtcdCluster } from "./etcd/etcdCluster";
 import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
-import { withTrustedKeys } from "./hosts/hostKeys";
+import { withFormerKeys, withTrustedKeys } from "./hosts/hostKeys";
 import { Hosts } from "./hosts/hosts";
 import { installAddons } from "./kubernetes/addons";
 import { clusterOn } from "./kubernetes/cluster";
@@ -53,8 +53,9 @@ export async function createCluster(
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
-  const config = await withTrustedKeys(name, given, parent);
-  new Settings(name, config, opts);
+  const pinned = withFormerKeys(name, given);
+  new Settings(name, "settings", pinned, opts);
+  const config = await withTrustedKeys(name, pinned, parent);
   const { spec } = config;
   const backupSettings = config.backupCredentials.apply((credentials) =>
     renderBackupSettings(spec.backup, credentials),

@@ -11,26 +11,30 @@ import { isInState } from "../engine/existingResources";
 import { hostKeyFile, readHostKey } from "../engine/hostCommands";
 import { settle } from "../engine/settle";
 import { wordFor } from "../engine/standIns";
-import { formerSettings } from "../settings";
+import { formerSettings, Settings } from "../settings";
 import { targetOf } from "./hostArgs";
 
 /** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
 const retriesOfFirstLogin = 20;
 
+/** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. Before it was set, only `settings` had them. */
+export function withFormerKeys(name: string, config: ClusterConfig): ClusterConfig {
+  return withPinnedKeys(config, formerSettings(name, "trusted-keys") ?? formerSettings(name));
+}
+
 /**
- * Completes the logins if the setting `ssh.trustOnFirstUse` says so. A machine's key is the one that the state pins, or else the one
- * that the machine shows now.
+ * With that setting, asks the machines without a key for theirs, and pins them all.
  *
  * @param name what the logical names of all resources begin with.
+ * @param pinned see {@link withFormerKeys}.
  */
 export async function withTrustedKeys(
   name: string,
-  given: ClusterConfig,
+  pinned: ClusterConfig,
   parent: pulumi.Resource,
 ): Promise<ClusterConfig> {
-  const { spec } = given;
-  if (!spec.ssh.trustOnFirstUse) return given;
-  const pinned = withPinnedKeys(given, formerSettings(name));
+  const { spec } = pinned;
+  if (!spec.ssh.trustOnFirstUse) return pinned;
   // No host can have an underscore in its name.
   const bastion =
     pinned.bastion &&
@@ -40,7 +44,9 @@ export async function withTrustedKeys(
     const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
     return [entry.host.name, await trusted(`${name}-${entry.host.name}`, target, parent)] as const;
   });
-  return { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
+  const known = { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
+  new Settings(name, "trusted-keys", known, { parent });
+  return known;
 }
 
 function jumpHost({ sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget {

@@ -8,6 +8,12 @@ import type { StackSettings } from "./stackSettings";
 /** The type of the resource whose output `settings` is a {@link SettingsRecord} in JSON. */
 export const settingsType = "kubeadm-ha:index:Settings";
 
+/**
+ * What the name of such a resource ends with. `trusted-keys` only exists with `ssh.trustOnFirstUse`: it has the same machines, and is
+ * saved when all their host keys are known.
+ */
+export type RecordKind = "settings" | "trusted-keys";
+
 /** The machine behind a host's name. */
 export interface RecordedMachine {
   readonly name: string;

@@ -149,3 +149,23 @@ it("a section that a program has left empty is read as the run has read it", asy
   project(undefined, saved("blue", { ...values, network: null }));
   expect((await readStack(prod)).settings.spec.network.cni.plugin).toBe("flannel");
 });
+
+it("a program's hosts have no key before they have shown one, and that one afterwards", async () => {
+  const ssh = { ...agent.ssh, trustOnFirstUse: true };
+  const before = saved("blue", {
+    ...values,
+    ssh,
+    workers: [{ name: "w1", address: "192.168.1.101" }],
+  });
+  project(undefined, before);
+  expect((await readStack(prod)).settings.logins.get("w1")).toMatchObject({
+    host: "192.168.1.101",
+    hostKey: undefined,
+  });
+  const [, record] = saved("blue", values, { ofProgram: false }) as any[];
+  project(undefined, [
+    ...before,
+    { ...record, urn: record.urn.replace(/settings$/, "trusted-keys") },
+  ]);
+  expect((await readStack(prod)).settings.logins.get("w1")?.hostKey).toBe(hostKey("w1"));
+});

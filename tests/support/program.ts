@@ -35,6 +35,8 @@ interface Run {
   readonly preview?: boolean;
   /** What the last run has recorded. */
   readonly before?: SettingsRecord;
+  /** What the last run that knew all host keys has recorded. */
+  readonly trusted?: SettingsRecord;
   /** Further resources in the state. */
   readonly inState?: readonly string[];
   /** What the program does with its cluster. */
@@ -52,7 +54,7 @@ const outcome: Outcome = (registration) => {
 /** Runs a user's program with one cluster, which is called `cluster`. */
 export async function runProgram(
   args: () => any,
-  { before, inState = [], then, ...options }: Run = {},
+  { before, trusted, inState = [], then, ...options }: Run = {},
 ): Promise<readonly Registration[]> {
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const program = async () => {
@@ -62,8 +64,15 @@ export async function runProgram(
   };
   const { resources } = await registrations(program, outcome, {
     ...{ project: projectName, stack: stackName, ...options },
-    inState: [...inState, ...(before ? ["cluster-settings"] : [])],
-    outputsInState: { "cluster-settings": { settings: JSON.stringify(before) } },
+    inState: [
+      ...inState,
+      ...(before ? ["cluster-settings"] : []),
+      ...(trusted ? ["cluster-trusted-keys"] : []),
+    ],
+    outputsInState: {
+      "cluster-settings": { settings: JSON.stringify(before) },
+      "cluster-trusted-keys": { settings: JSON.stringify(trusted) },
+    },
   });
   return resources;
 }

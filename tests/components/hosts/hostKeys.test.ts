@@ -89,3 +89,19 @@ it.each([{ machineId: "m2" }, { generation: 2 }, { address: "192.168.1.12" }])(
     expect(result).toMatch(/cp1: its host key could not be read[^]*without --target/);
   },
 );
+
+it("the settings are saved before the first connection, and the keys that it shows count in the next run", async () => {
+  const names = (await runProgram(() => args())).map(({ name }) => name);
+  const own = names.filter((name) => /-(settings|host-key|trusted-keys)$/.test(name));
+  expect(own).toEqual(["cluster-settings", "cluster-cp1-host-key", "cluster-trusted-keys"]);
+  const machines = before.machines.map((one) => ({
+    ...one,
+    login: { ...login, hostKey: undefined },
+  }));
+  const next = await runProgram(() => args(), {
+    before: { ...before, machines },
+    trusted: before,
+    inState,
+  });
+  expect(keysOfSteps(next)).toEqual(new Set([pinned]));
+});

@@ -107,6 +107,11 @@ it("a refused login fails the run with the hook's explanation", async () => {
   expect(output).not.toMatch(stackTrace);
 });
 
+it("the commands know the cluster after that first run", async () => {
+  const images = await project.kubeadmHa(["images"]);
+  expect(images).toMatchObject({ code: 0, stdout: expect.stringContaining("kube-apiserver") });
+});
+
 it("`pulumi up` creates a cluster, and leaves no temporary file", async () => {
   await writeProgram();
   await project.pulumi(["up", "--yes"], options);
