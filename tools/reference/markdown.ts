@@ -28,7 +28,7 @@ Three more keys are secrets, which Pulumi adds to the file encrypted:
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
 the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0. Pulumi does not tell a program the path of
-\`--config-file\`: \`pulumi preview\` and \`up\` find these two mistakes only in \`Pulumi.<stack>.yaml\`, the \`npm run\` commands in any file.
+\`--config-file\`: \`pulumi preview\` and \`up\` find these two mistakes only in \`Pulumi.<stack>.yaml\`, \`kubeadm-ha validate\` in any file.
 
 A section that is left empty, such as \`workers:\`, has no entries.
 
