@@ -25,8 +25,16 @@ it("does nothing on a host that is not a member yet", () => {
 
 it("leaves a host whose Node was deleted to its join", () => {
   host.cluster.deleteNode("cp1");
+  host.write("/var/lib/kubeadm-ha/join.conf", "the join credential\n");
   expect(host.update(scheduler)).toEqual(succeeded);
   expect(host.calls("kubeadm")).toEqual([]);
+  expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(true);
+});
+
+it("deletes the join credential of a member", () => {
+  host.write("/var/lib/kubeadm-ha/join.conf", "the join credential\n");
+  expect(host.update()).toEqual(succeeded);
+  expect(host.has("/var/lib/kubeadm-ha/join.conf")).toBe(false);
 });
 
 describe("what stays the same is not restarted:", () => {

@@ -22,6 +22,8 @@ main() {
     leave_to_join "its Node was deleted: \`join\` lets it join again"
     return
   fi
+  # New files or certificates come with the join credential, and no join follows that would delete it.
+  rm -f "$JOIN_CONF"
   # Its static pods cannot restart without etcd.
   return_to_etcd
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
