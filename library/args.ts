@@ -10,6 +10,11 @@ export interface HighlyAvailableClusterArgs {
    * `pulumi up`. Default: `false`.
    */
   readonly protect?: boolean;
+  /**
+   * `hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/hardening.md. Your own settings win over the
+   * profile's. Default: `"default"`.
+   */
+  readonly profile?: "default" | "hardened";
   /** Kubernetes and the configuration of its components. */
   readonly kubernetes: KubernetesArgs;
   /** The container runtime of the nodes. */
@@ -46,6 +51,8 @@ export interface HighlyAvailableClusterArgs {
   readonly workers?: readonly WorkerArgs[];
   /** The cluster's networks. */
   readonly network?: NetworkArgs;
+  /** Install metrics-server, which `kubectl top` and the HorizontalPodAutoscaler need. Default: `false`. */
+  readonly metricsServer?: boolean;
   /** Where packages, images and release archives come from, if not from upstream. */
   readonly mirror?: MirrorArgs;
   /**
@@ -94,6 +101,11 @@ export interface KubernetesArgs {
    * those of workers `rollout.workersAtOnce` at a time; containers keep running.
    */
   readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
+  /**
+   * Kubelets serve with certificates of the cluster's CA, and the API servers verify them. Default: true with
+   * `metricsServer` or `profile: hardened`.
+   */
+  readonly kubeletServingCertificates?: boolean;
   /** Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes. */
   readonly kubeProxy?: Readonly<Record<string, unknown>>;
   /**

@@ -78,6 +78,13 @@ export const kubernetes = z.strictObject({
       "Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",
     )
     .meta({ examples: [{ "cloud-provider": "external" }] }),
+  kubeletServingCertificates: z
+    .boolean()
+    .optional()
+    .describe(
+      "Kubelets serve with certificates of the cluster's CA, and the API servers verify them. Default: true with `metricsServer` or `profile: hardened`.",
+    )
+    .meta({ examples: [true] }),
   kubeProxy: fragment
     .default({})
     .describe("Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes.")

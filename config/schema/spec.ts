@@ -28,6 +28,13 @@ export const specSchema = z.strictObject({
       "Protect the cluster from accidental deletion. `pulumi destroy` then fails until you set this to `false` and run `pulumi up`.",
     )
     .meta({ examples: [true] }),
+  profile: z
+    .enum(["default", "hardened"])
+    .default("default")
+    .describe(
+      "`hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/hardening.md. Your own settings win over the profile's.",
+    )
+    .meta({ examples: ["hardened"] }),
   kubernetes: kubernetes.describe("Kubernetes and the configuration of its components."),
   containerd: containerd.describe("The container runtime of the nodes."),
   endpoint: hostOrAddress
@@ -70,6 +77,11 @@ export const specSchema = z.strictObject({
     )
     .meta({ examples: [[{ name: "w1", address: "192.168.1.21" }]] }),
   network: network.describe("The cluster's networks."),
+  metricsServer: z
+    .boolean()
+    .default(false)
+    .describe("Install metrics-server, which `kubectl top` and the HorizontalPodAutoscaler need.")
+    .meta({ examples: [true] }),
   mirror: mirror
     .prefault({})
     .describe("Where packages, images and release archives come from, if not from upstream."),

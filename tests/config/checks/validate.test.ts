@@ -81,6 +81,8 @@ describe("a valid stack file", () => {
           },
           hostsEntries: false,
         },
+        metricsServer: false,
+        profile: "default",
         mirror: {},
         loginUserKubeconfig: true,
       },
