@@ -53,6 +53,16 @@ export interface HighlyAvailableClusterArgs {
   readonly network?: NetworkArgs;
   /** Install metrics-server, which `kubectl top` and the HorizontalPodAutoscaler need. Default: `false`. */
   readonly metricsServer?: boolean;
+  /**
+   * Your own manifests, which are applied in this order when the cluster works. Objects that leave them are deleted:
+   * see kubeadm-ha/docs/addons.md.
+   */
+  readonly addons?: readonly AddonArgs[];
+  /**
+   * Namespaces, CustomResourceDefinitions and volumes that are deleted, with all their data, when no add-on has them
+   * any more. Others of these kinds stay, and a warning names them.
+   */
+  readonly addonsMayDelete?: readonly string[];
   /** Where packages, images and release archives come from, if not from upstream. */
   readonly mirror?: MirrorArgs;
   /**
@@ -642,6 +652,19 @@ export interface NoneCniArgs {
    * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
    */
   readonly plugin: "none";
+}
+
+/** A manifest of your own. */
+export interface AddonArgs {
+  /** Its name in the preview and in messages. You can change it at any time. */
+  readonly name: string;
+  /** File with its objects, in YAML or JSON. */
+  readonly file?: string;
+  /**
+   * Its objects as text, instead of `file`. Settings are plain text in Pulumi's state, so a Secret with data must be in
+   * a file.
+   */
+  readonly manifest?: string;
 }
 
 /** Where packages, images and release archives come from, if not from upstream. */

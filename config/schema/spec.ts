@@ -1,5 +1,6 @@
 import { z } from "zod";
 
+import { addons, addonsMayDelete } from "./addons";
 import { backup, restore } from "./backup";
 import { etcd } from "./etcd";
 import { controlPlane, type host, node } from "./hosts";
@@ -82,6 +83,16 @@ export const specSchema = z.strictObject({
     .default(false)
     .describe("Install metrics-server, which `kubectl top` and the HorizontalPodAutoscaler need.")
     .meta({ examples: [true] }),
+  addons: addons
+    .describe(
+      "Your own manifests, which are applied in this order when the cluster works. Objects that leave them are deleted: see kubeadm-ha/docs/addons.md.",
+    )
+    .meta({ examples: [[{ name: "metallb", file: "addons/metallb.yaml" }]] }),
+  addonsMayDelete: addonsMayDelete
+    .describe(
+      "Namespaces, CustomResourceDefinitions and volumes that are deleted, with all their data, when no add-on has them any more. Others of these kinds stay, and a warning names them.",
+    )
+    .meta({ examples: [["Namespace/shop", "PersistentVolumeClaim/shop/data"]] }),
   mirror: mirror
     .prefault({})
     .describe("Where packages, images and release archives come from, if not from upstream."),

@@ -47,6 +47,7 @@ const ownNames: readonly (readonly [RegExp, name: string, description?: string])
   [/\[\]\.ssh$/, "HostSsh"],
   [/\.taints\[\]$/, "Taint", "A taint of a Node."],
   [/^network\.cni$/, "Cni"],
+  [/^addons\[\]$/, "Addon", "A manifest of your own."],
 ];
 
 const lateText: ValueType = { kind: "string", isLate: true };

@@ -82,6 +82,8 @@ describe("a valid stack file", () => {
           hostsEntries: false,
         },
         metricsServer: false,
+        addons: [],
+        addonsMayDelete: [],
         profile: "default",
         mirror: {},
         loginUserKubeconfig: true,

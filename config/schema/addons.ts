@@ -1,0 +1,40 @@
+import { z } from "zod";
+
+import { dnsLabel, localPath } from "./values";
+
+const addon = z
+  .strictObject({
+    name: dnsLabel
+      .describe("Its name in the preview and in messages. You can change it at any time.")
+      .meta({ examples: ["metallb"] }),
+    file: localPath
+      .optional()
+      .describe("File with its objects, in YAML or JSON.")
+      .meta({ examples: ["addons/metallb.yaml"] }),
+    manifest: z
+      .string()
+      .optional()
+      .describe(
+        "Its objects as text, instead of `file`. Settings are plain text in Pulumi's state, so a Secret with data must be in a file.",
+      )
+      .meta({ examples: ["apiVersion: v1\nkind: Namespace\nmetadata: { name: shop }\n"] }),
+  })
+  .refine(
+    ({ file, manifest }) => (file === undefined) !== (manifest === undefined),
+    "must have either a `file` or a `manifest`",
+  );
+
+/** The user's manifests. */
+export const addons = z.array(addon).default([]);
+
+/** Objects that hold data, and that may be pruned all the same. */
+export const addonsMayDelete = z
+  .array(
+    z
+      .string()
+      .regex(
+        /^(Namespace|CustomResourceDefinition|PersistentVolume|PersistentVolumeClaim\/[a-z0-9-]+)\/[a-z0-9.-]+$/,
+        "must be Namespace/NAME, CustomResourceDefinition/NAME, PersistentVolume/NAME or PersistentVolumeClaim/NAMESPACE/NAME",
+      ),
+  )
+  .default([]);
