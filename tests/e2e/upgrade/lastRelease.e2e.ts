@@ -99,6 +99,7 @@ beforeAll(async () => {
   await unpackRelease();
   writeStackFile();
   await Promise.all([cluster.freshHosts(), project.packInClone()]);
+  mkdirSync(stateDirectory(cluster.lab), { recursive: true });
   await project.pulumi(["login", backend]);
   await succeed({ ...cluster.lab, root: release }, ["up", "--yes", "--skip-preview"]);
   await cluster.kubectl("create configmap marker --from-literal=by=last-release");
