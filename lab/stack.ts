@@ -4,6 +4,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 import { z } from "zod";
 
+import type { Extra } from "./build/extras";
 import { Failure } from "./failure";
 import type { Lab } from "./lab";
 import { machineOf, readMachines, type Machine, type Machines } from "./machines";
@@ -35,6 +36,8 @@ export interface Stack {
   readonly airGapped: boolean;
   /** The version of Kubernetes, if the stack file has one. */
   readonly kubernetes: string | undefined;
+  /** The optional builds that its settings need. */
+  readonly extras: readonly Extra[];
 }
 
 const host = z.object({
@@ -64,8 +67,13 @@ const keys = z.object({
   controlPlanes: hosts,
   workers: hosts,
   mirror: z.unknown().optional(),
-  // The product reports a mistake in it.
+  // The product reports a mistake in these.
   kubernetes: z.object({ version: z.string() }).optional().catch(undefined),
+  network: z
+    .object({ cni: z.object({ plugin: z.string() }) })
+    .optional()
+    .catch(undefined),
+  metricsServer: z.unknown().optional(),
 });
 
 /** Keys may have the project's prefix, which Pulumi adds. */
@@ -150,7 +158,16 @@ export function parseStack(
     knownHosts: path.resolve(root, ssh.knownHosts),
     airGapped: mirror !== undefined,
     kubernetes: kubernetes?.version,
+    extras: extrasOf(parsed.data.config),
   };
+}
+
+function extrasOf({ network, metricsServer }: z.output<typeof keys>): Extra[] {
+  const extras: Extra[] = [];
+  if (network?.cni.plugin === "cilium") extras.push("cilium");
+  // `pulumi config set` writes a string.
+  if (metricsServer === true || metricsServer === "true") extras.push("metrics-server");
+  return extras;
 }
 
 /** The path as text, such as "workers[0].ssh". */

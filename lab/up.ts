@@ -62,11 +62,12 @@ export async function prepareHosts(lab: Lab, options: UpOptions, report: Progres
   }
 }
 
-async function ensureMirror({ kubernetes }: Stack, report: Progress): Promise<void> {
+async function ensureMirror({ kubernetes, extras }: Stack, report: Progress): Promise<void> {
   const built = report.phases.length;
   const parts = await ensureArtefacts(report, {
     further: toolchainRecipes(),
     kubernetes: kubernetes === undefined ? [] : [kubernetes],
+    extras,
   });
   if (report.phases.length === built) report.line("builds: all are in the cache");
   await report.step("mirror", () => startMirror(parts));

@@ -4,10 +4,10 @@ import path from "node:path";
 import type { Progress } from "../output";
 import { run } from "../process";
 import type { WantedHost } from "../stack";
+import { registryData, servedExtras, type Extra } from "./extras";
 import { usePodmanSettings } from "./podmanSettings";
 import { ensure, isBuilt, type Recipe } from "./recipe";
 import { baseImage, hostImage } from "./recipes/debian";
-import { images } from "./recipes/images";
 import { kubernetesPackages } from "./recipes/kubernetesPackages";
 import { objectStore } from "./recipes/objectStore";
 import { mirrorServer, writer } from "./recipes/programs";
@@ -39,6 +39,8 @@ export interface ArtefactOptions {
   readonly further?: readonly Recipe[];
   /** Versions of Kubernetes that the mirror must have, such as "1.36.7". The lab's own are always there; unknown ones are ignored. */
   readonly kubernetes?: readonly string[];
+  /** Optional images that the mirror must have. */
+  readonly extras?: readonly Extra[];
 }
 
 /**
@@ -58,7 +60,7 @@ export async function ensureArtefacts(
   // Now, and not after the other builds.
   const download = releases.find((one) => one.prebuilt === true && !isBuilt(releasePrograms(one)));
   if (download !== undefined) requireMicromamba(download.version);
-  const [files, registry] = [sites(releases), images(releases)];
+  const [files, registry] = [sites(releases), registryData(releases, servedExtras(options.extras))];
   const own = [mirrorServer, files, registry, baseImage];
   const directories = await ensure([...own, ...(options.further ?? [])], report);
   const at = (recipe: Recipe, ...below: string[]): string =>

@@ -136,7 +136,7 @@ function machineResolver(): string {
 }
 
 /**
- * Configures running hosts like an installer (see settle.sh), records their host keys, and waits until the stack's user can log in to
+ * Configures running hosts like an installer (see settle.sh and cilium.sh), records their host keys, and waits until the stack's user can log in to
  * each by SSH. Does not wait for isolated hosts.
  *
  * @param all whether these are all hosts of the stack. If so, other keys are removed from known_hosts.
@@ -159,6 +159,10 @@ export async function awaitHosts(
       const args = [...command, stack.user, publicKey, resolver];
       if (host.secondCard) args.push(outside.gateway);
       const key = await podman(args, { input: script, timeout: settling });
+      if (stack.extras.includes("cilium")) {
+        const input = readFileSync(path.join(__dirname, "cilium.sh"), "utf8");
+        await podman(command, { input, timeout: settling });
+      }
       return { port: host.port, key };
     }),
   );

@@ -71,6 +71,15 @@ describe("the lab's view of a stack file", () => {
     expect(changed("version: 1.37.2", "version: 1.37").kubernetes).toBeUndefined();
   });
 
+  test("has the optional builds that its settings need", () => {
+    const extrasWith = (settings: string): readonly string[] =>
+      changed("config:\n", `config:\n  ${settings}\n`).extras;
+    expect(parseStack(dev, "f", "/c").extras).toEqual([]);
+    expect(extrasWith("kubeadm-ha:network: { cni: { plugin: cilium } }")).toEqual(["cilium"]);
+    expect(extrasWith("metricsServer: true")).toEqual(["metrics-server"]);
+    expect(extrasWith("metricsServer: false")).toEqual([]);
+  });
+
   test("does not have hosts that are gone", () => {
     const { hosts } = changed("port: 2222 } }", "port: 2222 }, gone: true }");
     expect(hosts.map((h) => h.name)).not.toContain("w2");

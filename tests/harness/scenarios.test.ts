@@ -3,8 +3,9 @@ import path from "node:path";
 
 import { describe, expect, test } from "@jest/globals";
 
+import { extras } from "../../lab/build/extras";
 import { hostEntry, moved, type Origin } from "../e2e/support/suite/stackFile";
-import { fitting, slowness, versionsOf, type Budget } from "../runner/budget";
+import { extrasOf, fitting, slowness, versionsOf, type Budget } from "../runner/budget";
 import {
   chosenGroups,
   patternsOf,
@@ -29,6 +30,12 @@ describe("the list of scenarios", () => {
       .filter((file) => file.endsWith(".e2e.ts"))
       .map((file) => file.replace(/\.e2e\.ts$/, ""));
     expect(scenarios.map(({ scenario }) => scenario).sort()).toEqual(files.sort());
+  });
+
+  test("names only optional builds that exist, and only in shards", () => {
+    expect(Object.keys(extras)).toEqual(expect.arrayContaining([...extrasOf(scenarios)]));
+    const always = chosen({ part: "ci" }).filter(({ part }) => part !== undefined);
+    expect(extrasOf(always.flatMap((group) => group.scenarios))).toEqual([]);
   });
 
   test("without names selects the journey, or all", () => {

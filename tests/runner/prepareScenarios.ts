@@ -1,13 +1,13 @@
 import { ensureArtefacts, servedReleases } from "../../lab/build/artefacts";
+import { registryData, servedExtras } from "../../lab/build/extras";
 import { isBuilt, type Recipe } from "../../lab/build/recipe";
-import { images } from "../../lab/build/recipes/images";
 import { sites } from "../../lab/build/recipes/sites";
 import { Failure } from "../../lab/failure";
 import { checkout } from "../../lab/lab";
 import { lines } from "../../lab/output";
 import { capture } from "../../lab/process";
 import { toolchainRecipes, yamlRecipes } from "../../lab/toolchain/environment";
-import { fitting, slowness, versionsOf } from "./budget";
+import { extrasOf, fitting, slowness, versionsOf } from "./budget";
 import { chosenGroups, minutesOf, type Group, type Scenario, type Wanted } from "./scenarios";
 
 /**
@@ -34,7 +34,11 @@ export async function prepareScenarios(
   const notRun = selected.filter((one) => !chosen.includes(one)).map(({ scenario }) => scenario);
   if (notRun.length > 0) report.line(`not run, for lack of time: ${notRun.join(", ")}`);
   if (chosen.length === 0) throw new Failure("no scenario fits into the time that is left");
-  await ensureArtefacts(report, { kubernetes: versionsOf(chosen), further: languagesOf(chosen) });
+  await ensureArtefacts(report, {
+    kubernetes: versionsOf(chosen),
+    extras: extrasOf(chosen),
+    further: languagesOf(chosen),
+  });
   return { chosen, notRun };
 }
 
@@ -66,7 +70,8 @@ export function buildMinutes(scenarios: readonly Scenario[]): number {
     recipe.needs?.forEach(visit);
   };
   const releases = servedReleases(versionsOf(scenarios));
-  [sites(releases), images(releases), ...languagesOf(scenarios)].forEach(visit);
+  const registry = registryData(releases, servedExtras(extrasOf(scenarios)));
+  [sites(releases), registry, ...languagesOf(scenarios)].forEach(visit);
   return [...missing.values()].reduce((sum, usual) => sum + usual, 0) / 60;
 }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
+import type { Extra } from "../../lab/build/extras";
 import { Failure } from "../../lab/failure";
 
 /** One file of end-to-end scenarios. */
@@ -13,6 +14,8 @@ export interface Scenario {
   readonly kubernetes?: readonly string[];
   /** Whether it runs a program in Pulumi YAML: the lab builds that language's host before the first scenario. */
   readonly yaml?: boolean;
+  /** Optional images that it needs, such as "cilium": the lab builds them before the first scenario. */
+  readonly extras?: readonly Extra[];
 }
 
 /** Scenarios that run one after the other, and share clusters. */

@@ -24,7 +24,7 @@ import { cniPackage, kubernetesPackages } from "./kubernetesPackages";
 const names = [
   ...["pkgs.k8s.io", "prod-cdn.packages.k8s.io"],
   ...["github.com", "release-assets.githubusercontent.com"],
-  ...["registry.k8s.io", "ghcr.io"],
+  ...["registry.k8s.io", "ghcr.io", "quay.io", "registry-1.docker.io"],
   // Nobody's: for images of the tests.
   "registry.lab",
 ];

@@ -16,9 +16,11 @@ var redirects = map[string]string{
 }
 
 // imagesOf says which of the images a registry has. One that is not named here has all others.
-var imagesOf = map[string]string{
-	"ghcr.io":      "/v2/flannel-io/",
-	"registry.lab": "/v2/lab/",
+var imagesOf = map[string][]string{
+	"ghcr.io":              {"/v2/flannel-io/"},
+	"quay.io":              {"/v2/cilium/", "/v2/metallb/"},
+	"registry-1.docker.io": {"/v2/library/", "/v2/rancher/"},
+	"registry.lab":         {"/v2/lab/"},
 }
 
 // world answers for every name, and as the mirror for whoever asks by address.
@@ -66,9 +68,11 @@ func (all *world) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func imagesAt(name string, registry http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		owner := "registry.k8s.io"
-		for other, images := range imagesOf {
-			if strings.HasPrefix(r.URL.Path, images) {
-				owner = other
+		for other, prefixes := range imagesOf {
+			for _, prefix := range prefixes {
+				if strings.HasPrefix(r.URL.Path, prefix) {
+					owner = other
+				}
 			}
 		}
 		if r.URL.Path != "/v2/" && owner != name {

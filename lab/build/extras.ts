@@ -1,0 +1,45 @@
+import { isBuilt, type Recipe } from "./recipe";
+import { ciliumImages } from "./recipes/ciliumImages";
+import { images } from "./recipes/images";
+import { metricsServerImage } from "./recipes/metricsServer";
+import type { KubernetesRelease } from "./versions";
+
+/** The images that the lab builds only when a stack file or a scenario asks for them. */
+export const extras = {
+  cilium: ciliumImages,
+  "metrics-server": metricsServerImage,
+} as const satisfies Record<string, Recipe>;
+
+/** The name of an optional build. */
+export type Extra = keyof typeof extras;
+
+/**
+ * The optional images that the mirror has: those that are wanted now or have been built before. So the mirror that all stacks share does
+ * not lose an image when the next stack does not want it.
+ */
+export function servedExtras(
+  wanted: readonly Extra[] = [],
+  built: (recipe: Recipe) => boolean = isBuilt,
+): readonly Recipe[] {
+  const asked = wanted.map((name) => extras[name]);
+  return Object.values(extras).filter((recipe) => asked.includes(recipe) || built(recipe));
+}
+
+/** The data of the mirror's registry: hard links to the images of the releases, and to optional ones. */
+export function registryData(
+  releases: readonly KubernetesRelease[],
+  optional: readonly Recipe[],
+): Recipe {
+  const usual = images(releases);
+  if (optional.length === 0) return usual;
+  const parts = [usual, ...optional];
+  return {
+    name: "images-with-extras",
+    inputs: ["build/extras.ts"],
+    needs: parts,
+    async build(context) {
+      const flags = ["--archive", "--link", "--force", "--no-target-directory"];
+      for (const part of parts) await context.run("cp", [...flags, context.of(part), context.out]);
+    },
+  };
+}

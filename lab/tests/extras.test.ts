@@ -1,0 +1,26 @@
+import { describe, expect, test } from "@jest/globals";
+
+import { extras, registryData, servedExtras } from "../build/extras";
+import type { Recipe } from "../build/recipe";
+import { kubernetesReleases } from "../build/versions";
+
+const nothing = (): boolean => false;
+const namesIn = (recipe: Recipe): string[] => [
+  recipe.name,
+  ...(recipe.needs ?? []).flatMap(namesIn),
+];
+
+describe("optional builds", () => {
+  test("are only built when they are wanted", () => {
+    const built = (...wanted: (keyof typeof extras)[]): string =>
+      namesIn(registryData(kubernetesReleases, servedExtras(wanted, nothing))).join(" ");
+    expect(built()).not.toMatch(/cilium|clang|metrics/);
+    expect(built("metrics-server")).toMatch(/metrics-server/);
+    expect(built("metrics-server")).not.toMatch(/cilium|clang/);
+    expect(built("cilium")).toMatch(/cilium/);
+  });
+
+  test("stay in the mirror once they are built", () => {
+    expect(servedExtras([], (recipe) => recipe === extras.cilium)).toEqual([extras.cilium]);
+  });
+});
