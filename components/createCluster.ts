@@ -13,6 +13,7 @@ import { Hosts } from "./hosts/hosts";
 import { installAddons } from "./kubernetes/addons";
 import { clusterOn } from "./kubernetes/cluster";
 import { ControlPlanes } from "./kubernetes/controlPlanes";
+import { encryptOlderSecrets, encryptsSecrets } from "./kubernetes/encryption";
 import { parseHealth } from "./kubernetes/health";
 import { initializeCluster } from "./kubernetes/initialize";
 import { checkMembers, reconcileMembers } from "./kubernetes/members";
@@ -68,6 +69,7 @@ export async function createCluster(
       clusterName: spec.name,
       endpoint: endpointText(spec),
       isMonitored: spec.monitoring !== undefined,
+      encryptsSecrets: encryptsSecrets(name, spec),
     },
     opts,
   );
@@ -103,6 +105,7 @@ export async function createCluster(
   const verified = verifyCluster(cluster, members, reconciled);
   loadBalancer.verify(joined, verified);
   new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
+  encryptOlderSecrets(cluster, members.first, verified);
   protectCluster(cluster, verified);
 
   return {

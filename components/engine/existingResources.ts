@@ -13,8 +13,9 @@ type Outputs = Readonly<Record<string, unknown>>;
 /** What the engine says of a stack's resources, by URN. */
 type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
-/** The URNs of a cluster's steps and settings. A host's component or a resource of the user's may have the same logical name. */
-const ownUrn = /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|kubeadm-ha:index:Settings)::/;
+/** The URNs of a cluster's steps, settings and key for Secrets. A host's component or a resource of the user's may have the same logical name. */
+const ownUrn =
+  /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:Settings)::/;
 
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for
@@ -27,7 +28,7 @@ export async function readExistingResources(): Promise<void> {
   byName = new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));
 }
 
-/** Whether the stack's state has a cluster's step or settings with this logical name, as it was when this run began. */
+/** Whether the stack's state has such a resource with this logical name, as it was when this run began. */
 export function isInState(name: string): boolean {
   return byName.has(name);
 }

@@ -16,6 +16,7 @@ const certificate = { certPem: "mocked", validityEndTime: never };
 
 const placeholders: Readonly<Record<string, object>> = {
   "random:index/randomId:RandomId": { hex: "mocked" },
+  "random:index/randomPassword:RandomPassword": { result: "mocked" },
   "tls:index/privateKey:PrivateKey": { privateKeyPem: "mocked", publicKeyPem: "mocked" },
   "tls:index/selfSignedCert:SelfSignedCert": certificate,
   "tls:index/locallySignedCert:LocallySignedCert": certificate,

@@ -53,7 +53,7 @@ export function clusterOn(
     ...foundation,
     name,
     spec,
-    kubeadm: kubeadmCluster(spec),
+    kubeadm: { ...kubeadmCluster(spec), encryptsSecrets: foundation.pki.encryptsSecrets },
     restoreId: restoreId(spec.restore),
     beforeJoins: new Stage("ClusterInitialization", name, opts),
     afterJoins: new Stage("ClusterVerification", name, opts),

@@ -5,8 +5,10 @@ import { firstAvailable } from "../hosts/host";
 import { kubeadmRenewal } from "../pki/renewal";
 import type { Cluster } from "./cluster";
 import { ControlPlaneNode, type ControlPlaneSettings } from "./controlPlaneNode";
+import { beginEncryption } from "./encryption";
 import type { JoinedNode } from "./join";
 import { shownFiles } from "./render/controlPlaneFiles";
+import { encryptionConfiguration, encryptionFile } from "./render/encryption";
 
 /** The control planes of a cluster, and the order in which they change. */
 export class ControlPlanes {
@@ -36,9 +38,15 @@ export class ControlPlanes {
   update(membersChecked: remote.Command): remote.Command {
     // What is missing on one of them is known before the first is changed.
     const prepared = this.all.map(({ secretsInstalled }) => secretsInstalled);
-    return this.all.reduce(
+    const updated = this.all.reduce(
       (previous, node) => node.update([previous, ...prepared]),
       membersChecked,
+    );
+    const { cluster } = this;
+    if (!cluster.kubeadm.encryptsSecrets) return updated;
+    return this.all.reduce(
+      (previous, { host }) => beginEncryption(cluster, host, previous),
+      updated,
     );
   }
 
@@ -58,10 +66,15 @@ function sharedSettings(
   backupSettings: pulumi.Input<string>,
 ): ControlPlaneSettings {
   const { files, certificates } = spec.kubernetes;
+  const secretFiles = pulumi
+    .all([config.secretFiles, pki.encryptionKey])
+    .apply(([own, key]) =>
+      key === undefined ? own : { ...own, [encryptionFile]: encryptionConfiguration(key) },
+    );
   const secrets = {
     ...pki.controlPlaneCertificates(etcd?.apiServerClient),
     BACKUP_SETTINGS: etcd === undefined ? backupSettings : "",
-    FILES: config.secretFiles.apply((secret) => JSON.stringify({ ...files, ...secret })),
+    FILES: secretFiles.apply((secret) => JSON.stringify({ ...files, ...secret })),
   };
   return {
     secrets,
@@ -72,7 +85,7 @@ function sharedSettings(
     shownFiles: pulumi.unsecret(
       pulumi
         .all([config.secretFiles, secrets.SERVICE_ACCOUNT_KEY])
-        .apply(([secretFiles, key]) => shownFiles(files, secretFiles, key)),
+        .apply(([own, key]) => shownFiles(files, own, key)),
     ),
   };
 }

@@ -10,6 +10,7 @@ import {
   type LeafArgs,
 } from "./certificates";
 import type { StepInputs } from "../engine/command";
+import { isInState } from "../engine/existingResources";
 import type { CertificatesStep } from "../steps/steps";
 import { joinGroup } from "../kubernetes/render/joinRbac";
 import type { ClientAccess } from "../outputs";
@@ -29,6 +30,8 @@ export interface ClusterPkiArgs {
   readonly endpoint: string;
   /** The stack file has `monitoring`. */
   readonly isMonitored: boolean;
+  /** The API servers need a key for Secrets. */
+  readonly encryptsSecrets: boolean;
 }
 
 /** Client certificates are valid as long as their CA: a new one would change the input of every join. */
@@ -59,6 +62,9 @@ export class ClusterPki extends pulumi.ComponentResource {
   /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. */
   readonly etcdAuthority: Authority;
   readonly workerCertificates: HostCertificates<"certificates-worker">;
+  readonly encryptsSecrets: boolean;
+  /** The text from which the key for Secrets is made (secret). A stack that has had one keeps it, because its backups need it. */
+  readonly encryptionKey: pulumi.Output<string> | undefined;
 
   private readonly ca: Authority;
   private readonly frontProxyCa: Authority;
@@ -67,7 +73,7 @@ export class ClusterPki extends pulumi.ComponentResource {
 
   /** @param name what the logical names of all resources begin with. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
-    const { clusterName, endpoint, isMonitored } = args;
+    const { clusterName, endpoint, isMonitored, encryptsSecrets } = args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
     this.certificates = certificates;
@@ -78,13 +84,21 @@ export class ClusterPki extends pulumi.ComponentResource {
     this.etcdAuthority = certificates.authority("etcd-ca", "etcd-ca");
     // As kubeadm's default: some identity services of clouds only accept tokens that are signed with RS256.
     this.serviceAccount = certificates.rsaKey("service-account");
+    const keyName = `${name}-encryption-key`;
+    // Not RandomBytes, whose id may be its value, and no id is secret.
+    const encryptionKey =
+      encryptsSecrets || isInState(keyName)
+        ? new random.RandomPassword(keyName, { length: 64, special: false }, permanent)
+        : undefined;
+    this.encryptsSecrets = encryptsSecrets;
+    this.encryptionKey = encryptionKey?.result;
     // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
     const authorities = [this.ca, this.frontProxyCa, this.etcdAuthority];
     const identity = [...authorities.map(({ certificate }) => certificate), this.serviceAccount];
     this.clusterId = new random.RandomId(
       `${name}-id`,
       { byteLength: 8 },
-      { ...permanent, dependsOn: identity },
+      { ...permanent, dependsOn: encryptionKey ? [...identity, encryptionKey] : identity },
     ).hex;
 
     const administrator = this.client("administrator", this.ca, {

@@ -104,6 +104,8 @@ export interface KubernetesSteps {
     /** How long draining the node may take. */
     DRAIN_SECONDS: string;
   };
+  encrypt: { HOST_NAME: string; ADDRESS: string; ETCD_TOPOLOGY: EtcdTopology };
+  "encrypt-secrets": { HOST_NAME: string };
   "update-worker": {
     HOST_NAME: string;
     KUBERNETES_VERSION: string;

@@ -40,6 +40,7 @@ export type ResourceType =
   | "command:remote:Command"
   | "command:remote:CopyToRemote"
   | "random:index/randomId:RandomId"
+  | "random:index/randomPassword:RandomPassword"
   | "tls:index/privateKey:PrivateKey"
   | "tls:index/selfSignedCert:SelfSignedCert"
   | "tls:index/certRequest:CertRequest"
@@ -141,6 +142,8 @@ export const outputsOf: Outcome = (registration) => {
   switch (type as ResourceType) {
     case "random:index/randomId:RandomId":
       return { hex: "0123456789abcdef" };
+    case "random:index/randomPassword:RandomPassword":
+      return { result: pulumi.secret(`random text of ${name}`) };
     case "tls:index/privateKey:PrivateKey":
       return {
         privateKeyPem: pulumi.secret(pem("EC PRIVATE KEY", name, 164)),

@@ -8,6 +8,7 @@ import {
 } from "../../../config/facts/topology";
 import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
 import { withFilesFolder } from "./controlPlaneFiles";
+import { encryptionArguments } from "./encryption";
 import { isTree, merge, type Tree } from "../../text/merge";
 
 /** The settings that all kubeadm configurations of a cluster have in common. */
@@ -30,6 +31,8 @@ export interface KubeadmCluster {
   readonly etcdEndpoints?: readonly string[];
   /** Whether other hosts can read the components' metrics. */
   readonly isMonitored: boolean;
+  /** Whether the API servers use the generated key for Secrets. It depends on the state: see `encryptsSecrets`. */
+  readonly encryptsSecrets?: boolean;
   /** kubeadm preflight checks whose errors are shown as warnings. */
   readonly ignorePreflightErrors: readonly string[];
   /** The user's settings, merged over the generated ones. */
@@ -118,10 +121,19 @@ export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
   return [...new Set([...cluster.certificateNames, ...own])];
 }
 
-/** Without this argument an API server takes a minute to end, because it waits for its watches. */
 function apiServerArguments(cluster: KubeadmCluster): unknown {
-  const own = userApiServer(cluster)["extraArgs"];
-  return withArguments(cluster.api, own, { "shutdown-watch-termination-grace-period": "3s" });
+  return withArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
+    // Without this argument an API server takes a minute to end, because it waits for its watches.
+    "shutdown-watch-termination-grace-period": "3s",
+    ...(cluster.encryptsSecrets && encryptionArguments),
+  });
+}
+
+/** Whether the user's part of the ClusterConfiguration gives the API server this argument. */
+export function hasApiServerArgument({ apiServer }: Tree, name: string): boolean {
+  const own = isTree(apiServer) ? apiServer["extraArgs"] : undefined;
+  if (Array.isArray(own)) return own.some((one) => isTree(one) && one["name"] === name);
+  return isTree(own) && name in own;
 }
 
 /**

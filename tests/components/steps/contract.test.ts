@@ -25,6 +25,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "drain",
     "static-pod-rollback",
   ],
+  encrypt: ["static-pods"],
   "update-worker": ["update-node", "kubelet", "drain"],
   addons: clusterProof,
   verify: clusterProof,

@@ -6,6 +6,10 @@
 : "${ADMIN_KUBECONFIG:?}" "${JOIN_KUBECONFIG:?}" "${BACKUP_SETTINGS?}" "${FILES:?}"
 
 main() {
+  local encryption
+  encryption=$(jq -r --arg name "$ENCRYPTION_FILE" '.[$name] // ""' <<<"$FILES")
+  refuse_other_encryption_key "$encryption"
+  encryption=${encryption:+$(encryption_for_this_host "$encryption")}
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"
   write_if_changed "$PKI/ca.key" 0600 "$CA_KEY"
@@ -21,6 +25,8 @@ main() {
   write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   write_wanted_files
+  # The step `encrypt` changes this file, so it is not in the baseline.
+  [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
   [[ -n $ETCD_CA_KEY ]] || renew_etcd_client
@@ -32,7 +38,7 @@ write_wanted_files() {
   install -d -m 0700 "$WANTED_FILES"
   while read -r name; do
     write_file "$WANTED_FILES/$name" 0600 < <(jq -j --arg name "$name" '.[$name]' <<<"$FILES")
-  done < <(jq -r 'keys[]' <<<"$FILES")
+  done < <(jq -r --arg encryption "$ENCRYPTION_FILE" 'keys[] | select(. != $encryption)' <<<"$FILES")
 }
 
 # A running API server reads its certificate for an external etcd at each handshake, so a renewed one needs no restart.

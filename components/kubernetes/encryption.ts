@@ -1,0 +1,66 @@
+// Encryption at rest with a generated key (docs/encryption-at-rest.md).
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { Spec } from "../../config/schema/spec";
+import { runStep } from "../engine/command";
+import { isInState } from "../engine/existingResources";
+import type { Host } from "../hosts/host";
+import type { Cluster } from "./cluster";
+import { encryptionArgument } from "./render/encryption";
+import { hasApiServerArgument } from "./render/kubeadmCluster";
+
+/**
+ * Whether the API servers encrypt Secrets with the generated key. Once they have begun, they go on without the profile, because nothing
+ * else could read those Secrets. Only the user's own configuration ends it.
+ *
+ * @param name that of the cluster's component.
+ * @throws RunError if they are to begin while a control plane is in maintenance.
+ */
+export function encryptsSecrets(name: string, spec: Spec): boolean {
+  if (hasApiServerArgument(spec.kubernetes.cluster, encryptionArgument)) return false;
+  const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
+  if (steps.some((step) => isInState(`${name}-${step}`))) return true;
+  if (spec.profile !== "hardened") return false;
+  const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
+  if (away === undefined) return true;
+  throw new pulumi.RunError(
+    `profile: Secrets cannot be encrypted while ${away.name} is in maintenance, because its API server could not read them; nothing was changed\n` +
+      `  fix: remove \`maintenance: true\` from ${away.name}, or set the profile later`,
+  );
+}
+
+/** Lets a control plane's API server write with the key. All others must be able to read with it, which their updates achieve. */
+export function beginEncryption(
+  { spec, beforeJoins }: Cluster,
+  host: Host,
+  after: remote.Command,
+): remote.Command {
+  return runStep(
+    `${host.resourceName}-encrypt`,
+    "encrypt",
+    host.target,
+    { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
+    { parent: beforeJoins, dependsOn: [after] },
+  );
+}
+
+/**
+ * Encrypts the Secrets that are older than the key, also those of a restored backup.
+ *
+ * @param verified the user's admission webhooks see these writes, so the cluster must work.
+ */
+export function encryptOlderSecrets(
+  { name, kubeadm, afterJoins, restoreId }: Cluster,
+  first: Host,
+  verified: remote.Command,
+): void {
+  if (!kubeadm.encryptsSecrets) return;
+  runStep(
+    `${name}-encrypt-secrets`,
+    "encrypt-secrets",
+    first.target,
+    {},
+    { parent: afterJoins, dependsOn: [verified], runsAgainFor: { RESTORED: restoreId } },
+  );
+}

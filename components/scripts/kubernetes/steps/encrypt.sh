@@ -1,0 +1,31 @@
+# Lets this control plane's API server write Secrets with the generated key. It runs on one control plane after the other, when all can read
+# with that key.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
+
+main() {
+  local others
+  grep -qsF "$ONLY_READING" {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE" || return 0
+  # A host whose Node was deleted has had no update, and is about to join again.
+  if ! grep -qsF "$ENCRYPTION_FILE" "$MANIFESTS/kube-apiserver.yaml"; then
+    allow_writing
+    return
+  fi
+  others=$(other_control_planes)
+  [[ -z $others ]] || require_api_server "$others"
+  note "restarting the API server, which now encrypts Secrets"
+  without_kubelet end_api_server_and_allow_writing
+  wait_for_static_pods || die "$(failing_static_pod) does not work after the API server's restart" \
+    "see /var/log/pods on this host, then $RUN_AGAIN; the next control planes were not changed"
+}
+
+# The API server ends first, so that after an interruption none runs with a file that is no longer there.
+end_api_server_and_allow_writing() {
+  end_containers kube-apiserver
+  allow_writing
+}
+
+allow_writing() {
+  local text file
+  text=$(grep -vF "$ONLY_READING" "$WANTED_FILES/$ENCRYPTION_FILE")
+  for file in {"$USED_FILES","$WANTED_FILES"}/"$ENCRYPTION_FILE"; do write_if_changed "$file" 0600 "$text"; done
+}

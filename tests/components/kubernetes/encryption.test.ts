@@ -1,0 +1,76 @@
+import { createHash } from "node:crypto";
+
+import { encryptsSecrets } from "../../../components/kubernetes/encryption";
+import { specSchema, type SpecInput } from "../../../config/schema/spec";
+import { plan, standardInput, type Plan } from "../../support/product";
+import { agent, stackFile } from "../../support/stackFile";
+
+const shape = { controlPlanes: 3, workers: 1 };
+const hardened = { profile: "hardened" } as const;
+const cluster = (settings: Partial<SpecInput>, inState: readonly string[] = []) =>
+  plan(stackFile(shape, { ...agent, ...settings }), { inState });
+const ours = "/etc/kubernetes/files/kubeadm-ha-encryption.yaml";
+const parameter = (product: Plan, step: string, name: string): string =>
+  standardInput(product.command(step)).parameters[name] ?? "";
+const summary = (product: Plan) => ({
+  hasKey: parameter(product, "cp1-certificates", "FILES").includes("secretbox"),
+  usesKey: parameter(product, "cp1-update", "KUBEADM_CONFIG").includes(ours),
+  steps: [...product.commands.keys()].filter((name) => name.includes("encrypt")).length,
+});
+
+it("is off without the profile", async () => {
+  expect(summary(await cluster({}))).toEqual({ hasKey: false, usesKey: false, steps: 0 });
+});
+
+it("lets API servers write with the key in turn, after all can read with it and before any joins", async () => {
+  const product = await cluster(hardened);
+  expect(summary(product)).toEqual({ hasKey: true, usesKey: true, steps: 4 });
+  expect(product.edges("cp1-encrypt")).toEqual(["cp3-update"]);
+  expect(product.edges("cp3-encrypt")).toEqual(["cp2-encrypt"]);
+  expect(product.edges("cp1-join")).toContain("cp3-encrypt");
+  expect(product.edges("encrypt-secrets")).toEqual(["verify"]);
+});
+
+it("gives the key only to the steps whose input is secret", async () => {
+  const product = await cluster(hardened);
+  const key = createHash("sha256").update("random text of encryption-key").digest("base64");
+  const withKey = [...product.commands]
+    .filter(([, { inputs }]) => String(inputs["stdin"]).includes(key))
+    .map(([name]) => name);
+  expect(withKey.sort()).toEqual(["cp1-certificates", "cp2-certificates", "cp3-certificates"]);
+});
+
+it.each(["cp2-encrypt", "encrypt-secrets"])(
+  "goes on without the profile after %s",
+  async (step) => {
+    const product = await cluster({}, ["encryption-key", step]);
+    expect(summary(product)).toEqual({ hasKey: true, usesKey: true, steps: 4 });
+  },
+);
+
+it("does not begin if the profile was removed after a run that stopped earlier", async () => {
+  const product = await cluster({}, ["encryption-key"]);
+  expect(summary(product)).toEqual({ hasKey: true, usesKey: false, steps: 0 });
+});
+
+it("gives way to the user's configuration, and keeps a key that exists", async () => {
+  const extraArgs = { "encryption-provider-config": "/etc/kubernetes/pki/own.yaml" };
+  const own = { kubernetes: { version: "1.37.2", cluster: { apiServer: { extraArgs } } } };
+  const off = { usesKey: false, steps: 0 };
+  expect(summary(await cluster({ ...hardened, ...own }))).toEqual({ hasKey: false, ...off });
+  const later = await cluster({ ...hardened, ...own }, ["encryption-key", "encrypt-secrets"]);
+  expect(summary(later)).toEqual({ hasKey: true, ...off });
+});
+
+it("does not begin while a control plane is in maintenance, but goes on", async () => {
+  const controlPlanes = stackFile(shape).controlPlanes.map((node, index) => ({
+    ...node,
+    maintenance: index === 2,
+  }));
+  const spec = specSchema.parse(stackFile(shape, { ...hardened, controlPlanes }));
+  // Each run reads the state.
+  await cluster({}, ["init"]);
+  expect(() => encryptsSecrets("cluster", spec)).toThrow("while cp3 is in maintenance");
+  await cluster({}, ["init", "cp1-encrypt"]);
+  expect(encryptsSecrets("cluster", spec)).toBe(true);
+});
