@@ -102,7 +102,8 @@ export async function createCluster(
   };
 
   // The run proves that the cluster works, and that it has backups.
-  const verified = verifyCluster(cluster, members, reconciled);
+  const kubelets = controlPlanes.verifyKubelets(reconciled.nodes);
+  const verified = verifyCluster(cluster, members, { ...reconciled, kubelets });
   loadBalancer.verify(joined, verified);
   new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
   encryptOlderSecrets(cluster, members.first, verified);

@@ -26,6 +26,8 @@ export interface HostFacts {
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
   /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
   readonly kubelets?: Readonly<Record<string, number>>;
+  /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */
+  readonly unapprovedKubelets?: readonly string[];
   readonly etcd?: {
     readonly version: string;
     readonly role: "leader" | "follower" | "learner" | "leaderless";

@@ -109,6 +109,17 @@ export function restartingKubelets({ answers, cluster, readings }: Seen): Readon
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
 }
 
+/** The text about kubelets that get no new serving certificate. Theirs is missing, or will expire. */
+export function unapprovedKubelets({ cluster, readings }: Seen): readonly string[] {
+  const nodes = cluster.nodes.filter(
+    ({ name, state }) => state !== "maintenance" && readings.unapprovedKubelets?.includes(name),
+  );
+  if (nodes.length === 0) return [];
+  return [
+    `the kubelet of ${namesOf(nodes)} gets no new serving certificate (\`kubectl describe csr\` says why)`,
+  ];
+}
+
 function withoutLeader(seen: Seen, leader: Leader): readonly string[] {
   const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
   // A leader that ends sets the lease's time to one second.

@@ -4,7 +4,7 @@ import { Failure } from "../failure";
 import { duration } from "../duration";
 import { factsOf, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers } from "./facts";
-import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
+import { kubernetesRules, restartingKubelets, unapprovedKubelets } from "./kubernetesProblems";
 import { fullness, oldBackupOf, soonOf } from "./limits";
 import type { Seen } from "./seen";
 
@@ -120,16 +120,18 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const down = nodes.filter((one) => isDown(one) && !follows(one));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
   },
-  CertificateExpiresSoon({ spec, answers, now }) {
+  CertificateExpiresSoon(seen) {
+    const { spec, answers, now } = seen;
     const soon = soonOf(spec);
     const expiring = [...answers.keys()].flatMap((name) => {
       const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
       return left < soon ? [{ name, left }] : [];
     });
-    if (expiring.length === 0) return [];
+    if (expiring.length === 0) return unapprovedKubelets(seen);
     const left = Math.min(...expiring.map((one) => one.left));
     return [
       `certificates on ${namesOf(expiring)} ${left > 0 ? `expire in ${duration(left)}` : "have expired"}`,
+      ...unapprovedKubelets(seen),
     ];
   },
   BackupTooOld({ spec, answers, now }) {

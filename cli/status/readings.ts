@@ -6,7 +6,7 @@ import type { Answers, HostFacts, LeaseFacts } from "./facts";
 /** What the control planes have read from their API servers, combined. What none of them could read is missing. */
 export interface Readings extends Pick<
   HostFacts,
-  "nodes" | "pods" | "waitingPods" | "kubeletStarts"
+  "nodes" | "pods" | "waitingPods" | "kubeletStarts" | "unapprovedKubelets"
 > {
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
   /** By control plane: see {@link HostFacts.kubelets}. */
@@ -47,6 +47,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     pods: first("pods"),
     waitingPods: first("waitingPods"),
     kubeletStarts: first("kubeletStarts"),
+    unapprovedKubelets: first("unapprovedKubelets"),
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((own) => Object.hasOwn(own, name));

@@ -1,6 +1,7 @@
 import { isIPv4 } from "node:net";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
+import { requestsServingCertificates } from "../../config/facts/servingCertificates";
 import type { Spec } from "../../config/schema/spec";
 import {
   endpointOf,
@@ -79,6 +80,8 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
     KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
+    ...(role === "control-plane" &&
+      requestsServingCertificates(spec) && { APPROVES_KUBELETS: "yes" as const }),
   } as const;
 }
 

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { NodeSpec } from "../../config/schema/spec";
 import { runStep, type StepInputs } from "../engine/command";
+import { outputOf } from "../engine/printed";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
@@ -27,6 +28,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   readonly host: Host;
   /** It has the cluster's keys, the users' files, and with stacked etcd the settings of backups. */
   readonly secretsInstalled: remote.Command;
+  private updated?: remote.Command;
 
   constructor(
     private readonly cluster: Cluster,
@@ -50,21 +52,13 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   update(after: readonly remote.Command[]): remote.Command {
     const { host, cluster, settings } = this;
     const { spec, kubeadm, etcd } = cluster;
-    return runStep(
+    this.updated = runStep(
       `${host.resourceName}-update`,
       "update-control-plane",
       host.target,
       {
-        ADDRESS: host.address,
-        CLUSTER_ID: cluster.pki.clusterId,
-        KUBERNETES_VERSION: spec.kubernetes.version,
-        KUBEADM_CONFIG: initConfiguration(kubeadm, host),
-        CERTIFICATE_NAMES: apiServerNames(kubeadm).join(" "),
-        CERTIFICATES_UNTIL: settings.certificatesUntil,
-        KUBECONFIG_USER: host.kubeconfigUser,
-        ETCD_TOPOLOGY: spec.etcd.topology,
-        KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
-        DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+        ...this.updateParameters(),
+        ...(kubeadm.verifiesKubelets && { VERIFY_KUBELETS: "later" as const }),
       },
       {
         parent: cluster.beforeJoins,
@@ -75,8 +69,46 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
           REMOVED: etcd?.membersRemoved ?? "",
         },
         dependsOn: [...after, ...(etcd?.joined ?? [])],
+        ...(kubeadm.verifiesKubelets && { publicOutput: true }),
       },
     );
+    return this.updated;
+  }
+
+  /**
+   * Lets the API server verify kubelets, if its update had to leave that out because they had no serving certificates yet. It is the same
+   * step once more, which otherwise ends at once.
+   */
+  verifyKubelets(after: remote.Command): remote.Command {
+    const { host, cluster, updated } = this;
+    return runStep(
+      `${host.resourceName}-verify-kubelets`,
+      "update-control-plane",
+      host.target,
+      { ...this.updateParameters(), VERIFY_KUBELETS: "now" },
+      {
+        parent: cluster.afterJoins,
+        runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
+        dependsOn: [after],
+      },
+    );
+  }
+
+  private updateParameters(): Omit<StepInputs<"update-control-plane">, "HOST_NAME"> {
+    const { host, cluster, settings } = this;
+    const { spec, kubeadm } = cluster;
+    return {
+      ADDRESS: host.address,
+      CLUSTER_ID: cluster.pki.clusterId,
+      KUBERNETES_VERSION: spec.kubernetes.version,
+      KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+      CERTIFICATE_NAMES: apiServerNames(kubeadm).join(" "),
+      CERTIFICATES_UNTIL: settings.certificatesUntil,
+      KUBECONFIG_USER: host.kubeconfigUser,
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
+      DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+    };
   }
 
   /** Makes the node a member of the cluster. */

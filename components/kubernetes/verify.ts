@@ -20,6 +20,8 @@ export interface Reconciled {
   readonly nodes: remote.Command;
   /** The same for an external etcd; it prints its members' ids. */
   readonly etcd: remote.Command | undefined;
+  /** See `ControlPlanes.verifyKubelets`. */
+  readonly kubelets: remote.Command | undefined;
 }
 
 /** Proves that the cluster works. The run fails if it does not. The Command prints what `parseHealth` reads. */
@@ -62,7 +64,7 @@ export function verifyCluster(
         ...membershipOf(cluster, members),
         CONFIGURATION: configurationDigest(cluster, first),
       },
-      dependsOn: [reconciled.nodes, reconciled.etcd],
+      dependsOn: [reconciled.nodes, reconciled.etcd, reconciled.kubelets],
       publicOutput: true,
     },
   );

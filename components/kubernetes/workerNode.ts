@@ -51,7 +51,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     this.registerOutputs();
   }
 
-  private update({ spec }: Cluster, after: readonly remote.Command[]): remote.Command {
+  private update({ spec, kubeadm }: Cluster, after: readonly remote.Command[]): remote.Command {
     const { kubernetes, containerd } = spec;
     return runStep(
       `${this.host.resourceName}-update`,
@@ -66,7 +66,9 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
         parent: this,
         // The kubelet's settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
         runsAgainFor: {
-          KUBELET_CONFIG: yamlDocument(kubeletConfiguration(kubernetes.kubelet)),
+          KUBELET_CONFIG: yamlDocument(
+            kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
+          ),
           CONTAINERD_CONFIG: containerdConfig(containerd.settings),
           IMAGES: imagesConfiguration(kubernetes.version, kubernetes.cluster),
         },

@@ -69,6 +69,8 @@ export interface HostSteps {
     HAS_ETCD: "yes" | "no";
     /** Whether the node is a load balancer, too. */
     HAS_LOAD_BALANCER: "yes" | "no";
+    /** Only given to control planes, if kubelets request serving certificates. */
+    APPROVES_KUBELETS?: "yes";
   };
   teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
   claim: { CLUSTER_ID: string };

@@ -103,6 +103,8 @@ export interface KubernetesSteps {
     KUBELET_ARGUMENTS: string;
     /** How long draining the node may take. */
     DRAIN_SECONDS: string;
+    /** When an API server that does not verify kubelets begins with it. Only given if they request serving certificates. */
+    VERIFY_KUBELETS?: "later" | "now";
   };
   encrypt: { HOST_NAME: string; ADDRESS: string; ETCD_TOPOLOGY: EtcdTopology };
   "encrypt-secrets": { HOST_NAME: string };
@@ -114,6 +116,7 @@ export interface KubernetesSteps {
     DRAIN_SECONDS: string;
   };
   "renew-certificates": { HOST_NAME: string };
+  "approve-kubelets": { HOST_NAME: string };
   "reconcile-members": {
     HOST_NAME: string;
     ETCD_TOPOLOGY: EtcdTopology;

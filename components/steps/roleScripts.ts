@@ -68,6 +68,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "pod-networks": nodes,
   kubelet: nodes,
   drain: nodes,
+  "serving-requests": nodes,
+  "serving-approval": controlPlanes,
   "node-proof": nodes,
   "node-rollback": nodes,
   "node-baseline": nodes,
@@ -146,6 +148,7 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   verify: controlPlanes,
   probe: controlPlanes,
   "renew-certificates": controlPlanes,
+  "approve-kubelets": controlPlanes,
   "issue-kubeconfig": controlPlanes,
 
   // backup/steps/

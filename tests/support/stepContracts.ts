@@ -31,7 +31,7 @@ export function scriptText(name: string): string {
   return readFileSync(join(scripts, path), "utf8");
 }
 
-/** The parameters that a script says it takes, by `: "${NAME:?}"` or, where they may be empty, `: "${NAME?}"`. */
+/** The parameters that a script says it takes, by `: "${NAME:?}"`, or `"${NAME?}"` where they may be empty, or `"${NAME:=}"` where they may be missing. */
 export function scriptContract(name: string): { required: string[]; mayBeEmpty: string[] } {
   const text = scriptText(name);
   const lines = text.split("\n").filter((line) => line.trimStart().startsWith(": "));
@@ -39,7 +39,7 @@ export function scriptContract(name: string): { required: string[]; mayBeEmpty: 
     lines.flatMap((line) => [...line.matchAll(pattern)].map((found) => found[1] ?? ""));
   return {
     required: names(/"\$\{([A-Z0-9_]+):\?\}"/g),
-    mayBeEmpty: names(/"\$\{([A-Z0-9_]+)\?\}"/g),
+    mayBeEmpty: names(/"\$\{([A-Z0-9_]+)(?:\?|:=)\}"/g),
   };
 }
 

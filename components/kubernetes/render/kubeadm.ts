@@ -21,7 +21,7 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
       ...(cluster.api !== "v1beta3" && { timeouts: { kubernetesAPICall: "4m0s" } }),
     },
     clusterConfiguration(cluster),
-    kubeletConfiguration(cluster.fragments.kubelet),
+    kubeletConfiguration(cluster.fragments.kubelet, cluster.verifiesKubelets),
     kubeProxyConfiguration(cluster),
   ]);
 }
@@ -40,14 +40,16 @@ export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluste
  * The kubelets' configuration, which is the same on all nodes.
  *
  * @param fragment the user's part of it.
+ * @param isVerified whether API servers verify the kubelets, which then need serving certificates. Default: false.
  */
-export function kubeletConfiguration(fragment: Tree): Tree {
+export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
   const generated = {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     cgroupDriver: "systemd",
     // Without systemd-resolved, prepare-node creates it. kubeadm would use what the first control plane has.
     resolvConf: "/run/systemd/resolve/resolv.conf",
+    ...(isVerified && { serverTLSBootstrap: true }),
   };
   return merge(generated, fragment);
 }

@@ -1,4 +1,5 @@
 import { etcdPorts } from "../../../config/facts/ports";
+import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   certificateNamesOf,
@@ -33,6 +34,8 @@ export interface KubeadmCluster {
   readonly isMonitored: boolean;
   /** Whether the API servers use the generated key for Secrets. It depends on the state: see `encryptsSecrets`. */
   readonly encryptsSecrets?: boolean;
+  /** Whether the kubelets request serving certificates, and the API servers verify them. */
+  readonly verifiesKubelets?: boolean;
   /** kubeadm preflight checks whose errors are shown as warnings. */
   readonly ignorePreflightErrors: readonly string[];
   /** The user's settings, merged over the generated ones. */
@@ -58,6 +61,7 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
     certificateValidityHours: kubernetes.certificates.validityHours,
     ...(spec.etcd.topology === "external" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
     isMonitored: spec.monitoring !== undefined,
+    verifiesKubelets: requestsServingCertificates(spec),
     ignorePreflightErrors: kubernetes.ignorePreflightErrors,
     fragments: {
       cluster: kubernetes.cluster,
@@ -125,6 +129,9 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
   return withArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
     // Without this argument an API server takes a minute to end, because it waits for its watches.
     "shutdown-watch-termination-grace-period": "3s",
+    ...(cluster.verifiesKubelets && {
+      "kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt",
+    }),
     ...(cluster.encryptsSecrets && encryptionArguments),
   });
 }

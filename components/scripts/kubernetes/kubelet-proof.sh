@@ -2,10 +2,11 @@
 
 # prove_kubelets NAMES: proves that an API server reaches the kubelets of these nodes. Nodes that are down are left out.
 prove_kubelets() {
-  local node
+  local node why
   all_pass "an API server to reach the kubelets" kubelet_answers "$1" && return
   node=${BEHIND%%$'\n'*}
-  cluster_fault "an API server does not reach the kubelet on ${BEHIND//$'\n'/ }: $(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400)" \
+  why="$(kubelet_answers "$node" 2>&1 | tail -n 1 | cut -c 1-400 || true)$(missing_certificate "$node")"
+  cluster_fault "an API server does not reach the kubelet on ${BEHIND//$'\n'/ }: $why" \
     "journalctl -u kubelet on $node; control planes must reach its port 10250. With serverTLSBootstrap, its request must be approved: kubectl get csr"
 }
 

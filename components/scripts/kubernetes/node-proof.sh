@@ -90,7 +90,7 @@ check_new_pod() {
     wait_until 60 "the node to be Ready" node_ready "$HOST_NAME" || fault "the node is not Ready: $(bad_conditions)" || return 1
   fi
   wait_until 60 "an API server to reach the kubelet" probe_logs ||
-    fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)"
+    fault "an API server does not reach the kubelet: $(probe_logs 2>&1 | tail -n 1 | cut -c 1-400)$(missing_certificate "$HOST_NAME")"
 }
 
 # new_pod_runs ID: sets NEW_POD_ADDRESS. The API may still have the pod of an earlier proof.
@@ -99,8 +99,11 @@ new_pod_runs() {
     -o 'jsonpath={.items[*].status.podIP}') && [[ -n $NEW_POD_ADDRESS ]]
 }
 
+# probe_logs: a control plane also asks its own API server, because the others may still demand a serving certificate that its kubelet has
+# just given up.
 probe_logs() {
-  kube -n kube-system logs "$NODE_PROBE-$HOST_NAME"
+  local logs=(-n kube-system logs "$NODE_PROBE-$HOST_NAME")
+  kube "${logs[@]}" || { [[ -n ${ADMIN_CONF:-} ]] && kube "--server=https://$ADDRESS:6443" "${logs[@]}"; }
 }
 
 # refuses ADDRESS: a test pod listens on no port, so a refusal shows that packets get there and back.

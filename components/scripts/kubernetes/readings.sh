@@ -71,6 +71,15 @@ read_kubelet_starts() {
     '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
 }
 
+# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain. A kubelet asks weeks before the old one
+# expires, and again every 15 minutes.
+read_unapproved() {
+  approves_kubelets || return 0
+  read_lists '{unapprovedKubelets: (map({user: .spec.username, age: (.metadata.creationTimestamp | age), issued: (.status.certificate != null)}
+    | select(.age < 1200)) | group_by(.user) | map(select((min_by(.age).issued | not) and any(.[]; .age > 120 and (.issued | not)))[0].user
+    | ltrimstr("system:node:")))}' "$SERVING_REQUESTS"
+}
+
 # read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer. Parallel connections
 # need a key in a file, so it uses the API server's own for kubelets, which may use the proxy. curl writes to standard error, which is not
 # buffered, so the answers so far survive the time limit.

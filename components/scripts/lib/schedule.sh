@@ -4,7 +4,8 @@ UNITS=/etc/systemd/system
 # This folder has the parameters of each scheduled step, as shell assignments.
 SCHEDULED=$STATE/scheduled
 
-# schedule STEP CALENDAR PARAMETERS: installs a timer. A run that the host has missed follows at its next boot.
+# schedule STEP CALENDAR PARAMETERS [TYPE]: installs a timer. A run that the host has missed follows at its next boot. A step that runs
+# for long has the type `exec`, because a boot is not complete until each `oneshot` has ended.
 schedule() {
   local name=kubeadm-ha-$1 changed=no
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
@@ -14,7 +15,7 @@ schedule() {
 Description=kubeadm-ha: $1
 
 [Service]
-Type=oneshot
+Type=${4:-oneshot}
 ExecStart=$SCRIPTS/run $1
 StandardInput=file:$SCHEDULED/$1
 TimeoutStartSec=2h

@@ -37,6 +37,7 @@ import {
 } from "./network";
 import { restoreHostProblems } from "./restore";
 import { rule, type Rule, type Settings } from "./rule";
+import { workerNameProblems } from "./servingCertificates";
 import { kubernetesVersionProblems } from "./versions";
 
 const rules: readonly Rule[] = [
@@ -51,6 +52,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes"], kubernetesFragmentProblems),
   rule(["kubernetes"], argumentNameProblems),
   rule(["kubernetes", "network"], flannelProblems),
+  rule(["kubernetes", "metricsServer", "profile", "endpoint", "hosts"], workerNameProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),
   rule(["ssh"], sshProblems),

@@ -15,7 +15,8 @@ main() {
 kubernetes() {
   local lists
   mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
-  cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES")
+  cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES") \
+    <(read_unapproved)
 }
 
 # changes: reports whether a run, a backup, a maintenance or a drill is under way on this host.

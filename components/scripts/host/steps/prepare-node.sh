@@ -1,7 +1,7 @@
 # Makes a host ready for kubeadm: kernel settings, container runtime, packages, images.
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${KUBERNETES_KEY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
-: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}"
+: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}"
 
 main() {
   refuse_moved_load_balancer
@@ -25,6 +25,7 @@ main() {
   run_logged systemctl enable kubelet
   to_baseline enabled kubelet
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
+  schedule_approvals
   pull_images
   if [[ $HAS_ETCD == yes ]]; then install_etcd_programs; fi
 }
@@ -49,6 +50,16 @@ wait_for_disks() {
 RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 [Service]
 ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/inotify.sh && raise_inotify_limits'"
+}
+
+# schedule_approvals: the step must run before the first kubelet asks for a serving certificate, and with the scripts of this release.
+schedule_approvals() {
+  if [[ -n $APPROVES_KUBELETS ]]; then
+    schedule approve-kubelets minutely "HOST_NAME=$HOST_NAME" exec
+    run_logged systemctl restart kubeadm-ha-approve-kubelets.service
+  else
+    unschedule approve-kubelets
+  fi
 }
 
 # weekly: prints a weekly time in systemd's calendar format. The day comes from the host's name, so that control planes whose names

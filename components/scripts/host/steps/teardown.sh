@@ -18,6 +18,7 @@ main() {
   fi
   unschedule backup
   unschedule renew-certificates
+  unschedule approve-kubelets
   clean_role
   # The rules of the monitoring protect the ports with metrics, so they stay until the services have ended.
   remove_monitoring

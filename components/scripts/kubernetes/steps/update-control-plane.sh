@@ -2,12 +2,19 @@
 # the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
+: "${VERIFY_KUBELETS:=}"
 
 # kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
 
 main() {
   local node version limit
+  # An interrupted run has left its settings behind, and must be finished.
+  if [[ $VERIFY_KUBELETS == now && ! -f $SETTINGS_FILE ]] && verifies_kubelets "$MANIFESTS"; then
+    note "the API server verifies kubelets already"
+    unset BASELINE
+    return
+  fi
   undo_kubelet_edits
   if ! has_joined; then
     leave_to_join "not a member yet"
@@ -110,6 +117,22 @@ render_manifests() {
   # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
+  if [[ $VERIFY_KUBELETS == later ]]; then postpone_verification; fi
+}
+
+# postpone_verification: keeps an API server that does not verify kubelets yet from starting with it, because they get their certificates
+# only afterwards. It prints the time, which makes this step run once more when all nodes are updated.
+postpone_verification() {
+  verifies_kubelets "$RENDERED" || return 0
+  if verifies_kubelets "$MANIFESTS" || verifies_kubelets "$UPDATED_TEXTS$MANIFESTS"; then return; fi
+  note "the API server will verify kubelets when all have their certificates"
+  sed -i '/^ *- --kubelet-certificate-authority=/d' "$RENDERED/kube-apiserver.yaml"
+  printf '%(%s)T' -1
+}
+
+# verifies_kubelets FOLDER: succeeds if the API server's manifest in this folder does.
+verifies_kubelets() {
+  grep -qs -e '^ *- --kubelet-certificate-authority=.' "$1/kube-apiserver.yaml"
 }
 
 render() {

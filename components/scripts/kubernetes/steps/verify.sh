@@ -12,6 +12,7 @@ main() {
   control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
   verify_api_servers "$control_planes"
   verify_versions
+  approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
     verify_nodes_ready "$names"
     verify_daemons
@@ -41,6 +42,7 @@ summarize() {
   [[ -z $down ]] || warn "down, and so not verified: $down" \
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
   warn_of_full_nodes
+  warn_of_objections
   cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name |
     grep -vxF "$unavailable" | paste -sd ' ') || true
   [[ -z $cordoned ]] || warn "cordoned, so no new pods start there: $cordoned" \

@@ -1,0 +1,98 @@
+# Approves the kubelets' requests for serving certificates, as far as the cluster's record vouches for them. A Node's own status does not
+# count, because its kubelet writes it. No request is denied, so that another approver can still approve it.
+
+# approves_kubelets: succeeds if the stack file has asked for that (prepare-node.sh).
+approves_kubelets() {
+  [[ -f $SCHEDULED/approve-kubelets ]]
+}
+
+# answer_requests < LINES: answers each request as soon as its line of JSON arrives. One that fails still waits at the next attempt.
+answer_requests() {
+  local request
+  while read -r request; do answer_request "$request" </dev/null || true; done
+}
+
+answer_request() {
+  local members name objection
+  # The record is empty between `init` and `check-members`.
+  members=$(cluster_record members 2>>"$LOG") && [[ -n $members ]] || return 1
+  name=$(jq -r '.metadata.name | @uri' <<<"$1") || return 1
+  # Both writes have the version that was judged, so the API refuses them if the request has changed, or has been answered meanwhile.
+  if objection=$(vouch_for "$1" "$members"); then
+    jq --arg key "$OBJECTION_KEY" 'del(.metadata.annotations[$key]) | .status.conditions = [{type: "Approved", status: "True",
+      reason: "KubeadmHaMember", message: "It has only the name and the address that kubeadm-ha has recorded for this node."}]' <<<"$1" |
+      kube replace --raw "$SIGNING_REQUESTS/$name/approval" -f - &>>"$LOG" || return 1
+    note "approved $name of $(jq -r .spec.username <<<"$1")"
+  elif [[ $objection != "$(jq -r --arg key "$OBJECTION_KEY" '.metadata.annotations[$key]' <<<"$1")" ]]; then
+    jq --arg key "$OBJECTION_KEY" --arg why "$objection" '.metadata.annotations[$key] = $why' <<<"$1" |
+      kube replace --raw "$SIGNING_REQUESTS/$name" -f - &>>"$LOG" || return 1
+    note "not approved: $name of $(jq .spec.username <<<"$1"): $objection"
+  fi
+}
+
+# vouch_for REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not.
+vouch_for() {
+  local node address pem
+  node=$(jq -r '.spec | select(any(.groups[]?; . == "system:nodes")).username | capture("\\Asystem:node:(?<name>[a-z0-9.-]+)\\z").name' <<<"$1")
+  [[ -n $node ]] || object "it does not come from a kubelet" || return 1
+  address=$(recorded_address "$node" "$2")
+  [[ -n $address ]] || object "$node is not a node of the stack" || return 1
+  jq -e '.spec | .signerName == "kubernetes.io/kubelet-serving" and .usages - ["digital signature", "key encipherment"] == ["server auth"]' \
+    <<<"$1" >/dev/null || object "it is not only for a kubelet's server" || return 1
+  # Of several blocks, openssl and the signer might read different ones.
+  pem=$(jq -er '.spec.request | @base64d
+    | select(test("\\A-----BEGIN CERTIFICATE REQUEST-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE REQUEST-----\n?\\z"))' <<<"$1") ||
+    object "it is not a single request in PEM" || return 1
+  [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
+    object "its subject is not O=system:nodes, CN=system:node:$node" || return 1
+  names_only "$node" "$address" "$pem" || object "it asks for $(requested_names "$pem"), and the stack has only $node and $address for this node"
+}
+
+# object WHY: prints the objection, and fails.
+object() {
+  printf '%s' "$1"
+  return 1
+}
+
+# names_only NAME ADDRESS PEM: succeeds if the request asks for this name, this address or both. The bytes are compared, because in
+# openssl's text a name with a line break could hide others, and a second list of names is not shown.
+names_only() {
+  local structure asked name address
+  structure=$(openssl asn1parse <<<"$3" 2>>"$LOG") || return 1
+  asked=$(grep -a -A 1 ':X509v3 Subject Alternative Name' <<<"$structure") || return 1
+  [[ $(wc -l <<<"$asked") == 2 ]] || return 1
+  name=$(der 82 "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | tr a-f A-F)")
+  # shellcheck disable=SC2086 # the four numbers of the address
+  address=$(der 87 "$(printf %02X ${2//./ })")
+  case ${asked##*'[HEX DUMP]:'} in
+    "$(der 30 "$name$address")" | "$(der 30 "$name")" | "$(der 30 "$address")") ;;
+    *) return 1 ;;
+  esac
+}
+
+# der TAG CONTENT: prints an element of ASN.1 with less than 128 bytes, all in hexadecimal digits. A node's name has at most 63.
+der() {
+  printf '%s%02X%s' "$1" $((${#2} / 2)) "$2"
+}
+
+# requested_names PEM: prints them for a message.
+requested_names() {
+  openssl req -noout -text <<<"$1" 2>>"$LOG" | sed -n '/Subject Alternative Name/ { n; s/^ *//p; q }' | tr -cd '[:print:]' | cut -c 1-300 |
+    grep . || printf 'no name'
+}
+
+# approve_waiting_requests: lets a run go on without the timer's step, which may not be running.
+approve_waiting_requests() {
+  approves_kubelets || return 0
+  waiting_requests 2>>"$LOG" | answer_requests || true
+}
+
+# warn_of_objections: a kubelet whose request is not approved may still have a certificate, but only until that expires.
+warn_of_objections() {
+  local found
+  approves_kubelets || return 0
+  found=$(waiting_requests 2>>"$LOG" | jq -rs --arg key "$OBJECTION_KEY" 'map(select(.metadata.annotations[$key])) | unique_by(.spec.username)[:3]
+    | map("\(.metadata.name) of \(.spec.username): \(.metadata.annotations[$key])") | join("; ") | gsub("[^ -~]"; " ")[:1000]') || return 0
+  [[ -z $found ]] || warn "requests for serving certificates are not approved: $found" \
+    "kubeadm-ha/docs/certificates.md says what is approved, and how to approve more"
+}

@@ -1,0 +1,24 @@
+# Approves the kubelets' requests for serving certificates (serving-approval.sh). It watches them, because a worker that a run updates
+# cannot call a control plane, and is not reached until it has its certificate. systemd starts it again whenever it has ended.
+: "${HOST_NAME:?}"
+
+# Requests are also answered while another step runs, which may be waiting for that.
+export WITHOUT_LOCK=yes
+
+main() {
+  # systemd ends it at each shutdown, which is no failure.
+  trap 'exit 0' TERM
+  while ((SECONDS < 3600)); do
+    # Before the cluster exists, and while its API is away, there is nothing to do.
+    watch_requests 2>>"$LOG" | answer_requests || true
+    sleep 2
+  done
+}
+
+# watch_requests: prints the waiting requests, and for half a minute each new one. curl costs much less than kubectl.
+watch_requests() {
+  [[ -f $ADMIN_CONF ]] || return 0
+  curl -gsfN --connect-timeout 3 -m 40 --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) --key <(admin_credential key) \
+    "$(sed -n 's/^ *server: //p' "$ADMIN_CONF")$SERVING_REQUESTS&watch=true&timeoutSeconds=30" |
+    TZ=UTC jq -c --unbuffered "select(.type == \"ADDED\").object | $STILL_WAITING"
+}
