@@ -1,5 +1,5 @@
 import { loadBalancerServices } from "../../components/hosts/monitoring";
-import { footprints } from "../../components/network/podNetwork";
+import { networkDaemons } from "../../components/network/daemons";
 import { scriptsOf } from "../../components/steps/roleScripts";
 import {
   hasEtcd,
@@ -32,7 +32,7 @@ export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
   if (isKubernetesNode(role)) {
     for (const name of ["kubelet", "containerd"]) logs.set(name, units(name));
     for (const name of ["kube-proxy", "coredns"]) logs.set(name, pod(name));
-    for (const { name, daemonSet } of footprints) {
+    for (const { name, daemonSet } of networkDaemons) {
       if (name === spec.network.cni.plugin)
         logs.set(name, pod(daemonSet.name, daemonSet.namespace, "*"));
     }

@@ -2,7 +2,7 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
 import { firstAvailable } from "../hosts/host";
-import { otherNetworks } from "../network/footprints";
+import { otherNetworks } from "../network/daemons";
 import { podNetworkOf } from "../network/podNetwork";
 import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
-import { footprintArrays } from "../network/footprints";
+import { networkVariables } from "../network/scriptVariables";
 import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
@@ -22,11 +22,11 @@ const files = new Map(
     .map((path) => [basename(path, ".sh"), join(folder, path)]),
 );
 
-/** A script of `components/scripts`, by its name without `.sh`. That about pod networks ends with their footprints. */
+/** A script of `components/scripts`, by its name without `.sh`. Those about pod networks end with what is known of these. */
 function script(name: string): string {
   const file = files.get(basename(name));
   if (file === undefined) throw new Error(`${folder} has no ${basename(name)}.sh`);
-  return readFileSync(file, "utf8") + (name === "pod-networks" ? footprintArrays() : "");
+  return readFileSync(file, "utf8") + networkVariables(name);
 }
 
 /**

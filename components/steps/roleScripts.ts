@@ -66,6 +66,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   node: nodes,
   cluster: controlPlanes,
   "pod-networks": nodes,
+  "network-routes": nodes,
+  "network-firewall": nodes,
   kubelet: nodes,
   drain: nodes,
   "serving-requests": nodes,

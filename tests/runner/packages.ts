@@ -13,7 +13,9 @@ const packages = [
   // promtool validates and tests alerts; a scenario runs Prometheus.
   "prometheus",
   // The sandbox for scripts (tests/support/sandbox.ts), and what scripts expect on a host.
-  ...["util-linux", "iproute2", "perl-base", "procps", "jq"],
+  ...["util-linux", "iproute2", "perl-base", "procps", "jq", "iptables", "nftables"],
+  // Creates the IP sets that a teardown must remove.
+  "ipset",
 ];
 
 /** Those that contain a service, with its program. */

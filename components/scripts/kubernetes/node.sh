@@ -79,8 +79,8 @@ reset_kubeadm() {
   run_logged kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock
   if [[ -d /var/lib/etcd ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
-  remove_links
-  rm -rf "${NETWORK_ADDRESS_FOLDERS[@]}" "$STATE"/{stopped-manifests,former-manifests,former-kubelet} "$BASELINES/update"
+  reset_network
+  rm -rf "$STATE"/{stopped-manifests,former-manifests,former-kubelet} "$BASELINES/update"
 }
 
 # reload_networkd: if it runs.

@@ -1,58 +1,89 @@
 # What pod networks and kube-proxy have in the cluster and on a node. The arrays NETWORK_* describe all pod networks that kubeadm-ha knows.
-# They are appended to this file when it is installed (components/network/footprints.ts).
+# They are appended to this file when it is installed (components/network/scriptVariables.ts).
 
 # network_daemons: prints the installed DaemonSets that Services and the pod network need on each node, as NAMESPACE/NAME.
 network_daemons() {
   local daemon found
   for daemon in kube-system/kube-proxy "${NETWORK_DAEMONS[@]}"; do
     found=$(kube -n "${daemon%/*}" get daemonset "${daemon#*/}" --ignore-not-found -o name) || return 1
-    [[ -z $found ]] || printf '%s\n' "$daemon"
+    [[ -z $found ]] || is_left_to_user "$daemon" || printf '%s\n' "$daemon"
   done
 }
 
-# remove_network: removes their routes, interfaces and firewall rules.
-remove_network() {
+# is_left_to_user NAMESPACE/NAME: succeeds for a DaemonSet that the user has installed, of a network that kubeadm-ha then leaves alone.
+is_left_to_user() {
+  local annotations
+  [[ " ${NETWORK_DAEMONS_LEFT_TO_USER[*]} " == *" $1 "* ]] || return 1
+  annotations=$(kube -n "${1%/*}" get daemonset "${1#*/}" --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') ||
+    die "the API does not answer for the DaemonSet $1" "$RUN_AGAIN"
+  [[ $annotations != *kubeadm-ha/configuration* ]]
+}
+
+# reset_network: removes what holds or leads to the addresses of pods. No pod may run any more.
+reset_network() {
+  local folder
+  remove_programs
   remove_routes
   remove_links
+  # These go last, because they tell remove_routes which network has run here.
+  for folder in "${NETWORK_ADDRESS_FOLDERS[@]}"; do
+    # Cilium and Calico mount the host's tree of cgroups in theirs.
+    unmount_below "$folder/"
+    attempt rm -rf --one-file-system "$folder"
+  done
+}
+
+# remove_network: also removes the firewall rules.
+remove_network() {
+  reset_network
   remove_chains
+  remove_sets
   remove_tables
 }
 
-# remove_routes: is needed for routes by the host's own interface, which do not go with the pod network's interfaces.
-remove_routes() {
-  local entry network
-  for entry in "${NETWORK_ROUTE_NOTES[@]}"; do
-    network=$(sed -n "s/^${entry#* }=//p" "${entry% *}" 2>>"$LOG") || true
-    [[ -z $network ]] || attempt ip -4 route flush root "$network"
-  done
+# any_of TEXT...: prints a regular expression that matches each of these.
+any_of() {
+  local IFS='|'
+  printf '(%s)' "$*"
+}
+
+link_names() {
+  ip -brief link show | sed 's/[@ ].*//'
 }
 
 remove_links() {
   local link
-  for link in "${NETWORK_LINKS[@]}" kube-ipvs0; do
+  for link in $(link_names | grep -xE "$(any_of "${NETWORK_LINKS[@]}" kube-ipvs0)" || true); do
+    # One end of a pair goes with the other.
     ip link delete "$link" 2>>"$LOG" || true
   done
 }
 
-remove_chains() {
-  local program rules ours
-  ours=$(printf '%s\n' KUBE- CNI- "${NETWORK_CHAIN_PREFIXES[@]}")
-  for program in iptables ip6tables; do
-    command -v "$program-save" >/dev/null || continue
-    rules=$("$program-save" 2>>"$LOG") || true
-    if grep -qF "$ours" <<<"$rules"; then
-      rules=$(grep -vF "$ours" <<<"$rules")
-      # A built-in chain that is empty now is left out too, because it was only created for its first rule.
-      awk '/^\*/ { table = $0 } NR == FNR { if (/^-A/) used[table, $2]; next } !/^:.* ACCEPT/ || (table, substr($1, 2)) in used' \
-        <(cat <<<"$rules") <(cat <<<"$rules") | attempt "$program-restore"
-    fi
+# remove_programs: detaches BPF programs from interfaces and cgroups, which for most of them means deleting a pin. A program without its
+# maps drops all packets, so the pins stay if a filter does.
+remove_programs() {
+  local link pattern
+  for link in $(link_names | grep -vxE "$(any_of "${NETWORK_LINKS[@]}")" || true); do
+    remove_filters "$link" 2>>"$LOG" || {
+      note "a filter of $link cannot be removed: the pod network's BPF programs stay until the next boot"
+      return 0
+    }
   done
+  for pattern in "${NETWORK_PINS[@]}"; do
+    { compgen -G "$pattern" || true; } | attempt xargs -r rm -rf
+  done
+  rmdir /sys/fs/bpf/tc{/globals,} 2>/dev/null || true
 }
 
-# remove_tables: ignores errors, because a table may not exist, and nft may not be installed.
-remove_tables() {
-  local table
-  for table in 'ip kube-proxy' 'ip6 kube-proxy' "${NETWORK_TABLES[@]}"; do
-    nft delete table "${table% *}" "${table#* }" 2>>"$LOG" || true
+# remove_filters INTERFACE: the filters of other programs stay.
+remove_filters() {
+  local side filter removed=no
+  for side in ingress egress; do
+    while read -ra filter; do
+      tc filter delete dev "$1" "$side" "${filter[@]}" bpf || return 1
+      removed=yes
+    done < <(tc filter show dev "$1" "$side" |
+      sed -nE "s/^filter (protocol \S+ pref \S+) bpf (chain \S+ handle \S+) $(any_of "${NETWORK_FILTER_PREFIXES[@]}").*/\1 \2/p" || true)
   done
+  [[ $removed == no || -n $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]] || attempt tc qdisc delete dev "$1" clsact
 }

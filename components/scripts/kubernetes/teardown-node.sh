@@ -2,7 +2,7 @@
 
 clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,etcd,cni/results} /var/log/{pods,containers})
-  ours+=("${NETWORK_ADDRESS_FOLDERS[@]}" "${NETWORK_FOLDERS[@]}")
+  ours+=("${NETWORK_FOLDERS[@]}")
   attempt systemctl disable --now kubelet
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   if command -v kubeadm >/dev/null; then
@@ -16,11 +16,10 @@ clean_node() {
   unmount_below /run/netns/cni-
   # An interrupted preparation may have left etcd's image mounted.
   unmount_below "$STATE/"
+  remove_cni_configuration
   remove_network
   empty "${ours[@]}"
   FOLDERS+=("${ours[@]}")
-  # What was there before is not ours (for example Podman's).
-  [[ ! -d /etc/cni/net.d ]] || attempt find /etc/cni/net.d -mindepth 1 -cnewer "$MARKER" -delete
   # The kubelet and the runtime create these folders for optional plugins.
   FOLDERS+=(/var/lib/cni/networks /var/lib/cni)
   FOLDERS+=(/usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},} /lib/modules /run/netns)
@@ -39,6 +38,19 @@ clean_node() {
   rm -f "$KUBELET_MOUNTS" "$FORMER_KUBELET_UNIT"
   rmdir "${KUBELET_MOUNTS%/*}" 2>/dev/null || true
   remove_containerd
+}
+
+# remove_cni_configuration: what was there before is not ours (for example Podman's), and gets its name back if Cilium has put it aside.
+remove_cni_configuration() {
+  local folder=/etc/cni/net.d originals=$STATE/cni-originals file kept=()
+  [[ -d $folder ]] || return 0
+  # A file that was renamed looks new, so an interrupted teardown needs this list.
+  find "$folder" -maxdepth 1 -name '*.cilium_bak' ! -newer "$MARKER" -printf '%f\n' >>"$originals"
+  while read -r file; do
+    [[ ! -e $folder/$file ]] || attempt mv -f "$folder/$file" "$folder/${file%.cilium_bak}"
+    kept+=(! -name "${file%.cilium_bak}")
+  done <"$originals"
+  attempt find "$folder" -mindepth 1 -cnewer "$MARKER" "${kept[@]}" -delete
 }
 
 remove_containerd() {

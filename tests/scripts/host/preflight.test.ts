@@ -98,16 +98,6 @@ it("refuses a worker that is to be a control plane", () => {
   ]);
 });
 
-it("refuses a node with the pod network of a former cluster", () => {
-  host.write("/etc/cni/net.d/87-podman-bridge.conflist", "{}");
-  expect(host.preflight().code).toBe(0);
-  host.write("/etc/cni/net.d/05-cilium.conflist", "{}");
-  expect(host.findings()).toEqual([
-    expect.stringMatching(/^still has the pod network of a former/),
-  ]);
-  expect(host.preflight({ KUBERNETES_VERSION: "" }).code).toBe(0);
-});
-
 it("refuses a virtual IP that is not in the network of the host's address", () => {
   const addresses = 'echo "2: eth0 inet 192.0.2.11/24 scope global eth0"';
   host.stub(

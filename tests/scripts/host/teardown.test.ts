@@ -77,22 +77,6 @@ describe("a host of ours", () => {
     ]);
   });
 
-  it("keeps the user's firewall rules, and no empty chain", () => {
-    expect(host.read("/tmp/restored")?.replace(/^#.*\n/gm, "")).toBe(
-      `*filter
-:INPUT DROP [0:0]
-:OUTPUT ACCEPT [0:0]
-:MINE - [0:0]
--A OUTPUT -j MINE
-COMMIT
-*nat
-COMMIT
-*mangle
-COMMIT
-`.repeat(2),
-    );
-  });
-
   it("loses packages that another package only recommends", () => {
     const calls = host.calls("apt-get").filter((call) => call.includes(" autoremove"));
     expect(calls).toHaveLength(1);

@@ -8,6 +8,7 @@ afterEach(() => host.remove());
 it("cleans a worker with the scripts of its role", () => {
   host.makeControlPlane();
   host.mark("c1", "w1", "worker");
+  host.stub("ip", '[[ $* != *"link show" ]] || echo "cni0 UP"');
   expect(host.teardown({ HOST_NAME: "w1", ROLE: "worker" })).toEqual(succeeded);
   expect(host.calls("kubeadm")).toHaveLength(1);
   expect(host.calls("ip")).toContain("ip link delete cni0");

@@ -3,7 +3,7 @@ import {
   initConfiguration,
   kubeProxyConfiguration,
 } from "../../../components/kubernetes/render/kubeadm";
-import { otherNetworks } from "../../../components/network/footprints";
+import { otherNetworks } from "../../../components/network/daemons";
 import { yamlDocument } from "../../../components/text/yaml";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 import { addressOf, RunningNode } from "../../support/runningNode";
@@ -73,6 +73,22 @@ describe("the pod network", () => {
     expect(install()).toEqual(succeeded);
     host.write("/cluster/annotations", '{"kubeadm-ha/configuration":"1"}');
     expect(install().stderr).toContain("flannel is the cluster's pod network");
+  });
+
+  it.each(["", flannel, calico])("leaves the user's own Cilium alone, beside %j", (manifest) => {
+    host.cluster.setDaemon("kube-system", "cilium", {});
+    host.cluster.addNode("w1", { ready: "Unknown" });
+    expect(install({}, manifest)).toEqual(succeeded);
+    expect(host.calls("kubectl").filter((call) => / patch daemonset /.test(call))).toEqual([]);
+  });
+
+  it("is refused beside our Cilium, which is updated in spite of a node that is down", () => {
+    host.cluster.setDaemon("kube-system", "cilium", {});
+    host.write("/cluster/annotations", '{"kubeadm-ha/configuration":"1"}');
+    expect(install({}, flannel).stderr).toContain("cilium is the cluster's pod network");
+    host.cluster.addNode("w1", { ready: "Unknown" });
+    expect(install({}, "kind: Namespace\nmetadata: {name: cilium-agent}\n")).toEqual(succeeded);
+    expect(host.calls("kubectl")).toContainEqual(expect.stringContaining("patch daemonset cilium"));
   });
 });
 

@@ -85,7 +85,7 @@ describe("a worker", () => {
 
   it("whose Node was deleted joins again, without the old interfaces of the pod network", () => {
     host.join(worker);
-    host.stub("ip");
+    host.stub("ip", '[[ $* != *"link show" ]] || printf "%s UP\\n" eth0 cni0 flannel.1');
     host.write("/var/lib/cni/networks/cbr0/10.244.1.7", "a container");
     host.write("/var/lib/cni/networks/another/10.9.0.2", "a container");
     host.write("/run/flannel/subnet.env", "FLANNEL_SUBNET=10.244.1.1/24");

@@ -114,9 +114,7 @@ check_owner() {
     if [[ -n $(find /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt 2>/dev/null) ]]; then
       finding "already has a Kubernetes that kubeadm-ha did not install; remove it first: kubeadm reset --cleanup-tmp-dir"
     fi
-    if [[ -n $KUBERNETES_VERSION ]] && { [[ -e /sys/class/net/cni0 ]] || compgen -G '/etc/cni/net.d/[01]?-*' >/dev/null; }; then
-      finding "still has the pod network of a former cluster; delete the files in /etc/cni/net.d, then reboot"
-    fi
+    [[ -z $KUBERNETES_VERSION ]] || check_former_network
     # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
     if [[ $ROLE != load-balancer && -n $(find /var/lib/etcd/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"

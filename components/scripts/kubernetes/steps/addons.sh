@@ -35,6 +35,7 @@ refuse_other_networks() {
   while read -r name namespace daemon removal; do
     found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
     [[ -n $found && (-n $CNI_MANIFEST || $found == *kubeadm-ha/configuration*) ]] || continue
+    ! is_left_to_user "$namespace/$daemon" || continue
     die "$name is the cluster's pod network, and the stack file has another one, or none" \
       "set network.cni back, or remove $name first, which disconnects all pods: $removal, then $RUN_AGAIN"
   done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")

@@ -1,7 +1,10 @@
+import { ensureSystemPackages } from "../../../../lab/build/systemPackages";
 import { containerName } from "../../../../lab/hosts/containers";
 import { podman } from "../../../../lab/hosts/podman";
+import { lines } from "../../../../lab/output";
 import { run } from "../../../../lab/process";
 import type { Suite } from "../suite/suite";
+import { inNetworkOf } from "./hostSnapshot";
 
 /** Searches for a host of any role. Each prints a line for each finding. */
 const searches = [
@@ -28,6 +31,39 @@ export function leftovers(suite: Suite, host: string, virtualIp?: string): Promi
       ? []
       : [`ip -4 -oneline address show | grep -F ' ${virtualIp}/' || true`];
   return suite.outputOf(host, [...searches, ...address].join("; "));
+}
+
+/** What pod networks have on a host, a line for each finding: in its files, mounts and processes, and in its network. */
+export async function podNetworkTraces(suite: Suite, host: string): Promise<string> {
+  const names = "cilium|cali(co|[-:0-9a-f])|flannel";
+  const onHost = [
+    "ps -eo comm=",
+    "cut -d ' ' -f 2 /proc/mounts",
+    "find /etc /opt /run /var/lib /var/log /sys/fs/bpf -maxdepth 3 ! -path '/run/systemd/*' 2>/dev/null",
+  ];
+  const inNetwork = [
+    "ip -brief link",
+    "ip route show table all",
+    "ip -6 route show table all",
+    "ip rule",
+    "tc filter show dev eth0 ingress",
+    "tc filter show dev eth0 egress",
+    "nft list tables",
+    "iptables-nft-save",
+    "iptables-legacy-save",
+    "ip6tables-nft-save",
+    "ip6tables-legacy-save",
+  ];
+  const unnamed =
+    "^(lxc|cni0)| cil_|(table|lookup) 200[45]|^[1-9].*lookup local|via .* proto kernel|^blackhole";
+  const search = (commands: readonly string[], pattern: string): string =>
+    `{ ${commands.join("; ")}; } | grep -iE '${pattern}' || true`;
+  await ensureSystemPackages(lines(), ["iptables", "nftables"]);
+  const found = await Promise.all([
+    suite.outputOf(host, search(onHost, names)),
+    inNetworkOf(suite, host, search(inNetwork, `${names}|${unnamed}`)),
+  ]);
+  return found.join("\n").trim();
 }
 
 /** Expects hosts without {@link leftovers} and without firewall rules of the cluster. */

@@ -1,0 +1,85 @@
+# Removes the firewall rules of Kubernetes and of pod networks, by name. Rules of other programs are never written back: iptables may not
+# understand those of another version, and would restore them with another meaning.
+
+# remove_chains: pods bring their own iptables, which may have chosen another back end than the host's.
+remove_chains() {
+  local program table prefixes=(KUBE- "${NETWORK_CHAIN_PREFIXES[@]}")
+  # The CNI plugins share their chains among all networks of a host, such as Podman's.
+  compgen -G '/etc/cni/net.d/*' >/dev/null || prefixes+=(CNI-)
+  for program in ip{,6}tables-{nft,legacy}; do
+    for table in $("$program-save" 2>>"$LOG" | sed -n 's/^\*//p' || true); do
+      clean_table "$program" "$table" "$(any_of "${prefixes[@]}")"
+    done
+  done
+}
+
+# clean_table PROGRAM TABLE PREFIXES
+clean_table() {
+  local saved chains rules rule
+  saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
+  chains=$(sed -nE "s/^:($3\S*) .*/\1/p" <<<"$saved")
+  rules=$(grep -vE "^-A $3" <<<"$saved" |
+    grep -E "^-A .*( -[jg] $3[^ \"]*$| --comment \"?$(any_of "${NETWORK_COMMENT_PREFIXES[@]}"))" || true)
+  [[ -n $chains$rules ]] || return 0
+  while read -r rule; do
+    [[ -z $rule ]] || change_table "$1" "$2" "-D${rule#-A}"
+  done <<<"$rules"
+  if [[ -n $chains ]]; then
+    # A node may have thousands, so there is one call for all. They are emptied even if one cannot be deleted.
+    change_table "$1" "$2" "-F ${chains//$'\n'/$'\n'-F }"
+    change_table "$1" "$2" "-X ${chains//$'\n'/$'\n'-X }"
+  fi
+  [[ $1 == *-legacy ]] || remove_unused_hooks "$1" "$2"
+}
+
+# change_table PROGRAM TABLE COMMANDS
+change_table() {
+  printf '*%s\n%s\nCOMMIT\n' "$2" "$3" | attempt "$1-restore" --wait --noflush
+}
+
+# remove_unused_hooks PROGRAM TABLE: nftables gets a table and a built-in chain with their first rule, and keeps them after their last.
+remove_unused_hooks() {
+  local saved chain
+  saved=$("$1-save" -t "$2" 2>>"$LOG") || return 0
+  if ! grep -qvE '^(# (Generated|Completed|Warning: iptables-legacy)|\*|COMMIT$|:\S+ ACCEPT )' <<<"$saved"; then
+    printf '*%s\nCOMMIT\n' "$2" | attempt "$1-restore"
+    return
+  fi
+  while read -r chain; do
+    # iptables before 1.8.8 cannot do this.
+    grep -q "^-A $chain " <<<"$saved" || "$1" -t "$2" -X "$chain" 2>>"$LOG" || true
+  done < <(sed -nE 's/^:(\S+) ACCEPT .*/\1/p' <<<"$saved")
+}
+
+# remove_sets: the kernel keeps an IP set that a rule still uses. Nodes do not have the program ipset, which the pods brought along, so
+# Perl sends its two requests: see linux/netfilter/ipset/ip_set.h.
+remove_sets() {
+  # shellcheck disable=SC2016 # These variables are Perl's.
+  attempt perl -e '
+    my ($LIST, $DESTROY, $REQUEST, $DUMP, $PROTOCOL, $NAME, $FLAGS, $ONLY_NAMES) = (7, 3, 1, 0x300, 1, 2, 0x4006, 2);
+    socket(my $kernel, 16, 3, 12) or die "netlink of netfilter: $!\n";
+    sub attribute { pack "S S a* x!4", 4 + length $_[1], @_ }
+    sub request {
+      my ($command, $flags, $attribute) = @_;
+      my $body = pack("C x3", 2) . attribute($PROTOCOL, "\6") . $attribute;
+      send $kernel, pack("L S S x8", 16 + length $body, 6 << 8 | $command, $flags) . $body, 0;
+    }
+    request($LIST, $REQUEST | $DUMP, attribute($FLAGS, pack "N", $ONLY_NAMES));
+    my @names;
+    LIST: while (sysread $kernel, my $answer, 65536) {
+      while (my ($length, $type) = unpack "L S", $answer) {
+        last LIST if $type != (6 << 8 | $LIST);
+        push @names, unpack "x32 Z*", substr $answer, 0, $length, "";
+      }
+    }
+    request($DESTROY, $REQUEST, attribute($NAME, "$_\0")) for grep /^$ARGV[0]/, @names;
+  ' "$(any_of KUBE- "${NETWORK_SET_PREFIXES[@]}")"
+}
+
+# remove_tables: ignores errors, because a table may not exist, and nft may not be installed.
+remove_tables() {
+  local table
+  for table in 'ip kube-proxy' 'ip6 kube-proxy' "${NETWORK_TABLES[@]}"; do
+    nft delete table "${table% *}" "${table#* }" 2>>"$LOG" || true
+  done
+}
