@@ -1,0 +1,14 @@
+/** The release of Cilium that `network.cni.plugin: cilium` installs. After a change, run `npm run cilium:update`. */
+export const ciliumVersion = "1.20.5";
+
+/** The oldest Linux on which it runs. */
+export const ciliumKernel = "5.10";
+
+/** The TCP ports at which its agent and its operator listen on a node. Other nodes need only the first one, for their health checks. */
+export const ciliumPorts = {
+  nodeHealth: 4240,
+  operatorHealth: 9234,
+  agentHealth: 9879,
+  agentDebugging: 9890,
+  operatorDebugging: 9891,
+} as const;
