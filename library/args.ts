@@ -602,7 +602,7 @@ export interface NetworkArgs {
   /** DNS domain of the Services. It cannot change in a running cluster. Default: `"cluster.local"`. */
   readonly dnsDomain?: string;
   /** The pod network. Default: `{"plugin":"flannel"}`. */
-  readonly cni?: FlannelCniArgs | ManifestCniArgs | NoneCniArgs;
+  readonly cni?: FlannelCniArgs | CiliumCniArgs | ManifestCniArgs | NoneCniArgs;
   /**
    * Write the names of the API's endpoint and of all nodes to `/etc/hosts` on every host. With an existing load
    * balancer, the endpoint's name must be in DNS. Default: `false`.
@@ -613,8 +613,9 @@ export interface NetworkArgs {
 /** `network.cni` with `plugin: flannel`. */
 export interface FlannelCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
-   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
+   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
+   * cannot be replaced by another one.
    */
   readonly plugin: "flannel";
   /** `host-gw` is faster, but all nodes must be in the same layer 2 network. Default: `"vxlan"`. */
@@ -634,11 +635,43 @@ export interface FlannelCniArgs {
   readonly cniPluginImage?: string;
 }
 
+/** `network.cni` with `plugin: cilium`. */
+export interface CiliumCniArgs {
+  /**
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
+   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
+   * cannot be replaced by another one.
+   */
+  readonly plugin: "cilium";
+  /**
+   * `tunnel` uses VXLAN. `native` is faster, but all nodes must be in the same layer 2 network. It cannot change in a
+   * running cluster. Default: `"tunnel"`.
+   */
+  readonly routing?: "tunnel" | "native";
+  /**
+   * The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say.
+   * Pods get 50 less with `tunnel`, and 95 less than that with `wireguard`.
+   */
+  readonly mtu?: number;
+  /** `wireguard` encrypts what pods on different nodes send each other. Default: `"none"`. */
+  readonly encryption?: "none" | "wireguard";
+  /**
+   * Cilium implements Services, and kube-proxy is not installed. It needs Kubernetes 1.31, and cannot change in a
+   * running cluster. Default: `false`.
+   */
+  readonly replaceKubeProxy?: boolean;
+  /** The image of Cilium's agent. Default: `"quay.io/cilium/cilium:v1.20.5"`. */
+  readonly image?: string;
+  /** The image of Cilium's operator. Default: `"quay.io/cilium/operator-generic:v1.20.5"`. */
+  readonly operatorImage?: string;
+}
+
 /** `network.cni` with `plugin: manifest`. */
 export interface ManifestCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
-   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
+   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
+   * cannot be replaced by another one.
    */
   readonly plugin: "manifest";
   /** File with the manifest of your pod network. */
@@ -648,8 +681,9 @@ export interface ManifestCniArgs {
 /** `network.cni` with `plugin: none`. */
 export interface NoneCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a
-   * pod network yourself. Until then the Nodes are NotReady. An installed network stays.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
+   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
+   * cannot be replaced by another one.
    */
   readonly plugin: "none";
 }

@@ -1,5 +1,6 @@
 import type { NamedSpec } from "../../config/schema/spec";
 import { etcdHostsOf } from "../../config/facts/topology";
+import { isEnabled } from "../status/expected";
 import type { Alert } from "./alerts";
 import { hostJobs } from "./jobs";
 
@@ -13,6 +14,7 @@ export function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown 
   const etcd = etcdHostsOf(spec).map(({ address }) => address);
   return {
     ...(etcd.length > 0 && { kubeEtcd: { endpoints: etcd } }),
+    ...(!isEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),
     prometheus: { prometheusSpec: { additionalScrapeConfigs: hostJobs(spec) } },
     additionalPrometheusRulesMap: {
       "kubeadm-ha": { groups: [{ name: "kubeadm-ha", rules: alerts }] },

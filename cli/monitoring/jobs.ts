@@ -10,6 +10,7 @@ import {
   managedLoadBalancerOf,
   nodesOf,
 } from "../../config/facts/topology";
+import { isEnabled } from "../status/expected";
 
 /** The files with which Prometheus logs in to Kubernetes' components, beside its configuration. */
 export const accessFiles = {
@@ -76,7 +77,9 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
     ...(lt(kubernetes.version, "1.34.0")
       ? []
       : [secured(selfSigned, plain(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),
-    plain(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy),
+    ...(isEnabled(spec, "proxy")
+      ? [plain(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
+      : []),
     plain(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics),
     ...hostJobs(spec),
   ];

@@ -64,9 +64,10 @@ function monitoringPorts(role: Role, spec: Spec): Ports {
 
 /** The kubelet's, for its health, which kubeadm waits for, and for the API server; kube-proxy's; and the pod network's. */
 function nodePorts(spec: Spec): Ports {
+  const { ports, openPorts } = podNetworkOf(spec);
   return {
-    ports: [...nodeHealthPorts, metricsPorts.kubelet],
-    openPorts: [tcp(metricsPorts.kubelet), ...podNetworkOf(spec).openPorts],
+    ports: [...nodeHealthPorts, metricsPorts.kubelet, ...ports],
+    openPorts: [tcp(metricsPorts.kubelet), ...openPorts],
   };
 }
 
@@ -133,6 +134,7 @@ export function preflightParameters(
       ? String(kubeletConfiguration(spec.kubernetes.kubelet)["resolvConf"])
       : "",
     NETWORK_CARD_FOR: isNode && podNetworkOf(spec).needsNetworkCard ? spec.network.cni.plugin : "",
+    KERNEL_NEEDS: isNode ? podNetworkOf(spec).kernelNeeds.join(" ") : "",
     ...(isNode ? reachOf(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",

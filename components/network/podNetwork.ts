@@ -1,5 +1,7 @@
+import { ciliumKernel, ciliumPorts } from "../../config/facts/cilium";
 import type { CniSpec, Spec } from "../../config/schema/spec";
 import { endpointOf } from "../../config/facts/topology";
+import { ciliumDaemonSet, ciliumManifest } from "./cilium";
 import { flannelDaemonSet, flannelManifest } from "./flannel";
 
 /** What the rest of kubeadm-ha knows of a stack's pod network. */
@@ -12,8 +14,14 @@ export interface PodNetwork {
   readonly manifest: (own: string | undefined) => string | undefined;
   /** Whether the proofs start pods, and test the network between them. */
   readonly isVerified: boolean;
+  /** Whether they also test that a NetworkPolicy is enforced. */
+  readonly enforcesPolicies: boolean;
   /** What a node pulls while it is prepared. */
   readonly images: readonly string[];
+  /** TCP ports that must be free on a node. */
+  readonly ports: readonly number[];
+  /** What a node's kernel must have: the oldest version, `btf`, or the name of a module. */
+  readonly kernelNeeds: readonly string[];
   /** What other nodes must reach a node at, such as `8472/udp`. */
   readonly openPorts: readonly string[];
   /** Whether the preflight refuses a node whose address is on the loopback interface. */
@@ -37,9 +45,15 @@ interface PluginRecord<P extends Plugin> {
 const flannelNeeds =
   "vxlan by UDP 8472; host-gw in one layer-2 network that forwards pods' addresses; on VMware: ethtool -K INTERFACE tx-checksum-ip-generic off";
 
+const ciliumNeeds =
+  "tunnel by UDP 8472; native in one layer-2 network that forwards pods' addresses; wireguard by UDP 51871. `kubectl -n kube-system exec ds/cilium -- cilium-health status` shows what an agent reaches";
+
 /** kubeadm-ha assumes nothing about a network that the user brings. */
 const usersOwn = {
+  enforcesPolicies: false,
   images: [],
+  ports: [],
+  kernelNeeds: [],
   openPorts: [],
   needsNetworkCard: false,
   needsKubeProxy: false,
@@ -53,12 +67,34 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
       manifest: () =>
         flannelManifest(cni, { podSubnet: spec.network.podSubnet, endpoint: endpointOf(spec) }),
       isVerified: true,
+      enforcesPolicies: false,
       images: [cni.image, cni.cniPluginImage],
+      ports: [],
+      kernelNeeds: [],
       openPorts: cni.backend === "vxlan" ? ["8472/udp"] : [],
       needsNetworkCard: true,
       needsKubeProxy: true,
       daemonSets: [flannelDaemonSet.name],
       help: `check that the hosts reach each other as flannel needs it: ${flannelNeeds}`,
+    }),
+  },
+  cilium: {
+    network: (cni, spec) => ({
+      manifest: () => ciliumManifest(cni, spec),
+      isVerified: true,
+      enforcesPolicies: true,
+      images: [cni.image, cni.operatorImage],
+      ports: Object.values(ciliumPorts),
+      kernelNeeds: [ciliumKernel, "btf", ...(cni.encryption === "wireguard" ? ["wireguard"] : [])],
+      openPorts: [
+        `${ciliumPorts.nodeHealth}/tcp`,
+        ...(cni.routing === "tunnel" ? ["8472/udp"] : []),
+        ...(cni.encryption === "wireguard" ? ["51871/udp"] : []),
+      ],
+      needsNetworkCard: false,
+      needsKubeProxy: !cni.replaceKubeProxy,
+      daemonSets: [ciliumDaemonSet.name],
+      help: `check that the hosts reach each other as Cilium needs it: ${ciliumNeeds}`,
     }),
   },
   manifest: { network: () => ({ ...usersOwn, manifest: (own) => own, isVerified: true }) },

@@ -16,7 +16,7 @@ export interface HostSteps {
     MINIMUM_DISK_MIB: string;
     /** Whether the kubelet and kubeadm are set to start on a host with cgroup v1. */
     CGROUP_V1: "accepted" | "refused";
-    /** The stack file's. This and the next five are empty where the host is not a node. */
+    /** The stack file's. This and the next six are empty where the host is not a node. */
     KUBERNETES_VERSION: string;
     CONTAINERD_PACKAGE: string;
     POD_SUBNET: string;
@@ -25,6 +25,8 @@ export interface HostSteps {
     POD_RESOLV_CONF: string;
     /** The pod network's name, if it cannot send from the loopback interface. */
     NETWORK_CARD_FOR: string;
+    /** See `PodNetwork.kernelNeeds`; separated by spaces. */
+    KERNEL_NEEDS: string;
     /** `address port` of the API's endpoint; empty where nobody would answer. */
     REACH: string;
     /**

@@ -133,7 +133,7 @@ export interface KubernetesSteps {
     ENDPOINT: string;
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
-    POD_NETWORK: "verify" | "none";
+    POD_NETWORK: "verify" | "enforcing" | "none";
     POD_NETWORK_HELP: string;
     /** By `joinedNodeLines`. */
     NODES: string;

@@ -84,7 +84,7 @@ export interface OperationSteps {
     ENDPOINT: string;
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
-    POD_NETWORK: "verify" | "none";
+    POD_NETWORK: "verify" | "enforcing" | "none";
     POD_NETWORK_HELP: string;
     NODE_NAMES: string;
   };

@@ -89,6 +89,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "test-pods": controlPlanes,
   "kubelet-proof": controlPlanes,
   "network-proof": controlPlanes,
+  "policy-proof": controlPlanes,
+  cilium: controlPlanes,
   "control-plane-proof": controlPlanes,
   "daemon-trial": controlPlanes,
   readings: controlPlanes,

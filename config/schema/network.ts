@@ -1,5 +1,6 @@
 import { z } from "zod";
 
+import { ciliumVersion } from "../facts/cilium";
 import { cidr, dnsName, localPath } from "./values";
 
 const imageReference = z
@@ -14,7 +15,7 @@ function plugin<P extends string>(name: P): z.ZodLiteral<P> {
   return z
     .literal(name)
     .describe(
-      "`flannel`, which does not enforce NetworkPolicy; `manifest`: your own manifest; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays.",
+      "`flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and cannot be replaced by another one.",
     );
 }
 
@@ -47,11 +48,57 @@ const flannel = z
       "has no effect with the backend host-gw; remove it, and set the MTU of the hosts' interfaces",
   });
 
+const ciliumMinor = ciliumVersion.replace(/\.\d+$/, "");
+
+/** The manifest only fits the programs of its own minor version. A tag that is no version says nothing about that. */
+function ciliumImage(name: string): z.ZodDefault<z.ZodString> {
+  return imageReference
+    .refine(
+      (image) => (/:v?(\d+\.\d+)\.\d[^/]*$/.exec(image)?.[1] ?? ciliumMinor) === ciliumMinor,
+      {
+        error: `must be an image of Cilium ${ciliumMinor}, whose manifest this kubeadm-ha installs; change its tag, or remove this setting`,
+      },
+    )
+    .default(`quay.io/cilium/${name}:v${ciliumVersion}`);
+}
+
+const cilium = z.strictObject({
+  plugin: plugin("cilium"),
+  routing: z
+    .enum(["tunnel", "native"])
+    .default("tunnel")
+    .describe(
+      "`tunnel` uses VXLAN. `native` is faster, but all nodes must be in the same layer 2 network. It cannot change in a running cluster.",
+    ),
+  mtu: z
+    .int()
+    .min(1280)
+    .max(65_520)
+    .optional()
+    .describe(
+      "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less with `tunnel`, and 95 less than that with `wireguard`.",
+    )
+    .meta({ examples: [1400] }),
+  encryption: z
+    .enum(["none", "wireguard"])
+    .default("none")
+    .describe("`wireguard` encrypts what pods on different nodes send each other."),
+  replaceKubeProxy: z
+    .boolean()
+    .default(false)
+    .describe(
+      "Cilium implements Services, and kube-proxy is not installed. It needs Kubernetes 1.31, and cannot change in a running cluster.",
+    ),
+  image: ciliumImage("cilium").describe("The image of Cilium's agent."),
+  operatorImage: ciliumImage("operator-generic").describe("The image of Cilium's operator."),
+});
+
 const cni = z
   .discriminatedUnion(
     "plugin",
     [
       flannel,
+      cilium,
       z.strictObject({
         plugin: plugin("manifest"),
         file: localPath
@@ -62,7 +109,9 @@ const cni = z
     ],
     {
       error: ({ code }) =>
-        code === "invalid_union" ? "must be flannel, manifest (with a file) or none" : undefined,
+        code === "invalid_union"
+          ? "must be flannel, cilium, manifest (with a file) or none"
+          : undefined,
     },
   )
   .prefault({ plugin: "flannel" });

@@ -20,6 +20,7 @@ const parameters: Parameters = {
   SERVICE_SUBNET: "10.96.0.0/12",
   POD_RESOLV_CONF: "/run/systemd/resolve/resolv.conf",
   NETWORK_CARD_FOR: "",
+  KERNEL_NEEDS: "",
   REACH: "",
   SUSPECTED: "",
   VIRTUAL_IP: "",

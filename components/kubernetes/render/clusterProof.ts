@@ -12,8 +12,8 @@ export interface ClusterProofParameters {
   readonly ENDPOINT: string;
   readonly DNS_ADDRESS: string;
   readonly DNS_DOMAIN: string;
-  /** `none` if the stack file has no pod network: then pods are not started. */
-  readonly POD_NETWORK: "verify" | "none";
+  /** `none` if the stack file has no pod network: then pods are not started. `enforcing` if it enforces NetworkPolicy. */
+  readonly POD_NETWORK: "verify" | "enforcing" | "none";
   /** What to check if pods do not reach each other. */
   readonly POD_NETWORK_HELP: string;
   /** A line for each node that is not in maintenance. */
@@ -23,12 +23,12 @@ export interface ClusterProofParameters {
 /** The parameters of the step `probe`, without the host's name. `verify` and `addons` take a part of them. */
 export function clusterProofParameters(spec: Spec): ClusterProofParameters {
   const { network } = spec;
-  const { isVerified, help } = podNetworkOf(spec);
+  const { isVerified, enforcesPolicies, help } = podNetworkOf(spec);
   return {
     ENDPOINT: endpointText(spec),
     DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
     DNS_DOMAIN: network.dnsDomain,
-    POD_NETWORK: isVerified ? "verify" : "none",
+    POD_NETWORK: enforcesPolicies ? "enforcing" : isVerified ? "verify" : "none",
     POD_NETWORK_HELP: help,
     NODE_NAMES: nodesOf(spec)
       .filter((node) => !node.maintenance)

@@ -1,6 +1,7 @@
 # The proof that a cluster works: a write is accepted, a controller acts on it, and the scheduler places pods that start (test-pods.sh); API
-# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh). This file has their
-# order and what they share. As in node-proof.sh, a proof that fails sets FAULT. FIX says what to do.
+# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh); and a NetworkPolicy
+# is enforced, where the pod network does that (policy-proof.sh). This file has their order and what they share.
+# As in node-proof.sh, a proof that fails sets FAULT. FIX says what to do.
 
 # How long each part of a proof may take. A new leader needs up to 20 s, and a component that has crashed waits before it starts again.
 PATIENCE=120
@@ -20,6 +21,7 @@ require_cluster_works() {
     { prove_controllers '{}' && prove_kubelets "$1"; } || cluster_fails
   else
     prove_cluster "$1" || cluster_fails
+    [[ $POD_NETWORK != enforcing ]] || prove_policy "$1" || cluster_fails
   fi
   remove_probes
 }

@@ -15,7 +15,7 @@ import {
   externalEtcdCountProblems,
   stackedEtcdCountProblems,
 } from "./etcd";
-import { containerdProblems, flannelProblems, kubernetesFragmentProblems } from "./fragments";
+import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
 import {
   endpointProblems,
@@ -35,6 +35,7 @@ import {
   subnetOverlapProblems,
   subnetSizeProblems,
 } from "./network";
+import { kubeProxyProblems, podAddressProblems } from "./podNetwork";
 import { restoreHostProblems } from "./restore";
 import { rule, type Rule, type Settings } from "./rule";
 import { workerNameProblems } from "./servingCertificates";
@@ -51,8 +52,9 @@ const rules: readonly Rule[] = [
   rule(["kubernetes"], certificateProblems),
   rule(["kubernetes"], kubernetesFragmentProblems),
   rule(["kubernetes"], argumentNameProblems),
-  rule(["kubernetes", "network"], flannelProblems),
   rule(["kubernetes", "metricsServer", "profile", "endpoint", "hosts"], workerNameProblems),
+  rule(["kubernetes", "network"], podAddressProblems),
+  rule(["kubernetes", "network"], kubeProxyProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),
   rule(["ssh"], sshProblems),

@@ -1,7 +1,6 @@
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
 import { isTree, valueAt } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
-import { nodeMaskOf } from "./network";
 import type { Settings } from "./rule";
 
 /** kubeadm, the kubelet and kube-proxy understand each of their settings, and each can have its effect. */
@@ -12,28 +11,6 @@ export function kubernetesFragmentProblems({ kubernetes }: Settings<"kubernetes"
   if (swap === "" || swap === "NoSwap") return [...problems];
   const message = "has no effect: kubeadm-ha turns swap off on all nodes; remove this setting";
   return [...problems, { path: `kubernetes.${path}`, message }];
-}
-
-/** flannel gives pods the addresses of their node's subnet, and leaves Services to kube-proxy. Other pod networks may do neither. */
-export function flannelProblems({
-  kubernetes,
-  network,
-}: Settings<"kubernetes" | "network">): Problem[] {
-  if (network.cni.plugin !== "flannel") return [];
-  const { settings } = readKubernetes(kubernetes);
-  const mask = nodeMaskOf(kubernetes);
-  // A few of the addresses are not for pods, and a few pods have the node's address.
-  const addresses = 2 ** (32 - mask);
-  const problems = ["kubelet.maxPods", "kubeletArguments.max-pods"]
-    .filter((path) => Number(valueAt(settings, path)) > addresses)
-    .map((path) => ({
-      path: `kubernetes.${path}`,
-      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size`,
-    }));
-  if (valueAt(settings, "cluster.proxy.disabled") !== true) return problems;
-  const message =
-    "Services do not work with flannel and without kube-proxy; remove this setting, or set network.cni to a pod network that replaces kube-proxy";
-  return [...problems, { path: "kubernetes.cluster.proxy.disabled", message }];
 }
 
 /** containerd understands each of its settings, and they fit the generated ones. */

@@ -67,11 +67,14 @@ export function readContainerd(containerd: Spec["containerd"]): Read<Spec["conta
   return { settings, problems };
 }
 
-/** Valid settings, with all fragments as their programs read them. */
+/** Valid settings, with all fragments as their programs read them. A Cilium that replaces kube-proxy disables kubeadm's. */
 export function withReadFragments(spec: Spec): Spec {
+  const { cni } = spec.network;
+  const kubernetes = readKubernetes(spec.kubernetes).settings;
+  const proxy = cni.plugin === "cilium" && cni.replaceKubeProxy && { proxy: { disabled: true } };
   return {
     ...spec,
-    kubernetes: readKubernetes(spec.kubernetes).settings,
+    kubernetes: { ...kubernetes, cluster: { ...kubernetes.cluster, ...proxy } },
     containerd: readContainerd(spec.containerd).settings,
   };
 }

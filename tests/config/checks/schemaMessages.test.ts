@@ -120,7 +120,7 @@ describe("an invalid text is reported", () => {
     ],
     ["etcd.topology: must be stacked or external", { ...file, etcd: { topology: "managed" } }],
     [
-      "network.cni.plugin: must be flannel, manifest (with a file) or none",
+      "network.cni.plugin: must be flannel, cilium, manifest (with a file) or none",
       { ...file, network: { cni: { plugin: "calico" } } },
     ],
     [

@@ -5,6 +5,7 @@
 : "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
 # These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
+: "${KERNEL_NEEDS?}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -22,6 +23,7 @@ main() {
   check_swap
   check_cgroups
   check_memory_cgroup
+  check_kernel
   check_kubelet
   check_containerd
   check_reach
@@ -192,6 +194,21 @@ check_memory_cgroup() {
   [[ -n $KUBERNETES_VERSION ]] || return 0
   if [[ -e $v2 ]]; then grep -qw memory $v2; else grep -qE '^memory\s.*1$' /proc/cgroups; fi ||
     finding "has no memory cgroup, which the kubelet needs; add cgroup_enable=memory to the kernel's command line (Raspberry Pi: /boot/firmware/cmdline.txt) and reboot"
+}
+
+# Checks what the pod network needs of the kernel. BTF describes the kernel's types to BPF programs.
+check_kernel() {
+  local need release fix="install another kernel and reboot, or change network.cni"
+  for need in $KERNEL_NEEDS; do
+    case $need in
+      [0-9]*)
+        release=$(uname -r)
+        ! older "$release" "$need" || finding "runs Linux $release, and the pod network needs $need or later; $fix"
+        ;;
+      btf) [[ -e /sys/kernel/btf/vmlinux ]] || finding "has a kernel without BTF (CONFIG_DEBUG_INFO_BTF), which the pod network needs; $fix" ;;
+      *) [[ -d /sys/module/$need ]] || modinfo "$need" &>/dev/null || finding "has no kernel module $need, which the pod network needs; $fix" ;;
+    esac
+  done
 }
 
 # Checks that a member's kubelet can change to the wanted version. A host that is not a member simply gets that version.

@@ -18,6 +18,8 @@ main() {
   done < <(pick node-metadata 'name labels taints' uid!=- <<<"$NODES")
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
+  # CoreDNS is only placed when Cilium has started. If that fails, the verification says why.
+  if has_own_cilium; then wait_for_cilium nodes_down || true; fi
   spread_coredns
 }
 

@@ -14,6 +14,7 @@ main() {
   verify_versions
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
+    [[ $POD_NETWORK != enforcing ]] || verify_cilium
     verify_nodes_ready "$names"
     verify_daemons
   fi
@@ -140,6 +141,17 @@ pod_states() {
     awk -v name="${1#*/}-" 'index($1, name) == 1 { gsub(/ <none>/, ""); $1 = "   "; print }' | sort -u
 }
 
+# The agents work without the operator, but a new node gets no pods.
+verify_cilium() {
+  wait_for_cilium left_out || {
+    require_endpoint
+    die "Cilium does not run with its current settings on every node:
+$(pod_states kube-system/cilium)" "kubectl -n kube-system logs POD --all-containers"
+  }
+  wait_in_api 120 "Cilium's operator" cilium_operator_runs || die "Cilium's operator does not run:
+$(pod_states kube-system/cilium-operator)" "kubectl -n kube-system describe pods -l name=cilium-operator"
+}
+
 daemon_complete() {
   local wanted served
   wanted=$(kube -n "${1%/*}" get daemonset "${1#*/}" -o 'jsonpath={.status.desiredNumberScheduled}')
@@ -152,10 +164,11 @@ count_names() {
   printf '%s\n' "$@" | pick host name | sort -u | wc -l
 }
 
-# ready_pods NAMESPACE/DAEMONSET: prints the names of the nodes on which its pod is Ready.
+# ready_pods NAMESPACE/DAEMONSET: prints the names of the nodes on which its pod is Ready. The name of a pod of cilium-operator also
+# begins with that of the DaemonSet cilium.
 ready_pods() {
   kube -n "${1%/*}" get pods -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.nodeName} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}' |
-    awk -v name="${1#*/}-" 'index($1, name) == 1 && $3 == "True" { print $2 }'
+    awk -v name="${1#*/}-" '$1 ~ "^" name "[^-]+$" && $3 == "True" { print $2 }'
 }
 
 # etcd's voting members are exactly the control planes, and each that is not left out is healthy. Those in maintenance are not compared: etcd

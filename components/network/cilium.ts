@@ -1,0 +1,133 @@
+import { createHash } from "node:crypto";
+
+import { endpointOf } from "../../config/facts/topology";
+import type { CniSpec, Spec } from "../../config/schema/spec";
+import { merge, type Tree } from "../text/merge";
+import { yamlDocuments } from "../text/yaml";
+import chart from "./ciliumChart.json";
+
+/** `network.cni` with `plugin: cilium`. */
+export type CiliumSpec = Extract<CniSpec, { plugin: "cilium" }>;
+
+/** The DaemonSet of Cilium's agents. */
+export const ciliumDaemonSet = { namespace: "kube-system", name: "cilium" } as const;
+
+interface Container {
+  readonly env?: readonly { readonly name: string }[];
+}
+
+/** What is needed of an object of the chart. */
+interface ChartObject extends Tree {
+  readonly kind: string;
+  readonly data?: Tree;
+  readonly spec?: {
+    readonly template: {
+      readonly spec: {
+        readonly containers: readonly Container[];
+        readonly initContainers?: readonly Container[];
+        readonly tolerations: readonly Tree[];
+      };
+    };
+  };
+}
+
+const objects = chart.objects as readonly ChartObject[];
+
+/**
+ * Cilium's manifest: its rendered chart with the stack's settings. tests/validation/cilium.test.ts compares the effect of each setting
+ * with that of the chart's value.
+ */
+export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
+  const data = merge(
+    objects.find(({ kind }) => kind === "ConfigMap")?.data ?? {},
+    configurationOf(cilium, spec),
+  );
+  // Cilium reads its configuration only when it starts: this annotation replaces the pods when the configuration changes.
+  const digest = createHash("sha256").update(JSON.stringify(data)).digest("hex").slice(0, 16);
+  const annotated = { metadata: { annotations: { "kubeadm-ha/configuration": digest } } };
+  const workload = (object: ChartObject, image: string): Tree =>
+    merge(object, {
+      spec: { template: { ...annotated, spec: containersOf(object, image, spec) } },
+    });
+  return yamlDocuments(
+    objects.map((object) => {
+      switch (object.kind) {
+        case "ConfigMap":
+          return { ...object, data };
+        case "DaemonSet":
+          return workload(object, cilium.image);
+        case "Deployment":
+          return merge(workload(object, cilium.operatorImage), placementOf(object, spec));
+        default:
+          return object;
+      }
+    }),
+  );
+}
+
+/** The keys of the ConfigMap that differ from the chart's. `null` removes one. */
+function configurationOf(cilium: CiliumSpec, { network }: Spec): Tree {
+  return {
+    ...(cilium.mtu !== undefined && { mtu: String(cilium.mtu) }),
+    ...(cilium.routing === "native" && {
+      "routing-mode": "native",
+      "auto-direct-node-routes": "true",
+      "ipv4-native-routing-cidr": network.podSubnet,
+    }),
+    ...(cilium.encryption === "wireguard" && {
+      "enable-wireguard": "true",
+      "wireguard-persistent-keepalive": "0s",
+    }),
+    ...(cilium.replaceKubeProxy && {
+      "kube-proxy-replacement": "true",
+      "kube-proxy-replacement-healthz-bind-address": "",
+      // Cilium then serves hostPort itself, and the plugin portmap is not chained.
+      "cni-chaining-mode": null,
+      "enable-host-legacy-routing": null,
+      "enable-route-mtu-for-cni-chaining": null,
+      "dnsproxy-enable-transparent-mode": "true",
+    }),
+  };
+}
+
+/** The containers of an object's pods, with this image and the cluster's endpoint. */
+function containersOf(object: ChartObject, image: string, spec: Spec): Tree {
+  const { host, port } = endpointOf(spec);
+  const endpoint: Tree = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) };
+  const changed = (container: Container): Tree => ({
+    ...container,
+    image,
+    ...(container.env && {
+      env: container.env.map((one) =>
+        one.name in endpoint ? { ...one, value: endpoint[one.name] } : one,
+      ),
+    }),
+  });
+  const { containers = [], initContainers } = object.spec?.template.spec ?? {};
+  return {
+    containers: containers.map(changed),
+    ...(initContainers && { initContainers: initContainers.map(changed) }),
+  };
+}
+
+/**
+ * Where the operator runs. No agent starts without it, so it tolerates the user's taints of control planes. Its two replicas need two
+ * nodes.
+ */
+function placementOf(operator: ChartObject, { controlPlanes, workers }: Spec): Tree {
+  const keys = new Set(controlPlanes.flatMap(({ taints }) => taints.map(({ key }) => key)));
+  const tolerations = [
+    ...(operator.spec?.template.spec.tolerations ?? []),
+    ...[...keys].sort().map((key) => ({ key, operator: "Exists" })),
+  ];
+  const open = workers.filter(({ taints }) =>
+    taints.every(({ key, effect }) => keys.has(key) || effect === "PreferNoSchedule"),
+  );
+  const alone = { replicas: 1, strategy: { rollingUpdate: { maxUnavailable: "100%" } } };
+  return {
+    spec: {
+      ...(controlPlanes.length + open.length === 1 && alone),
+      template: { spec: { tolerations } },
+    },
+  };
+}

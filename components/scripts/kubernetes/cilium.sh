@@ -1,0 +1,34 @@
+# What steps ask about the Cilium of `network.cni.plugin: cilium`.
+
+# cilium_daemon: prints the DaemonSet of its agents in JSON, or nothing if there is none.
+cilium_daemon() {
+  kube -n kube-system get daemonset cilium --ignore-not-found -o json
+}
+
+# has_own_cilium: succeeds if the cluster has a Cilium that kubeadm-ha has installed.
+has_own_cilium() {
+  [[ $(kube -n kube-system get daemonset cilium --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') == *kubeadm-ha/configuration* ]]
+}
+
+# wait_for_cilium COMMAND: waits until the agents are ready and have the current settings, except on as many nodes as the command names.
+# Agents are replaced a few at a time, so the limit is for the next one, and not for all.
+wait_for_cilium() {
+  AGENTS_BEHIND=''
+  until [[ $AGENTS_BEHIND == 0 ]]; do
+    wait_until 180 "Cilium's agents" fewer_agents_behind "$1" || return 1
+  done
+}
+
+# fewer_agents_behind COMMAND: succeeds if fewer than AGENTS_BEHIND are outdated or not ready, and lowers that number.
+fewer_agents_behind() {
+  local spared behind
+  spared=$("$1") || return 1
+  behind=$(cilium_daemon | jq --argjson spared "$(sort -u <<<"$spared" | grep -c .)" '
+    select(.status.observedGeneration >= .metadata.generation) | .status
+    | [0, .desiredNumberScheduled - $spared - (.updatedNumberScheduled // 0, .numberReady)] | max') || return 1
+  [[ -n $behind && (-z $AGENTS_BEHIND || $behind -lt $AGENTS_BEHIND) ]] && AGENTS_BEHIND=$behind
+}
+
+cilium_operator_runs() {
+  [[ $(kube -n kube-system get deployment cilium-operator -o 'jsonpath={.status.readyReplicas}') -gt 0 ]]
+}

@@ -1,0 +1,57 @@
+import { kubeadmApi } from "../../facts/versions";
+import { readKubernetes } from "../../schema/fragments/fragments";
+import { valueAt } from "../../schema/fragments/tree";
+import type { Problem } from "../problem";
+import { nodeMaskOf } from "./network";
+import type { Settings } from "./rule";
+
+/** flannel and Cilium give pods the addresses of their node's subnet. Other pod networks may not. */
+export function podAddressProblems({
+  kubernetes,
+  network: { cni },
+}: Settings<"kubernetes" | "network">): Problem[] {
+  if (cni.plugin !== "flannel" && cni.plugin !== "cilium") return [];
+  const { settings } = readKubernetes(kubernetes);
+  const mask = nodeMaskOf(kubernetes);
+  // A few of the addresses are not for pods, and a few pods have the node's address.
+  const addresses = 2 ** (32 - mask);
+  return ["kubelet.maxPods", "kubeletArguments.max-pods"]
+    .filter((path) => Number(valueAt(settings, path)) > addresses)
+    .map((path) => ({
+      path: `kubernetes.${path}`,
+      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size`,
+    }));
+}
+
+/** Either kube-proxy or Cilium implements Services. What the user's own pod network does is unknown. */
+export function kubeProxyProblems({
+  kubernetes,
+  network: { cni },
+}: Settings<"kubernetes" | "network">): Problem[] {
+  const { settings } = readKubernetes(kubernetes);
+  const path = "kubernetes.cluster.proxy.disabled";
+  const isDisabled = valueAt(settings, "cluster.proxy.disabled");
+  if (cni.plugin === "flannel" && isDisabled === true) {
+    const message =
+      "Services do not work with flannel and without kube-proxy; remove this setting, or set network.cni to a pod network that replaces kube-proxy";
+    return [{ path, message }];
+  }
+  if (cni.plugin !== "cilium") return [];
+  const problems: Problem[] = [];
+  if (isDisabled === !cni.replaceKubeProxy) {
+    const message = `contradicts network.cni.replaceKubeProxy, which is ${cni.replaceKubeProxy}; remove it, and set only that`;
+    problems.push({ path, message });
+  }
+  if (!cni.replaceKubeProxy) return problems;
+  // Only v1beta4 has proxy.disabled, by which every later command of kubeadm leaves kube-proxy out.
+  if (kubeadmApi(kubernetes.version) === "v1beta3") {
+    const message =
+      "needs Kubernetes 1.31 or later; raise kubernetes.version, or remove this setting";
+    problems.push({ path: "network.cni.replaceKubeProxy", message });
+  }
+  if (Object.keys(settings.kubeProxy).length > 0) {
+    const message = "has no effect with network.cni.replaceKubeProxy; remove one of them";
+    problems.push({ path: "kubernetes.kubeProxy", message });
+  }
+  return problems;
+}

@@ -1,0 +1,73 @@
+import { loadAll } from "js-yaml";
+
+import rendered from "../../components/network/ciliumChart.json";
+import { podNetworkOf } from "../../components/network/podNetwork";
+import type { Tree } from "../../components/text/merge";
+import type { SpecInput } from "../../config/schema/spec";
+import { Chart } from "../../tools/cilium/chart";
+import { specOf } from "../support/spec";
+import { hosts, stackFile } from "../support/stackFile";
+
+let chart: Chart;
+// The first run downloads Cilium's module.
+beforeAll(() => void (chart = new Chart()), 600_000);
+afterAll(() => chart.remove());
+
+/** Our objects for these settings, without the annotation that is not the chart's. */
+function ours(cni: object, more: Partial<SpecInput> = {}): unknown {
+  const network = { podSubnet: "10.32.0.0/14", cni: { plugin: "cilium" as const, ...cni } };
+  const spec = specOf(stackFile({}, { network, endpoint: "api.example.com", ...more }));
+  const text = JSON.stringify(loadAll(podNetworkOf(spec).manifest(undefined) ?? ""))
+    .replace(/,?"kubeadm-ha\/configuration":"\w+"/g, "")
+    .replace(/"annotations":\{\},|,"annotations":\{\}/g, "");
+  return JSON.parse(text);
+}
+
+const helms = (values: Tree): unknown =>
+  chart.objects({ k8sServiceHost: "api.example.com", ...values });
+
+const settings = {
+  mtu: [{ mtu: 1400 }, { MTU: 1400 }],
+  routing: [
+    { routing: "native" },
+    { routingMode: "native", autoDirectNodeRoutes: true, ipv4NativeRoutingCIDR: "10.32.0.0/14" },
+  ],
+  encryption: [{ encryption: "wireguard" }, { encryption: { enabled: true, type: "wireguard" } }],
+  replaceKubeProxy: [{ replaceKubeProxy: true }, { kubeProxyReplacement: true, cni: null }],
+  images: [
+    { image: "example.com/agent:own", operatorImage: "example.com/operator:own" },
+    {
+      image: { override: "example.com/agent:own" },
+      operator: { image: { override: "example.com/operator:own" } },
+    },
+  ],
+} as const;
+
+it("the committed file is what `npm run cilium:update` writes", () => {
+  expect(rendered).toEqual(chart.rendered());
+});
+
+it("without settings, the manifest is the chart's", () => {
+  expect(ours({})).toEqual(helms({}));
+});
+
+it.each(Object.entries(settings))("%s does what the chart's values do", (_, [cni, values]) => {
+  expect(ours(cni)).toEqual(helms(values));
+});
+
+it("all settings together do what the chart's values do", () => {
+  const all = (side: 0 | 1): Tree =>
+    Object.assign({}, ...Object.values(settings).map((pair) => pair[side])) as Tree;
+  expect(ours(all(0))).toEqual(helms(all(1)));
+});
+
+it("the endpoint's port reaches all containers", () => {
+  const loadBalancer = { kind: "haproxy" as const, hosts: hosts("lb", 1, 10), port: 8443 };
+  expect(ours({}, { loadBalancer })).toEqual(helms({ k8sServicePort: 8443 }));
+});
+
+it("a single node has one operator", () => {
+  expect(ours({}, { controlPlanes: hosts("cp", 1, 20), workers: [] })).toEqual(
+    helms({ operator: { replicas: 1 } }),
+  );
+});
