@@ -78,7 +78,7 @@ it("every step has a script, and every script is installed on the hosts of some 
   const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
   const ofInspections = ["describe-cluster", "describe-host", "log-files", "sections", "show-logs"];
   expect(missing.sort()).toEqual(
-    [...ofInspections, "peers", "preflight", "preflight-warnings", "sftp"].sort(),
+    [...ofInspections, "former-network", "peers", "preflight", "preflight-warnings", "sftp"].sort(),
   );
 });
 
