@@ -1,0 +1,119 @@
+import { clusterStatus } from "../../../lab/pulumi";
+import { expectPodNetwork } from "../support/cluster/podNetwork";
+import { eventually } from "../support/eventually";
+import { failureOf } from "../support/messages/stepFailure";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
+import { suite } from "../support/suite/suites";
+
+const pair = suite("pair");
+
+const cilium =
+  (settings: object = {}): Edit =>
+  ({ config }) => {
+    config["kubeadm-ha:network"] = { cni: { plugin: "cilium", ...settings } };
+  };
+
+/** The kubelets' setting lets each node prove itself with a static pod, which Cilium must accept. */
+const changed: Edit = (stack) => {
+  cilium({ mtu: 1400 })(stack);
+  kubernetes({ kubelet: { maxPods: 100 } })(stack);
+};
+
+const pod = (name: string, node: string, more = ""): string => `---
+apiVersion: v1
+kind: Pod
+metadata: {name: ${name}, labels: {role: ${name}}}
+spec:
+  nodeName: ${node}
+  containers: [{name: web, image: "registry.lab/lab/web:1", args: [serve]${more}}]
+`;
+
+const policy = (ingress: string): string => `
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: server}
+spec: {podSelector: {matchLabels: {role: server}}, policyTypes: [Ingress], ingress: ${ingress}}
+`;
+
+async function askServer(from: string): Promise<string> {
+  const address = await pair.kubectl("get pod server -o jsonpath={.status.podIP}");
+  return pair.kubectl(`exec ${from} -- /web get http://${address}:8080/`);
+}
+
+const agents = (): Promise<string> =>
+  pair.kubectl("-n kube-system get pods -l k8s-app=cilium -o name");
+
+/** If a run fails, this also prints the pods and what Cilium has logged. */
+async function explained(running: Promise<unknown>): Promise<void> {
+  try {
+    await running;
+  } catch (error) {
+    const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system";
+    const { stdout, stderr } = await pair.onHost(
+      "cp1",
+      `${kubectl} get pods -o wide; ${kubectl} get events --field-selector type=Warning | tail -n 20
+      tail -n 15 /var/log/pods/kube-system_cilium-*/*/*.log | cut -c 1-400`,
+    );
+    console.log(stdout + stderr);
+    throw error;
+  }
+}
+
+beforeAll(async () => {
+  // The hosts of another scenario would have flannel.
+  await pair.removeHosts();
+  await explained(pair.ensureCluster(cilium()));
+  const hostPort = ", ports: [{containerPort: 8080, hostPort: 8081}]";
+  const input = pod("server", "w1", hostPort) + pod("friend", "cp1") + pod("stranger", "cp1");
+  await pair.kubectl("apply -f -", { input });
+  await pair.kubectl("wait --for=condition=Ready pods --all --timeout=100s");
+});
+
+it("pods reach each other and Services, and a hostPort works", async () => {
+  await expectPodNetwork(pair, 2);
+  const url = `http://${pair.addressOf("w1")}:8081/`;
+  expect(await pair.outputOf("cp1", `curl -sSf -m 5 ${url}`)).toMatch(/^server /);
+});
+
+it("a NetworkPolicy blocks, and allows the pods that it names", async () => {
+  const blocked = (from: string): Promise<void> =>
+    eventually(30, () => expect(askServer(from)).rejects.toThrow(/deadline exceeded|timeout/i));
+  expect(await askServer("stranger")).toMatch(/^server /);
+  await pair.kubectl("apply -f -", { input: policy("[]") });
+  await blocked("friend");
+  await pair.kubectl("apply -f -", {
+    input: policy("[{from: [{podSelector: {matchLabels: {role: friend}}}]}]"),
+  });
+  expect(await eventually(30, () => askServer("friend"))).toMatch(/^server /);
+  await blocked("stranger");
+});
+
+it("status is healthy, and the proofs leave no policy", async () => {
+  expect(await clusterStatus(pair.lab, ["--probe"])).toMatchObject({ code: 0 });
+  expect(await pair.kubectl("-n kube-system get networkpolicies -o name")).toBe("");
+});
+
+it("another MTU replaces the agents, and reaches a pod that already runs", async () => {
+  const before = (await agents()).split("\n");
+  pair.writeStackFile(changed);
+  await explained(pair.pulumiUp());
+  expect((await agents()).split("\n").filter((name) => !before.includes(name))).toHaveLength(2);
+  const route = 'nsenter --target "$(pgrep -of "^/web serve")" --net ip route show default';
+  await eventually(30, async () => expect(await pair.outputOf("w1", route)).toContain("mtu 1350"));
+  expect(await askServer("friend")).toMatch(/^server /);
+});
+
+it("the change to flannel is refused, and Cilium keeps running", async () => {
+  const before = await agents();
+  pair.writeStackFile();
+  const output = await pair.failingUp();
+  pair.writeStackFile(changed);
+  expect(failureOf(output, "cp1")).toEqual({
+    step: "check-members",
+    what: expect.stringContaining("cilium is the cluster's pod network") as string,
+    fix: expect.stringContaining("set network.cni back") as string,
+  });
+  expect(await agents()).toBe(before);
+  expect(await pair.kubectl("get namespace kube-flannel --ignore-not-found -o name")).toBe("");
+  expect(await askServer("friend")).toMatch(/^server /);
+});
