@@ -5,6 +5,7 @@
 #   /cluster/alive/NAME      its kubelet renews the lease after the lease was read so many times
 #   /cluster/pods            `get pods -A -o json`          /cluster/budgets         `get poddisruptionbudgets -A -o json`
 #   /cluster/daemons/NAMESPACE/NAME   a DaemonSet: a line `NODE True|False` for each of its pods
+#   /cluster/cilium          Cilium's DaemonSet in JSON; cilium-config/KEY: its settings; cilium-operators: how many are ready
 #   /cluster/coredns         the nodes of CoreDNS's pods
 #   /cluster/metrics         of the API servers             /cluster/kubeadm-config, kube-proxy-config, coredns-image: see kubeadmPhases.sh
 #   /cluster/applied         everything that was applied
@@ -168,6 +169,9 @@ case "$namespace $*" in
   *' get daemonset '*'--ignore-not-found -o name')
     [[ ! -e /cluster/daemons/$namespace/$3 ]] || echo "daemonset.apps/$3"
     ;;
+  *' get daemonset cilium --ignore-not-found -o json') show /cluster/cilium ;;
+  *' get configmap cilium-config '*) field=${*: -1} && field=${field##*.} && show "/cluster/cilium-config/${field%?}" ;;
+  *' get deployment cilium-operator '*) show /cluster/cilium-operators ;;
   *' get daemonset '*annotations*)
     [[ ! -e /cluster/daemons/$namespace/$3 ]] || echo "$3 $(cat /cluster/annotations 2>/dev/null)"
     ;;

@@ -73,7 +73,12 @@ answer_proof() {
       ;;
     *' get service kube-dns '*) echo '{"spec":{"selector":{"k8s-app":"kube-dns"},"ports":[{"port":53},{"port":9153}]}}' ;;
     *' create -o jsonpath='*) refuse_if write && cat >/cluster/probe-service && printf 'new.kube-system 127.0.0.11' ;;
-    'kube-system apply -f -') refuse_if write && cat >/cluster/probe-daemon ;;
+    'kube-system apply -f -')
+      refuse_if write
+      input=$(cat)
+      if [[ $input == *NetworkPolicy* ]]; then echo "$input" >/cluster/policy; else echo "$input" >/cluster/probe-daemon; fi
+      ;;
+    *' delete networkpolicy '*) rm /cluster/policy ;;
     *' delete daemonsets,services -l app=kubeadm-ha-verify '*) rm -f /cluster/probe-{daemon,service} ;;
     *' get events '*) show /cluster/events ;;
     *' apply --server-side '*)
