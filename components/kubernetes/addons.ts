@@ -2,7 +2,6 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
 import { firstAvailable } from "../hosts/host";
-import { otherNetworks } from "../network/daemons";
 import { podNetworkOf } from "../network/podNetwork";
 import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
@@ -29,7 +28,6 @@ export function installAddons(
     host.target,
     {
       CNI_MANIFEST: manifest,
-      OTHER_NETWORKS: otherNetworks(manifest),
       KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, host),
       KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(cluster.kubeadm)),
       DRAIN_RBAC: drainRbac(),

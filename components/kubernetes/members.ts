@@ -9,6 +9,7 @@ import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
 import { fixedSettings } from "./render/fixedSettings";
 import { imagesConfiguration } from "./render/kubeadm";
+import { networkCheckParameters } from "./render/networkCheck";
 import { labelsOf, taintsOf } from "./render/nodeMetadata";
 
 /** The nodes of the stack file, each with the identity of its machine. */
@@ -49,6 +50,7 @@ export function checkMembers(
       KUBEADM_CONFIG: imagesConfiguration(kubernetes.version, kubernetes.cluster),
       IGNORED_CHECKS: kubernetes.ignorePreflightErrors.join(" "),
       ETCD_TOPOLOGY: etcd.topology,
+      ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),
     },
     {
       parent: cluster.beforeJoins,

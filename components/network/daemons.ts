@@ -1,4 +1,5 @@
 import { podNetworkLines } from "../steps/records";
+import { ciliumDaemonSet } from "./cilium";
 import { flannelDaemonSet } from "./flannel";
 
 /**
@@ -38,10 +39,11 @@ export const networkDaemons: readonly NetworkDaemon[] = [
   {
     name: "cilium",
     mark: "cilium-agent",
-    daemonSet: { namespace: "kube-system", name: "cilium", selector: "k8s-app=cilium" },
+    daemonSet: { ...ciliumDaemonSet, selector: "k8s-app=cilium" },
     leftToUser: true,
+    // The operator goes first, because it taints a node whose agent has ended.
     removal:
-      "`kubectl -n kube-system delete daemonset/cilium deployment/cilium-operator`, delete /etc/cni/net.d/05-cilium.conflist on every node, reboot the nodes one after the other",
+      "`kubectl -n kube-system delete --cascade=foreground deployment/cilium-operator`, `kubectl -n kube-system delete daemonset/cilium namespace/cilium-secrets`, delete /etc/cni/net.d/05-cilium.conflist on every node, reboot the nodes one after the other",
   },
 ];
 

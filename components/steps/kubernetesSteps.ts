@@ -1,4 +1,4 @@
-import type { EtcdTopology } from "../../config/schema/spec";
+import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import type { Role } from "../../config/facts/topology";
 
 /** Kubernetes: its certificates, its nodes, and what runs in the cluster. */
@@ -50,8 +50,6 @@ export interface KubernetesSteps {
     HOST_NAME: string;
     /** Empty if the user installs a pod network. */
     CNI_MANIFEST: string;
-    /** See `otherNetworks`. */
-    OTHER_NETWORKS: string;
     /** kubeadm's complete configuration. */
     KUBEADM_CONFIG: string;
     /** The part of it that is for kube-proxy. */
@@ -72,6 +70,10 @@ export interface KubernetesSteps {
     KUBEADM_CONFIG: string;
     /** Names of checks that do not refuse an upgrade, separated by spaces. */
     IGNORED_CHECKS: string;
+    /** This and the next two: see `networkCheckParameters`. */
+    NETWORK_PLUGIN: CniSpec["plugin"];
+    OTHER_NETWORKS: string;
+    CILIUM_SETTINGS: string;
     ETCD_TOPOLOGY: EtcdTopology;
   };
   join: {

@@ -85,6 +85,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "kubeadm-certificates": controlPlanes,
   "kubeadm-upgrade": controlPlanes,
   "check-upgrade": controlPlanes,
+  "check-network": controlPlanes,
   "cluster-proof": controlPlanes,
   "test-pods": controlPlanes,
   "kubelet-proof": controlPlanes,

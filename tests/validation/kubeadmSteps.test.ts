@@ -84,7 +84,7 @@ describe("the phases of `kubeadm upgrade apply`", () => {
     try {
       expect(host.update({ kubernetesVersion: "1.37.3" })).toEqual(succeeded);
       const dns = { DNS_ADDRESS: "127.0.0.10", DNS_DOMAIN: "cluster.local" };
-      const network = { CNI_MANIFEST: "", OTHER_NETWORKS: "", POD_NETWORK_HELP: "-", ...dns };
+      const network = { CNI_MANIFEST: "", POD_NETWORK_HELP: "-", ...dns };
       const addons = {
         HOST_NAME: "cp1",
         KUBE_PROXY_CONFIG: "{}",

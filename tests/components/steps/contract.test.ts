@@ -16,7 +16,7 @@ const clusterProof = ["cluster-proof", "network-proof"];
 const partsOf: Readonly<Record<string, readonly string[]>> = {
   "prepare-node": ["kubelet", "containerd", "node-packages", "images"],
   join: ["join-control-plane"],
-  "check-members": ["check-upgrade"],
+  "check-members": ["check-upgrade", "check-network"],
   "update-control-plane": [
     "kubeadm-certificates",
     "join-control-plane",
@@ -54,7 +54,6 @@ it("reads the types as they are, intersections too", () => {
   expect(typed.get("addons")).toEqual([
     "HOST_NAME",
     "CNI_MANIFEST",
-    "OTHER_NETWORKS",
     "KUBEADM_CONFIG",
     "KUBE_PROXY_CONFIG",
     "DRAIN_RBAC",

@@ -3,7 +3,6 @@ import {
   initConfiguration,
   kubeProxyConfiguration,
 } from "../../../components/kubernetes/render/kubeadm";
-import { otherNetworks } from "../../../components/network/daemons";
 import { yamlDocument } from "../../../components/text/yaml";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 import { addressOf, RunningNode } from "../../support/runningNode";
@@ -31,7 +30,6 @@ function install(
   return host.step("addons", {
     HOST_NAME: "cp1",
     CNI_MANIFEST: manifest,
-    OTHER_NETWORKS: otherNetworks(manifest),
     KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(settings)),
     POD_NETWORK_HELP: "check the pod network",
     KUBEADM_CONFIG: initConfiguration(settings, { name: "cp1", address: addressOf("cp1") }),
@@ -57,24 +55,6 @@ describe("the pod network", () => {
     );
   });
 
-  it("is refused beside flannel, with a message how to remove flannel", () => {
-    host.cluster.setDaemon("kube-flannel", "kube-flannel-ds", {});
-    const { code, stderr } = install({}, calico);
-    expect(code).toBe(1);
-    expect(stderr).toContain(
-      "cp1: addons: flannel is the cluster's pod network, and the stack file has another one, or none\n",
-    );
-    expect(stderr).toContain("`kubectl delete namespace kube-flannel`");
-    expect(host.cluster.applied()).not.toContain("calico");
-  });
-
-  it("cannot leave the stack file while our flannel runs; the user's own may run", () => {
-    host.cluster.setDaemon("kube-flannel", "kube-flannel-ds", {});
-    expect(install()).toEqual(succeeded);
-    host.write("/cluster/annotations", '{"kubeadm-ha/configuration":"1"}');
-    expect(install().stderr).toContain("flannel is the cluster's pod network");
-  });
-
   it.each(["", flannel, calico])("leaves the user's own Cilium alone, beside %j", (manifest) => {
     host.cluster.setDaemon("kube-system", "cilium", {});
     host.cluster.addNode("w1", { ready: "Unknown" });
@@ -82,10 +62,9 @@ describe("the pod network", () => {
     expect(host.calls("kubectl").filter((call) => / patch daemonset /.test(call))).toEqual([]);
   });
 
-  it("is refused beside our Cilium, which is updated in spite of a node that is down", () => {
+  it("is updated in spite of a node that is down, if it is our Cilium", () => {
     host.cluster.setDaemon("kube-system", "cilium", {});
     host.write("/cluster/annotations", '{"kubeadm-ha/configuration":"1"}');
-    expect(install({}, flannel).stderr).toContain("cilium is the cluster's pod network");
     host.cluster.addNode("w1", { ready: "Unknown" });
     expect(install({}, "kind: Namespace\nmetadata: {name: cilium-agent}\n")).toEqual(succeeded);
     expect(host.calls("kubectl")).toContainEqual(expect.stringContaining("patch daemonset cilium"));

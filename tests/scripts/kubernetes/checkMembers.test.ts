@@ -39,6 +39,9 @@ const check = (members: string, more = {}): Outcome =>
     KUBERNETES_VERSION: "1.37.2",
     KUBEADM_CONFIG: imagesConfiguration("1.37.2", {}),
     IGNORED_CHECKS: "",
+    NETWORK_PLUGIN: "flannel",
+    OTHER_NETWORKS: "",
+    CILIUM_SETTINGS: "",
     ETCD_TOPOLOGY: "stacked",
     ...more,
   });

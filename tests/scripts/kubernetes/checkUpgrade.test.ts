@@ -44,6 +44,9 @@ const check = (more: Partial<StepParameters["check-members"]> = {}): Outcome =>
     KUBERNETES_VERSION: "1.37.2",
     KUBEADM_CONFIG: imagesConfiguration("1.37.2", {}),
     IGNORED_CHECKS: "",
+    NETWORK_PLUGIN: "flannel",
+    OTHER_NETWORKS: "",
+    CILIUM_SETTINGS: "",
     ETCD_TOPOLOGY: "stacked",
     ...more,
   });

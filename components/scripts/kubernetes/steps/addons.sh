@@ -1,13 +1,12 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
 # nodes. It runs after the control planes are updated.
-: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${OTHER_NETWORKS?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
+: "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
 : "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}"
 
 # While kube-proxy is updated, this file has its former configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 
 main() {
-  refuse_other_networks
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_proofs
   update_kube_proxy
@@ -26,19 +25,6 @@ ignore_nodes_that_are_down() {
     run_logged kube -n "${daemon%/*}" patch daemonset "${daemon#*/}" --type merge \
       -p '{"spec":{"updateStrategy":{"rollingUpdate":{"maxUnavailable":'$((down + 1))'}}}}'
   done
-}
-
-# Two pod networks at once work on no node, and a former one leaves its interfaces and configuration on each. In a stack without a pod
-# network, one that lacks our annotation was installed by the user, and may stay.
-refuse_other_networks() {
-  local name namespace daemon removal found
-  while read -r name namespace daemon removal; do
-    found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
-    [[ -n $found && (-n $CNI_MANIFEST || $found == *kubeadm-ha/configuration*) ]] || continue
-    ! is_left_to_user "$namespace/$daemon" || continue
-    die "$name is the cluster's pod network, and the stack file has another one, or none" \
-      "set network.cni back, or remove $name first, which disconnects all pods: $removal, then $RUN_AGAIN"
-  done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
 }
 
 install_pod_network() {

@@ -1,7 +1,7 @@
 # Runs before any join, on one control plane, which need not be a member yet. It refuses what would break the cluster, and removes what
 # replaced machines have left in it. MEMBERS lists the wanted nodes in the layout `member`. It prints the time.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
-: "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}"
+: "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 
 main() {
   wait_until 60 "the API" cluster_record clusterId || die "the Kubernetes API does not answer through the load balancer" \
@@ -11,6 +11,7 @@ main() {
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
   refuse_changed_settings
+  check_network
   recorded=$(cluster_record members)
   local in_stack_file=$MEMBERS replaced removed name
   MEMBERS=$(wanted_members "$recorded")

@@ -1,0 +1,74 @@
+# The part of check-members that refuses another pod network than the cluster has, and changes of Cilium that would break it. Two pod
+# networks at once work on no node, and a former one leaves its interfaces and configuration on each.
+
+check_network() {
+  refuse_other_networks
+  [[ $NETWORK_PLUGIN != cilium ]] || check_cilium
+  [[ $NETWORK_PLUGIN == manifest || $NETWORK_PLUGIN == none ]] || refuse_unknown_network
+}
+
+# In a stack without a pod network, one that lacks our annotation was installed by the user, and may stay.
+refuse_other_networks() {
+  local name namespace daemon removal found
+  while read -r name namespace daemon removal; do
+    found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
+    [[ -n $found && ($NETWORK_PLUGIN != none || $found == *kubeadm-ha/configuration*) ]] || continue
+    ! is_left_to_user "$namespace/$daemon" || continue
+    refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"
+  done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
+}
+
+# refuse_unknown_network: before flannel or Cilium is first installed, looks on this node for the configuration of any other pod network.
+# Their files begin with a low number, so that they come before those of podman and containerd.
+refuse_unknown_network() {
+  local files daemons
+  files=$(find /etc/cni/net.d -maxdepth 1 -regex '.*/[01].-.*\.\(conf\|conflist\|json\)' 2>>"$LOG" | sort | paste -sd ' ') || true
+  [[ -n $files && $files != *"$NETWORK_PLUGIN"* ]] || return 0
+  daemons=$(network_daemons)
+  [[ $daemons == *"$NETWORK_PLUGIN"* ]] ||
+    refuse_network "the cluster has another pod network than $NETWORK_PLUGIN: this node has $files" "that network" \
+      "delete its objects, delete $files on every node, reboot the nodes one after the other"
+}
+
+# refuse_network WHAT NAME REMOVAL
+refuse_network() {
+  die "$1" "set network.cni back, and move your workloads to a new cluster with the other network; or remove $2 first, which disconnects all\
+ pods: $3, then $RUN_AGAIN"
+}
+
+# check_cilium: CILIUM_SETTINGS has the wanted version, routing and replaceKubeProxy.
+check_cilium() {
+  local version routing replaces installed proxy
+  read -r version routing replaces <<<"$CILIUM_SETTINGS"
+  installed=$(cilium_daemon)
+  if [[ -n $installed ]]; then
+    ! is_left_to_user kube-system/cilium || die "the cluster has a Cilium that kubeadm-ha did not install, and whose settings would be lost" \
+      "set network.cni.plugin to none or manifest, and keep managing it yourself"
+    refuse_cilium_jump "$(jq -r '.metadata.labels["helm.sh/chart"] // "" | ltrimstr("cilium-")' <<<"$installed")" "$version"
+    refuse_cilium_change routing routing-mode "$routing"
+    refuse_cilium_change replaceKubeProxy kube-proxy-replacement "$replaces"
+  elif [[ $replaces == true ]]; then
+    proxy=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
+    [[ -z $proxy ]] || die "the cluster has kube-proxy, and network.cni.replaceKubeProxy is only for a new cluster" "remove this setting"
+  fi
+}
+
+# refuse_cilium_jump INSTALLED WANTED: Cilium supports going up or down by one minor version.
+refuse_cilium_jump() {
+  local from to
+  [[ $1 =~ ^[0-9]+\.[0-9]+\. ]] || die "the version of the cluster's Cilium is unknown" \
+    "put it back: kubectl -n kube-system label --overwrite daemonset cilium helm.sh/chart=cilium-VERSION"
+  from=$(minor_of "$1") to=$(minor_of "$2")
+  ((to - from > 1 || from - to > 1)) || return 0
+  die "the cluster has Cilium $1, and this kubeadm-ha has $2; Cilium changes by one minor version at a time" \
+    "first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.$((to > from ? from + 1 : from - 1)): kubeadm-ha/CHANGELOG.md"
+}
+
+# refuse_cilium_change SETTING KEY WANTED: KEY is the setting's name in Cilium's ConfigMap. If somebody has deleted that, the run restores it.
+refuse_cilium_change() {
+  local now
+  now=$(kube -n kube-system get configmap cilium-config --ignore-not-found -o "jsonpath={.data.$2}")
+  [[ -z $now || $now == "$3" ]] ||
+    die "network.cni.$1 is $now in the cluster, $3 in the stack file; it cannot change in a running cluster, whose pods would lose their connections" \
+      "set it back, or create a new cluster"
+}
