@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
+import { withProfile } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
 import type { EtcdCluster } from "../etcd/etcdCluster";
 import { restoreId } from "../etcd/restore";
@@ -23,6 +24,7 @@ export interface Foundation {
 export interface Cluster extends Foundation {
   /** What the logical names of its resources begin with. */
   readonly name: string;
+  /** The settings, with those of the profile. */
   readonly spec: Spec;
   /** What all kubeadm configurations of this cluster share. */
   readonly kubeadm: KubeadmCluster;
@@ -48,7 +50,7 @@ export function clusterOn(
   foundation: Foundation,
   opts: pulumi.ComponentResourceOptions,
 ): Cluster {
-  const { spec } = foundation.config;
+  const spec = withProfile(foundation.config.spec);
   return {
     ...foundation,
     name,

@@ -108,6 +108,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       ETCD_TOPOLOGY: spec.etcd.topology,
       KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
       DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+      ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
     };
   }
 

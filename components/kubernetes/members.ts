@@ -2,6 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { nodesOf } from "../../config/facts/topology";
+import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import { memberLines, nodeMetadataLines, schedulingLines } from "../steps/records";
@@ -38,6 +39,7 @@ export function checkMembers(
   after: readonly (remote.Command | undefined)[],
 ): remote.Command {
   const { kubernetes, etcd } = cluster.spec;
+  const exempt = podSecurityExemptions(cluster.config.spec);
   return runStep(
     `${cluster.name}-check-members`,
     "check-members",
@@ -49,6 +51,7 @@ export function checkMembers(
       KUBERNETES_VERSION: kubernetes.version,
       KUBEADM_CONFIG: imagesConfiguration(kubernetes.version, kubernetes.cluster),
       IGNORED_CHECKS: kubernetes.ignorePreflightErrors.join(" "),
+      ...(exempt && { EXEMPT_NAMESPACES: exempt.join(" ") }),
       ETCD_TOPOLOGY: etcd.topology,
       ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),
     },

@@ -61,6 +61,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
         KUBERNETES_VERSION: kubernetes.version,
         KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
         DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
+        ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
       },
       {
         parent: this,

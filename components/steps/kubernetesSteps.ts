@@ -74,6 +74,8 @@ export interface KubernetesSteps {
     NETWORK_PLUGIN: CniSpec["plugin"];
     OTHER_NETWORKS: string;
     CILIUM_SETTINGS: string;
+    /** Those to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
+    EXEMPT_NAMESPACES?: string;
     ETCD_TOPOLOGY: EtcdTopology;
   };
   join: {
@@ -107,6 +109,7 @@ export interface KubernetesSteps {
     DRAIN_SECONDS: string;
     /** When an API server that does not verify kubelets begins with it. Only given if they request serving certificates. */
     VERIFY_KUBELETS?: "later" | "now";
+    PROFILE?: "hardened";
   };
   encrypt: { HOST_NAME: string; ADDRESS: string; ETCD_TOPOLOGY: EtcdTopology };
   "encrypt-secrets": { HOST_NAME: string };
@@ -116,6 +119,7 @@ export interface KubernetesSteps {
     /** The user's arguments of the kubelet, separated by spaces. */
     KUBELET_ARGUMENTS: string;
     DRAIN_SECONDS: string;
+    PROFILE?: "hardened";
   };
   "renew-certificates": { HOST_NAME: string };
   "approve-kubelets": { HOST_NAME: string };

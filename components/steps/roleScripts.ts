@@ -49,6 +49,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "node-network": nodes,
   "node-packages": nodes,
   images: nodes,
+  "hardened-files": nodes,
 
   // load-balancer/
   backends: loadBalancers,
@@ -58,6 +59,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 
   // etcd/
   etcdctl: etcdMembers,
+  "etcd-user": etcdMembers,
   "etcd-member": etcdHosts,
   "etcd-programs": controlPlanes,
   "teardown-etcd": etcdHosts,
@@ -86,6 +88,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "kubeadm-upgrade": controlPlanes,
   "check-upgrade": controlPlanes,
   "check-network": controlPlanes,
+  "check-pod-security": controlPlanes,
   "cluster-proof": controlPlanes,
   "test-pods": controlPlanes,
   "kubelet-proof": controlPlanes,

@@ -1,4 +1,6 @@
+import { weakenedControls } from "../profile/weakenedControls";
 import type { NamedSpec } from "../schema/spec";
+import { parseSecretFiles } from "../sources/controlPlaneFiles";
 import type { StackFile } from "../sources/stackFile";
 import { adviceOf } from "./advice";
 import { layoutWarnings } from "./layoutProblems";
@@ -7,5 +9,7 @@ import { sizeWarnings } from "./sizeProblems";
 /** All warnings about a valid stack file, each with its fix. */
 export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const ofLayout = file.text === undefined ? [] : layoutWarnings(file.text);
-  return [...ofLayout, ...sizeWarnings(file), ...adviceOf(spec)];
+  const isUnread = file.unreadSecrets?.includes("secretFiles") === true;
+  const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
+  return [...ofLayout, ...sizeWarnings(file), ...adviceOf(spec), ...weakened];
 }

@@ -103,7 +103,7 @@ export const kubernetes = z.strictObject({
     )
     .default([])
     .describe(
-      "kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and `PodDisruptionBudgets`.",
+      "kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and `PodDisruptionBudgets`; before `profile: hardened` is switched on, `PodSecurity`.",
     )
     .meta({ examples: [["SystemVerification"]] }),
   certificates: z

@@ -14,5 +14,5 @@ clean_etcd() {
     if [[ $(readlink "/usr/local/bin/$program") == /opt/etcd/* ]]; then rm -f "/usr/local/bin/$program"; fi
   done
   rm -rf /opt/etcd
-  if [[ -f $STATE/etcd-user ]]; then attempt userdel etcd; fi
+  remove_etcd_user
 }

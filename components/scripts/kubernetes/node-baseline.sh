@@ -13,6 +13,7 @@ kubelet_to_baseline() {
     [[ ! -e $path ]] || to_baseline credential "$path"
   done
   to_baseline active kubelet
+  hardened_files_to_baseline
 }
 
 # settings_to_baseline FILE: adds a file of kubeadm's with its text. kubeadm keeps the mode of a file that exists, so it is set here.

@@ -4,6 +4,7 @@ clean_node() {
   local ours=(/etc/kubernetes /var/lib/{kubelet,etcd,cni/results} /var/log/{pods,containers})
   ours+=("${NETWORK_FOLDERS[@]}")
   attempt systemctl disable --now kubelet
+  unharden_files
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
   if command -v kubeadm >/dev/null; then
     attempt kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock

@@ -186,6 +186,27 @@ hold_packages() {
   run_logged apt_retry apt-mark hold "$@"
 }
 
+# unit_files_of PACKAGE...: prints the paths of their services and drop-ins for systemd.
+unit_files_of() {
+  dpkg-query --listfiles "$@" | grep -E '^/.*/systemd/system/.*\.(service|conf)$'
+}
+
+# override_mode MODE FILE: gives a package's file this mode, which it keeps when the package is upgraded.
+override_mode() {
+  run_logged dpkg-statoverride --force-statoverride-add --update --add root root "$1" "$2"
+}
+
+# has_overridden_mode FILE
+has_overridden_mode() {
+  dpkg-statoverride --list "$1" >>"$LOG" 2>&1
+}
+
+# forget_mode MODE FILE: undoes override_mode. dpkg does not know the former mode any more.
+forget_mode() {
+  attempt dpkg-statoverride --remove "$2"
+  [[ ! -f $2 ]] || chmod "$1" "$2"
+}
+
 # is_held NAME: asks dpkg, because apt-mark would write apt's cache.
 is_held() {
   grep -qxF "$1" <(dpkg_packages_in 'h..')

@@ -16,7 +16,7 @@ const clusterProof = ["cluster-proof", "network-proof"];
 const partsOf: Readonly<Record<string, readonly string[]>> = {
   "prepare-node": ["kubelet", "containerd", "node-packages", "images"],
   join: ["join-control-plane"],
-  "check-members": ["check-upgrade", "check-network"],
+  "check-members": ["check-upgrade", "check-network", "check-pod-security"],
   "update-control-plane": [
     "kubeadm-certificates",
     "join-control-plane",
@@ -24,9 +24,10 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
     "kubelet",
     "drain",
     "static-pod-rollback",
+    "hardened-files",
   ],
   encrypt: ["static-pods"],
-  "update-worker": ["update-node", "kubelet", "drain"],
+  "update-worker": ["hardened-files", "update-node", "kubelet", "drain"],
   addons: clusterProof,
   verify: clusterProof,
   probe: clusterProof,

@@ -9,7 +9,7 @@ main() {
   prepare_base
   # shellcheck disable=SC2086 # a list of names
   install_without_start "$SERVICES" $PACKAGES
-  system_user
+  create_etcd_user
   rm -rf "$RELEASES"/.new.*
   # A release's folder is renamed last: if it exists, it is complete.
   if [[ ! -d $RELEASES/v$ETCD_VERSION ]]; then install_release; fi
@@ -23,13 +23,6 @@ link_programs() {
     program=$RELEASES/v$ETCD_VERSION/$name
     [[ $(readlink "$LIBRARY/$name") == "$program" ]] || ln -sfn "$program" "$LIBRARY/$name"
   done
-}
-
-# system_user: creates the user etcd. The file that says so is written first, because the teardown removes only a user that we have created.
-system_user() {
-  if getent passwd etcd >/dev/null; then return; fi
-  write_if_changed "$STATE/etcd-user" 0600 etcd
-  run_logged useradd --system --user-group --no-create-home --home-dir /var/lib/etcd --shell /usr/sbin/nologin etcd
 }
 
 install_release() {

@@ -84,6 +84,13 @@ compare_copy() {
   [[ ! -f $2 ]] || compare_file "$1" "600 root:root $(digest_of "$2")"
 }
 
+# compare_mode PATH 'MODE OWNER'
+compare_mode() {
+  local now
+  now=$(access_of "$1" 2>>"$LOG") || return 0
+  [[ $now == "$2" ]] || differs mode "$1" "$2" "$now"
+}
+
 compare_credential() {
   [[ -e $1 ]] || differs credential "$1" present missing
 }

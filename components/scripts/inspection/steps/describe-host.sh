@@ -63,6 +63,8 @@ describe_node() {
 describe_control_plane() {
   copy_files /etc/kubernetes/manifests/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler}.yaml
   section api-server.txt "curl -sS -m 5 --cacert $STATE_FOLDER/pki/ca.crt 'https://$ADDRESS:6443/readyz?verbose'"
+  # The audit log says who has done what, which is not for others to read.
+  [[ ! -d /var/log/kubeadm-ha/audit ]] || section audit-logs.txt 'ls -l --time-style=long-iso /var/log/kubeadm-ha/audit'
 }
 
 describe_etcd() {

@@ -2,6 +2,7 @@
 # replaced machines have left in it. MEMBERS lists the wanted nodes in the layout `member`. It prints the time.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
+: "${EXEMPT_NAMESPACES:=}"
 
 main() {
   wait_until 60 "the API" cluster_record clusterId || die "the Kubernetes API does not answer through the load balancer" \
@@ -12,6 +13,7 @@ main() {
     "see that the endpoint leads to this stack's load balancer; no node was changed"
   refuse_changed_settings
   check_network
+  check_pod_security
   recorded=$(cluster_record members)
   local in_stack_file=$MEMBERS replaced removed name
   MEMBERS=$(wanted_members "$recorded")

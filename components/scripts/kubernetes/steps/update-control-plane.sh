@@ -2,7 +2,7 @@
 # the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
-: "${VERIFY_KUBELETS:=}"
+: "${VERIFY_KUBELETS:=}" "${PROFILE:=}"
 
 # kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
@@ -16,6 +16,7 @@ main() {
     return
   fi
   undo_kubelet_edits
+  follow_profile
   if ! has_joined; then
     leave_to_join "not a member yet"
     return

@@ -7,13 +7,15 @@ import { failuresAfter, longestGap } from "./writes";
  * Runs `pulumi up` while a client writes. No acknowledged write may be lost, and the gap must be shorter than ten seconds.
  *
  * @param count how many consecutive writes must succeed afterwards. Default: the writer's default.
+ * @param on the client's host. Default: w1.
  */
 export async function upWhileWriting(
   suite: Suite,
   what: string,
   count?: number,
+  on = "w1",
 ): Promise<PulumiRun> {
-  const writer = await startWriter(suite, { on: "w1" });
+  const writer = await startWriter(suite, { on });
   const begin = Date.now();
   const run = await suite.pulumiUp().catch(async (error: unknown) => {
     await writer.stop().catch(() => undefined);

@@ -1,0 +1,84 @@
+# The modes and owners that the hardened profile gives to a node's files.
+
+CNI_MODES=kubeadm-ha-cni-modes
+# This file lists the packages' files whose mode we have overridden. It exists while the node has the profile.
+HARDENED_FILES=$STATE/hardened-files
+
+# follow_profile: brings the node's files to what PROFILE demands.
+follow_profile() {
+  if [[ $PROFILE == hardened ]]; then harden_files; else unharden_files; fi
+}
+
+harden_files() {
+  local file
+  run_logged touch "$HARDENED_FILES"
+  for file in $(unit_files_of kubeadm kubelet); do
+    if ! grep -qxF "$file" "$HARDENED_FILES"; then
+      # The host's owner has chosen a mode.
+      if has_overridden_mode "$file"; then continue; fi
+      echo "$file" >>"$HARDENED_FILES"
+    fi
+    override_mode 0600 "$file"
+  done
+  watch_cni_files
+  # A stacked etcd runs as root, and can use the folder all the same. Joins and restores replace only what is in it.
+  if [[ ${ETCD_TOPOLOGY:-} == stacked ]]; then
+    create_etcd_user
+    run_logged install -d -m 0700 -o etcd -g etcd "$ETCD_DATA"
+  fi
+}
+
+# watch_cni_files: a pod network writes its files whenever its pod starts, with a mode of its own. Files that are older than the marker are
+# left alone: they are not ours, and after a change the teardown would think that they are.
+watch_cni_files() {
+  local changed=no
+  if write_file "$UNITS/$CNI_MODES.service" 0644; then changed=yes; fi <<UNIT
+# Written by kubeadm-ha.
+[Unit]
+Description=kubeadm-ha: let only root read the pod network's settings
+StartLimitIntervalSec=0
+
+[Service]
+Type=oneshot
+ExecStart=-/usr/bin/find /etc/cni/net.d -type f -cnewer $MARKER -perm /177 -exec chmod 0600 {} +
+UNIT
+  if write_file "$UNITS/$CNI_MODES.path" 0644; then changed=yes; fi <<UNIT
+# Written by kubeadm-ha.
+[Unit]
+Description=kubeadm-ha: watch the pod network's settings
+
+[Path]
+PathChanged=/etc/cni/net.d
+MakeDirectory=yes
+
+[Install]
+WantedBy=paths.target
+UNIT
+  if [[ $changed == yes ]]; then run_logged systemctl daemon-reload; fi
+  run_logged systemctl enable --now "$CNI_MODES.path"
+  run_logged systemctl start "$CNI_MODES.service"
+}
+
+# unharden_files: the pod network's files keep their mode, with which it works as well.
+unharden_files() {
+  local file
+  [[ -f $HARDENED_FILES ]] || return 0
+  attempt systemctl disable --now "$CNI_MODES.path"
+  rm -f "$UNITS/$CNI_MODES".{path,service}
+  attempt systemctl daemon-reload
+  for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
+  if [[ -n ${ETCD_DATA:-} ]]; then
+    [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
+    remove_etcd_user
+  fi
+  rm -f "$HARDENED_FILES"
+}
+
+hardened_files_to_baseline() {
+  local file
+  [[ -f $HARDENED_FILES ]] || return 0
+  for file in $(<"$HARDENED_FILES"); do to_baseline mode "$file" "600 root:root"; done
+  for file in "$UNITS/$CNI_MODES".{path,service}; do to_baseline file "$file"; done
+  service_to_baseline "$CNI_MODES.path"
+  [[ ${ROLE:-} == worker || ${ETCD_TOPOLOGY:-} != stacked ]] || to_baseline mode "$ETCD_DATA" "700 etcd:etcd"
+}

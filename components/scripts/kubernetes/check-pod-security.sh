@@ -1,0 +1,37 @@
+# The check before the hardened profile makes a running cluster enforce Pod Security. Pods that run are not affected, so without it nobody
+# would notice until one of them has to be created again, perhaps when its node is drained.
+
+ENFORCING_LABEL=pod-security.kubernetes.io/enforce
+
+# check_pod_security: ends the step if pods would be refused. It checks only until the first control plane has the profile's defaults
+# (config/profile/files.ts).
+check_pod_security() {
+  local recorded namespaces namespace problems=''
+  if [[ -z $EXEMPT_NAMESPACES ]] || ignored PodSecurity; then return; fi
+  recorded=$(recorded_settings)
+  [[ $recorded != *"$USED_FILES/hardened-admission.yaml"* ]] || return 0
+  # A namespace with the label keeps its level.
+  namespaces=$(kube get namespaces -l "!$ENFORCING_LABEL" -o 'jsonpath={.items[*].metadata.name}')
+  for namespace in $namespaces; do
+    [[ " $EXEMPT_NAMESPACES " == *" $namespace "* ]] || add_refused_pods "$namespace"
+  done
+  [[ -z $problems ]] || die "with the hardened profile, these pods could not be created again:$problems" \
+    "make them meet the Pod Security Standard restricted, or give their namespace another level with \`kubectl label namespace NAME\
+ $ENFORCING_LABEL=baseline\` (or privileged), then $RUN_AGAIN; to go on anyway, set kubernetes.ignorePreflightErrors: [PodSecurity];\
+ no node was changed"
+}
+
+# add_refused_pods NAMESPACE: adds a line to `problems` for each warning with which the API answers a dry run of the label. It names one
+# pod of those that fail for the same reasons.
+add_refused_pods() {
+  local said line
+  if ! said=$(kube label namespace "$1" --dry-run=server "$ENFORCING_LABEL=restricted" 2>&1); then
+    [[ $said == *NotFound* ]] || die "the pods of the namespace $1 cannot be checked: $(tail -n 1 <<<"$said")" \
+      "solve that, or set kubernetes.ignorePreflightErrors: [PodSecurity], then $RUN_AGAIN; no node was changed"
+  fi
+  # Other admission plugins may warn too.
+  [[ $said == *"new PodSecurity enforce level"* ]] || return 0
+  while IFS= read -r line; do
+    problems+=$'\n'$(problem "$1/$line")
+  done < <(sed -n '/^Warning: existing pods in namespace/d; s/^Warning: //p' <<<"$said")
+}

@@ -1,0 +1,158 @@
+import yaml from "js-yaml";
+
+import { isTree, valueAt } from "../schema/fragments/tree";
+import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import { healthPaths } from "./files";
+
+/** What a control demands of a setting's value. */
+export interface Demand {
+  /** It continues the words "the setting must". */
+  readonly text: string;
+  /**
+   * @param items the value, split at its commas; of an argument that is given several times, all values.
+   * @param files the user's files on the control planes, as far as their texts are known.
+   */
+  readonly isMetBy: (items: readonly string[], files: ControlPlaneFiles) => boolean;
+}
+
+/** A demand on a single value, of which the last one counts. */
+function single(text: string, isMetBy: (value: string) => boolean): Demand {
+  return { text, isMetBy: (items) => isMetBy(items.at(-1) ?? "") };
+}
+
+/** True, as Go reads it. */
+export const on = single("be true", (value) => /^(1|t|true)$/i.test(value));
+/** False, as Go reads it. */
+export const off = single("be false", (value) => /^(0|f|false)$/i.test(value));
+/** Any text but an empty one. */
+export const given = single("not be empty", (value) => value !== "");
+/** No text at all. */
+export const absent = single("not be set", (value) => value === "");
+/** A duration that is not zero. */
+export const notZero = single("not be 0", (value) => /[1-9]/.test(value));
+/** The loopback address, with or without a port. */
+export const loopback = single("be 127.0.0.1", (value) => /^(127\.0\.0\.1(:\d+)?)?$/.test(value));
+
+/** Exactly this value. */
+export function exactly(wanted: string): Demand {
+  return single(`be ${wanted}`, (value) => value === wanted);
+}
+
+/** This number, or a higher one. */
+export function atLeast(lowest: number): Demand {
+  return single(`be at least ${lowest}`, (value) => Number(value) >= lowest);
+}
+
+/** How long or how many logs are kept. With 0, all are. */
+export function keeping(lowest: number): Demand {
+  return single(`be at least ${lowest}`, (value) => value === "0" || Number(value) >= lowest);
+}
+
+/** A list with this item. */
+export function having(item: string): Demand {
+  return { text: `contain ${item}`, isMetBy: (items) => items.includes(item) };
+}
+
+/** A list without this item. */
+export function lacking(item: string): Demand {
+  return { text: `not contain ${item}`, isMetBy: (items) => !items.includes(item) };
+}
+
+/** Cipher suites with forward secrecy and authenticated encryption. Those of TLS 1.3 all have both. */
+export const strongCiphers: Demand = {
+  text: "contain only cipher suites with ECDHE, and with GCM or ChaCha20",
+  isMetBy: (items) =>
+    items.length > 0 &&
+    items.every((name) => /^TLS_(ECDHE_\w+_WITH_)?(AES_\d+_GCM|CHACHA20)_/.test(name)),
+};
+
+/** A demand on the file that an argument names. One whose text is not known, or is no YAML, cannot be judged, and passes. */
+function file(text: string, isMetBy: (content: unknown) => boolean): Demand {
+  return {
+    text: `name a file that ${text}`,
+    isMetBy(items, files) {
+      const path = items.at(-1) ?? "";
+      const [, known] =
+        Object.entries(files).find(([name]) => path === `${controlPlaneFilesPath}/${name}`) ?? [];
+      const content = known === undefined ? undefined : parsed(known);
+      return path !== "" && (content === undefined || isMetBy(content));
+    },
+  };
+}
+
+function parsed(text: string): unknown {
+  try {
+    return yaml.load(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function listAt(root: unknown, path: string): readonly unknown[] {
+  const list = valueAt(root, path);
+  return Array.isArray(list) ? list : [];
+}
+
+/** An AuthenticationConfiguration. */
+export const anonymousHealthOnly = file(
+  `limits anonymous access to ${healthPaths.join(", ")}`,
+  (content) => {
+    const paths = listAt(content, "anonymous.conditions").map((one) => valueAt(one, "path"));
+    return (
+      paths.length > 0 && paths.every((path) => /^\/(healthz|livez|readyz)\b/.test(String(path)))
+    );
+  },
+);
+
+/** An AuthorizationConfiguration, which takes the place of `authorization-mode`. */
+export const nodeAndRbac = file(
+  "has the authorizers Node and RBAC, and not AlwaysAllow",
+  (content) => {
+    const types = listAt(content, "authorizers").map((one) => valueAt(one, "type"));
+    return types.includes("Node") && types.includes("RBAC") && !types.includes("AlwaysAllow");
+  },
+);
+
+/** An AdmissionConfiguration. A plugin's settings that are in another file are not followed. */
+export const restrictedPods = file("makes PodSecurity enforce restricted by default", (content) =>
+  listAt(content, "plugins").some(
+    (plugin) =>
+      valueAt(plugin, "name") === "PodSecurity" &&
+      (valueAt(plugin, "configuration") === undefined ||
+        valueAt(plugin, "configuration.defaults.enforce") === "restricted"),
+  ),
+);
+
+/** An EncryptionConfiguration. The first entry for Secrets decides, and its first provider writes. */
+export const encryptedSecrets = file(
+  "has a first provider for secrets other than identity",
+  (content) => {
+    const entry = listAt(content, "resources").find((one) =>
+      listAt(one, "resources").some((name) => ["secrets", "*.", "*.*"].includes(String(name))),
+    );
+    const [first] = listAt(entry, "providers");
+    return isTree(first) && !("identity" in first);
+  },
+);
+
+/** An audit Policy. The rules after one that matches all requests for Secrets do not count. */
+export const auditedSecrets = file("logs requests for Secrets at the level Metadata", (content) => {
+  const rules = listAt(content, "rules").filter(matchesSecrets);
+  const last = rules.findIndex((rule) =>
+    ["users", "userGroups", "verbs", "namespaces"].every((key) => listAt(rule, key).length === 0),
+  );
+  const levels = rules
+    .slice(0, last < 0 ? undefined : last + 1)
+    .map((one) => valueAt(one, "level"));
+  return levels.includes("Metadata") && !levels.some((level) => /^Request/.test(String(level)));
+});
+
+function matchesSecrets(rule: unknown): boolean {
+  const groups = listAt(rule, "resources");
+  if (groups.length === 0) return listAt(rule, "nonResourceURLs").length === 0;
+  return groups.some((one) => {
+    const names = listAt(one, "resources");
+    const isCore = (valueAt(one, "group") ?? "") === "";
+    return isCore && (names.length === 0 || names.includes("secrets") || names.includes("*"));
+  });
+}

@@ -1,0 +1,124 @@
+import { minor as minorOf } from "semver";
+
+import { hasServingCertificates, requestsServingCertificates } from "../facts/servingCertificates";
+import { valueAt } from "../schema/fragments/tree";
+import type { Spec } from "../schema/spec";
+import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import {
+  argumentControls,
+  kubeletControls,
+  otherControls,
+  type Component,
+  type Control,
+} from "./controls";
+import { healthPaths, limitsAnonymousFrom } from "./files";
+import { authenticationConflict, ownArguments } from "./withProfile";
+
+/** The value that a control finds, and where the stack file has it. Without a value, there is nothing to judge. */
+type Found = readonly [control: Control, path: string, value: unknown];
+
+/**
+ * A warning for each control of the hardened profile that the user's settings weaken. No warning contains a value or a file's text.
+ *
+ * @param secretFiles those whose texts are known.
+ */
+export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
+  if (spec.profile !== "hardened") return [];
+  const files = { ...spec.kubernetes.files, ...secretFiles };
+  const found = [
+    ...foundInArguments(spec),
+    ...foundInKubelet(spec),
+    ...otherControls.map((one): Found => [one, one.name, valueAt(spec, one.name) ?? undefined]),
+  ];
+  return [
+    ...found
+      .filter(
+        ([{ demand }, , value]) => value !== undefined && !demand.isMetBy(itemsOf(value), files),
+      )
+      .map(([{ id, demand }, path]) => warning(path, id, `it must ${demand.text}`)),
+    ...anonymousAccessWarnings(spec),
+    ...servingCertificateWarnings(spec),
+    ...monitoringWarnings(spec),
+  ];
+}
+
+function warning(cause: string, id: string, fix: string): string {
+  const control = /^\d/.test(id) ? `CIS ${id}` : id;
+  return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/hardening.md`;
+}
+
+function itemsOf(value: unknown): readonly string[] {
+  return [value ?? []]
+    .flat()
+    .flatMap((one) => String(one).split(","))
+    .map((item) => item.trim())
+    .filter((item) => item !== "");
+}
+
+function foundInArguments(spec: Spec): Found[] {
+  return Object.entries(argumentControls).flatMap(([component, controls]) => {
+    const own = ownArguments(spec, component as Component);
+    return controls.map((control): Found => {
+      const values = own.filter(([name]) => name === control.name).map(([, value]) => value);
+      if (values.length > 0)
+        return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
+      // The user may have a file with the name of the profile's.
+      const file = String(control.value).replace(`${controlPlaneFilesPath}/`, "");
+      return [control, `${control.name} with your file ${file}`, control.value];
+    });
+  });
+}
+
+/** An empty key removes the profile's value, and otherwise means the default. */
+function foundInKubelet({ kubernetes }: Spec): Found[] {
+  return kubeletControls.map(([control, argument = ""]): Found => {
+    const overriding = kubernetes.kubeletArguments[argument];
+    if (overriding !== undefined)
+      return [control, `kubernetes.kubeletArguments.${argument}`, overriding];
+    const value = valueAt(kubernetes.kubelet, control.name);
+    const isDefault = value === null && control.value === undefined;
+    return [control, `kubernetes.kubelet.${control.name}`, isDefault ? undefined : value];
+  });
+}
+
+/** About settings with which the profile cannot limit anonymous access. */
+function anonymousAccessWarnings(spec: Spec): string[] {
+  if (minorOf(spec.kubernetes.version) < limitsAnonymousFrom) {
+    const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
+    return [warning("kubernetes.version", "1.2.1", fix)];
+  }
+  const name = authenticationConflict(spec);
+  if (name === undefined) return [];
+  const fix =
+    name === "anonymous-auth"
+      ? "remove it, so that the profile can limit anonymous access"
+      : "replace the arguments oidc-* by an authentication-config that also limits anonymous access";
+  return [warning(`kubernetes.cluster.apiServer.extraArgs.${name}`, "1.2.1", fix)];
+}
+
+/** Users who give the kubelets certificates of their own can name their CA. */
+function servingCertificateWarnings(spec: Spec): string[] {
+  const hasOwnCa = ownArguments(spec, "apiServer").some(
+    ([name]) => name === "kubelet-certificate-authority",
+  );
+  if (hasOwnCa || requestsServingCertificates(spec)) return [];
+  const id = "1.2.5, 4.2.9";
+  if (!hasServingCertificates(spec))
+    return [warning("kubernetes.kubeletServingCertificates", id, "it must be true")];
+  const fix = "remove it, or give the API servers the argument kubelet-certificate-authority";
+  return [warning("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
+}
+
+/** `monitoring` makes these components listen on all addresses, unless the user has set one. */
+function monitoringWarnings(spec: Spec): string[] {
+  if (spec.monitoring === undefined) return [];
+  const isOpened = (component: Component): boolean =>
+    !ownArguments(spec, component).some(([name]) => name === "bind-address");
+  const ids = [
+    ...(isOpened("controllerManager") ? ["1.3.7"] : []),
+    ...(isOpened("scheduler") ? ["1.4.2"] : []),
+    ...("metricsBindAddress" in spec.kubernetes.kubeProxy ? [] : ["4.3.1"]),
+  ];
+  const fix = "accept that these components serve their metrics on all addresses, or remove it";
+  return ids.length === 0 ? [] : [warning("monitoring", ids.join(", "), fix)];
+}

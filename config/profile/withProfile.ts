@@ -1,0 +1,115 @@
+import yaml from "js-yaml";
+import { minor as minorOf } from "semver";
+
+import { argumentsOf } from "../checks/rules/extraArgs";
+import { kubeadmApi } from "../facts/versions";
+import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import type { Spec } from "../schema/spec";
+import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
+import { argumentControls, kubeletControls, type Component } from "./controls";
+import {
+  auditFolder,
+  exemptNamespaces,
+  limitsAnonymousFrom,
+  profileFileContents,
+  profileFiles,
+} from "./files";
+
+type Arguments = Readonly<Record<string, string>>;
+
+/** The settings, with those of the profile wherever `kubernetes.cluster`, `kubelet` and `files` have none. */
+export function withProfile<S extends Spec>(spec: S): S {
+  if (spec.profile !== "hardened") return spec;
+  const { kubernetes } = spec;
+  const ofKubelet = kubeletControls.flatMap(([{ name, value }]) =>
+    value === undefined ? [] : [[name, value] as const],
+  );
+  return {
+    ...spec,
+    kubernetes: {
+      ...kubernetes,
+      cluster: {
+        ...kubernetes.cluster,
+        apiServer: withAuditFolder(spec, withAddedArguments(spec, "apiServer")),
+        controllerManager: withAddedArguments(spec, "controllerManager"),
+        scheduler: withAddedArguments(spec, "scheduler"),
+      },
+      kubelet: { ...Object.fromEntries(ofKubelet), ...kubernetes.kubelet },
+      files: { ...addedFiles(spec), ...kubernetes.files },
+    },
+  };
+}
+
+/** The user's arguments of a component. Kubernetes reads an underscore in a name as a dash. */
+export function ownArguments(
+  { kubernetes }: Spec,
+  component: Component,
+): readonly (readonly [name: string, value: string])[] {
+  return argumentsOf(valueAt(kubernetes.cluster, component)).map(([name, value]) => [
+    String(name).replaceAll("_", "-"),
+    String(value),
+  ]);
+}
+
+/** The user's argument beside which an API server does not start with the profile's AuthenticationConfiguration. */
+export function authenticationConflict(spec: Spec): string | undefined {
+  return ownArguments(spec, "apiServer")
+    .map(([name]) => name)
+    .find((name) => name === "anonymous-auth" || name.startsWith("oidc-"));
+}
+
+/** The namespaces that are exempt, if it is the profile that sets the defaults of Pod Security. */
+export function podSecurityExemptions(spec: Spec): readonly string[] | undefined {
+  const { admission } = profileFiles;
+  const isOurs = spec.profile === "hardened" && admission in addedFiles(spec);
+  return isOurs && !(admission in spec.kubernetes.files) ? exemptNamespaces(spec) : undefined;
+}
+
+function addedArguments(spec: Spec, component: Component): Arguments {
+  const taken = ownArguments(spec, component).map(([name]) => name);
+  const isTooOld = minorOf(spec.kubernetes.version) < limitsAnonymousFrom;
+  if (isTooOld || authenticationConflict(spec) !== undefined) taken.push("authentication-config");
+  return Object.fromEntries(
+    argumentControls[component].flatMap(({ name, value }) =>
+      value === undefined || taken.includes(name) ? [] : [[name, String(value)]],
+    ),
+  );
+}
+
+function withAddedArguments(spec: Spec, component: Component): Tree {
+  const own = spec.kubernetes.cluster[component];
+  const all = [
+    ...Object.entries(addedArguments(spec, component)),
+    ...argumentsOf(own).map(([name, value]) => [String(name), value] as const),
+  ];
+  const extraArgs =
+    kubeadmApi(spec.kubernetes.version) === "v1beta3"
+      ? Object.fromEntries(all)
+      : all.map(([name, value]) => ({ name, value }));
+  return { ...(isTree(own) && own), extraArgs };
+}
+
+/** An audit log at the user's own path is on the user's own volume. */
+function withAuditFolder(spec: Spec, apiServer: Tree): Tree {
+  if (!("audit-log-path" in addedArguments(spec, "apiServer"))) return apiServer;
+  const { extraVolumes } = apiServer;
+  const own: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
+  if (own.some((one) => valueAt(one, "mountPath") === auditFolder)) return apiServer;
+  const volume = {
+    name: "kubeadm-ha-audit",
+    hostPath: auditFolder,
+    mountPath: auditFolder,
+    pathType: "DirectoryOrCreate",
+  };
+  return { ...apiServer, extraVolumes: [...own, volume] };
+}
+
+/** The files that the profile's arguments name. */
+function addedFiles(spec: Spec): Arguments {
+  const named = Object.values(addedArguments(spec, "apiServer"));
+  return Object.fromEntries(
+    Object.entries(profileFileContents(spec))
+      .filter(([name]) => named.includes(`${controlPlaneFilesPath}/${name}`))
+      .map(([name, content]) => [name, yaml.dump(content, { noRefs: true })]),
+  );
+}
