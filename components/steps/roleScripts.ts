@@ -59,7 +59,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 
   // etcd/
   etcdctl: etcdMembers,
-  "etcd-user": etcdMembers,
+  "etcd-user": [...nodes, "etcd"],
   "etcd-member": etcdHosts,
   "etcd-programs": controlPlanes,
   "teardown-etcd": etcdHosts,

@@ -12,7 +12,9 @@ import { stackFile } from "../../support/stackFile";
 type Kubernetes = Partial<SpecInput["kubernetes"]>;
 
 const hardened = (own: Kubernetes = {}, more: Partial<SpecInput> = {}): Spec =>
-  specOf(stackFile({}, { profile: "hardened", kubernetes: { version: "1.37.2", ...own }, ...more }));
+  specOf(
+    stackFile({}, { profile: "hardened", kubernetes: { version: "1.37.2", ...own }, ...more }),
+  );
 const idsIn = (warnings: readonly string[]): string[] =>
   warnings.map((one) => /profile: (?:CIS )?(.*)\.\n/.exec(one)?.[1] ?? one);
 const weakened = (own?: Kubernetes, more?: Partial<SpecInput>): string[] =>
@@ -45,10 +47,18 @@ it.each<[Kubernetes, string[]]>([
   [apiServer({ "audit-log-path": "" }), ["1.2.16"]],
   [apiServer({ "enable-admission-plugins": "AlwaysPullImages" }), ["1.2.3", "1.2.14"]],
   [
-    apiServer(["NodeRestriction", "DenyServiceExternalIPs,AlwaysPullImages"].map((value) => ({ name: "enable-admission-plugins", value }))),
+    apiServer(
+      ["NodeRestriction", "DenyServiceExternalIPs,AlwaysPullImages"].map((value) => ({
+        name: "enable-admission-plugins",
+        value,
+      })),
+    ),
     [],
   ],
-  [apiServer({ "disable-admission-plugins": "PodSecurity,ServiceAccount" }), ["1.2.12", "Pod Security"]],
+  [
+    apiServer({ "disable-admission-plugins": "PodSecurity,ServiceAccount" }),
+    ["1.2.12", "Pod Security"],
+  ],
   [apiServer({ "authorization-mode": "AlwaysAllow" }), ["1.2.6", "1.2.7", "1.2.8"]],
   [apiServer({ "tls-cipher-suites": "TLS_RSA_WITH_AES_128_GCM_SHA256" }), ["1.2.29"]],
   [apiServer({ "tls-cipher-suites": "TLS_AES_256_GCM_SHA384" }), []],
@@ -57,7 +67,10 @@ it.each<[Kubernetes, string[]]>([
   [{ version: "1.31.4" }, ["1.2.1"]],
   [{ cluster: { scheduler: { extraArgs: { "bind-address": "0.0.0.0" } } } }, ["1.4.2"]],
   [{ cluster: { etcd: { local: { extraArgs: { "client-cert-auth": false } } } } }, ["2.2"]],
-  [{ kubelet: { seccompDefault: false, podPidsLimit: -1, readOnlyPort: 10255 } }, ["4.2.4", "4.2.13", "4.2.14"]],
+  [
+    { kubelet: { seccompDefault: false, podPidsLimit: -1, readOnlyPort: 10255 } },
+    ["4.2.4", "4.2.13", "4.2.14"],
+  ],
   [{ kubelet: { seccompDefault: null, rotateCertificates: null } }, ["4.2.14"]],
   [{ kubelet: { podPidsLimit: 512 } }, []],
   [{ kubelet: { authentication: { anonymous: { enabled: true } } } }, ["4.2.1"]],
@@ -66,7 +79,13 @@ it.each<[Kubernetes, string[]]>([
   [{ kubeProxy: { metricsBindAddress: "0.0.0.0:10249" } }, ["4.3.1"]],
   [{ kubeletServingCertificates: false }, ["1.2.5, 4.2.9"]],
   [{ kubelet: { serverTLSBootstrap: false } }, ["1.2.5, 4.2.9"]],
-  [{ kubeletServingCertificates: false, ...apiServer({ "kubelet-certificate-authority": "/ca.crt" }) }, []],
+  [
+    {
+      kubeletServingCertificates: false,
+      ...apiServer({ "kubelet-certificate-authority": "/ca.crt" }),
+    },
+    [],
+  ],
 ])("judges %j", (own, ids) => {
   expect(weakened(own)).toEqual(ids);
 });
@@ -93,8 +112,16 @@ describe("the user's files", () => {
     ["admission-control-config-file", podSecurity("baseline"), ["Pod Security"]],
     ["admission-control-config-file", podSecurity("restricted"), []],
     ["audit-policy-file", { rules: [{ level: "Metadata" }] }, []],
-    ["audit-policy-file", { rules: [{ level: "None", ...secrets }, { level: "Metadata" }] }, ["3.2.2"]],
-    ["audit-policy-file", { rules: [{ level: "Request", verbs: ["create"] }, { level: "Metadata" }] }, ["3.2.2"]],
+    [
+      "audit-policy-file",
+      { rules: [{ level: "None", ...secrets }, { level: "Metadata" }] },
+      ["3.2.2"],
+    ],
+    [
+      "audit-policy-file",
+      { rules: [{ level: "Request", verbs: ["create"] }, { level: "Metadata" }] },
+      ["3.2.2"],
+    ],
     ["audit-policy-file", { rules: [{ level: "Metadata", ...secrets }, { level: "Request" }] }, []],
   ])("are judged: %s with %j", (argument, content, ids) => {
     expect(weakened(withFile(argument, content))).toEqual(ids);
@@ -126,10 +153,18 @@ describe("the user's files", () => {
 
 it("the manual lists every control that a warning can name", () => {
   const page = readFileSync("docs/hardening.md", "utf8");
-  const listed = [...page.matchAll(/\b(\d\.(?:\d\.)?)(\d+)(?: to \1(\d+))?\b/g)].flatMap(([, section = "", first, last = first]) =>
-    Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => `${section}${Number(first) + i}`),
+  const listed = [...page.matchAll(/\b(\d\.(?:\d\.)?)(\d+)(?: to \1(\d+))?\b/g)].flatMap(
+    ([, section = "", first, last = first]) =>
+      Array.from(
+        { length: Number(last) - Number(first) + 1 },
+        (_, i) => `${section}${Number(first) + i}`,
+      ),
   );
-  const controls = [...Object.values(argumentControls).flat(), ...kubeletControls.map(([one]) => one), ...otherControls];
+  const controls = [
+    ...Object.values(argumentControls).flat(),
+    ...kubeletControls.map(([one]) => one),
+    ...otherControls,
+  ];
   const ids = controls.flatMap(({ id }) => id.match(/[\d.]+/g) ?? []);
   expect(ids.filter((id) => !listed.includes(id))).toEqual([]);
 });

@@ -12,7 +12,9 @@ import { agent, stackFile } from "../../support/stackFile";
 type Kubernetes = Partial<SpecInput["kubernetes"]>;
 
 const hardened = (own: Kubernetes = {}, more: Partial<SpecInput> = {}): Spec =>
-  specOf(stackFile({}, { profile: "hardened", kubernetes: { version: "1.37.2", ...own }, ...more }));
+  specOf(
+    stackFile({}, { profile: "hardened", kubernetes: { version: "1.37.2", ...own }, ...more }),
+  );
 const settings = (own?: Kubernetes): Spec["kubernetes"] => withProfile(hardened(own)).kubernetes;
 const apiServer = (extraArgs: object, more: object = {}): Kubernetes => ({
   cluster: { apiServer: { extraArgs, ...more } },
@@ -26,13 +28,16 @@ it("changes nothing without the profile", () => {
   expect(podSecurityExemptions(spec)).toBeUndefined();
 });
 
-it.each([30, 31, 32, 33, 34, 35, 36, 37])("has only settings that Kubernetes 1.%i knows, and the files that they name", (minor) => {
-  const { version, cluster, kubelet, files } = settings({ version: `1.${minor}.3` });
-  const kubernetes = { version, cluster, kubelet, files };
-  expect(validate({ ...stackFile({}, { kubernetes }), ...agent })).toMatchObject({ ok: true });
-  expect(controlPlaneFilesProblems(kubernetes, undefined)).toEqual([]);
-  expect(Array.isArray(valueAt(cluster, "scheduler.extraArgs"))).toBe(minor > 30);
-});
+it.each([30, 31, 32, 33, 34, 35, 36, 37])(
+  "has only settings that Kubernetes 1.%i knows, and the files that they name",
+  (minor) => {
+    const { version, cluster, kubelet, files } = settings({ version: `1.${minor}.3` });
+    const kubernetes = { version, cluster, kubelet, files };
+    expect(validate({ ...stackFile({}, { kubernetes }), ...agent })).toMatchObject({ ok: true });
+    expect(controlPlaneFilesProblems(kubernetes, undefined)).toEqual([]);
+    expect(Array.isArray(valueAt(cluster, "scheduler.extraArgs"))).toBe(minor > 30);
+  },
+);
 
 it.each([
   ["1.31.4", undefined],
@@ -46,12 +51,18 @@ it.each([
 });
 
 describe("the user's settings win", () => {
-  it.each(["1.30.3", "1.37.2"])("over an argument of Kubernetes %s, however they spell it", (version) => {
-    const all = settings({ version, ...apiServer({ "audit-log-maxage": 90, audit_log_maxsize: 5 }) });
-    expect(argument(all, "audit-log-maxage")).toEqual(["90"]);
-    expect(argument(all, "audit-log-maxsize")).toEqual([]);
-    expect(argument(all, "audit-log-maxbackup")).toEqual(["10"]);
-  });
+  it.each(["1.30.3", "1.37.2"])(
+    "over an argument of Kubernetes %s, however they spell it",
+    (version) => {
+      const all = settings({
+        version,
+        ...apiServer({ "audit-log-maxage": 90, audit_log_maxsize: 5 }),
+      });
+      expect(argument(all, "audit-log-maxage")).toEqual(["90"]);
+      expect(argument(all, "audit-log-maxsize")).toEqual([]);
+      expect(argument(all, "audit-log-maxbackup")).toEqual(["10"]);
+    },
+  );
 
   it("over a key of the kubelet, also an empty one", () => {
     const { kubelet } = settings({ kubelet: { podPidsLimit: 100, tlsCipherSuites: null } });
@@ -67,11 +78,14 @@ describe("the user's settings win", () => {
     expect(podSecurityExemptions(hardened(named))).toBeUndefined();
   });
 
-  it.each(["oidc-issuer-url", "anonymous-auth"])("with %s, which excludes the profile's authentication", (name) => {
-    const all = settings(apiServer({ [name]: "true" }));
-    expect(argument(all, "authentication-config")).toEqual([]);
-    expect(Object.keys(all.files)).not.toContain("hardened-authentication.yaml");
-  });
+  it.each(["oidc-issuer-url", "anonymous-auth"])(
+    "with %s, which excludes the profile's authentication",
+    (name) => {
+      const all = settings(apiServer({ [name]: "true" }));
+      expect(argument(all, "authentication-config")).toEqual([]);
+      expect(Object.keys(all.files)).not.toContain("hardened-authentication.yaml");
+    },
+  );
 
   it("and keep their volumes, beside which that of the audit log is only there if it is used", () => {
     const extraVolumes = [{ name: "own", hostPath: "/own", mountPath: "/own" }];

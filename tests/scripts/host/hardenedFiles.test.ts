@@ -15,8 +15,11 @@ afterEach(() => host.remove());
 function installPackages(): void {
   for (const file of [unit, dropIn]) host.write(file, "[Service]\n");
   host.write("/var/lib/dpkg/statoverride", "");
-  host.extendStub("dpkg-query", `[[ $1 != --listfiles ]] || exec printf '%s\\n' /. ${unit} ${unit}.d ${dropIn}`);
-  host.extendStub("systemctl", '[[ $* != *kubeadm-ha-cni-modes* ]] || exit 0');
+  host.extendStub(
+    "dpkg-query",
+    `[[ $1 != --listfiles ]] || exec printf '%s\\n' /. ${unit} ${unit}.d ${dropIn}`,
+  );
+  host.extendStub("systemctl", "[[ $* != *kubeadm-ha-cni-modes* ]] || exit 0");
 }
 
 function shell(text: string): void {
@@ -71,9 +74,14 @@ describe("a worker", () => {
   });
 
   it("restricts the pod network's files, and none that were there before", () => {
-    const [former, ours] = ["/etc/cni/net.d/87-podman.conflist", "/etc/cni/net.d/10-flannel.conflist"];
+    const [former, ours] = [
+      "/etc/cni/net.d/87-podman.conflist",
+      "/etc/cni/net.d/10-flannel.conflist",
+    ];
     host.write(former, "");
-    shell(`until [[ -n $(find /var/lib/kubeadm-ha/marker -newercc ${former} 2>/dev/null) ]]; do touch /var/lib/kubeadm-ha/marker; done`);
+    shell(
+      `until [[ -n $(find /var/lib/kubeadm-ha/marker -newercc ${former} 2>/dev/null) ]]; do touch /var/lib/kubeadm-ha/marker; done`,
+    );
     update(hardened);
     host.write(ours, "");
     shell(/^ExecStart=-(.*)$/m.exec(host.read(`${watcher}.service`) ?? "")?.[1] ?? "false");

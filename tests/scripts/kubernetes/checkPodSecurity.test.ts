@@ -29,7 +29,10 @@ fi`,
   );
   for (const namespace of ["db", "kube-system", "web"]) {
     const head = `Warning: existing pods in namespace "${namespace}" violate the new PodSecurity enforce level "restricted:latest"`;
-    machine.write(`/answers/${namespace}`, `${head}\nWarning: one (and 2 other pods): privileged\n`);
+    machine.write(
+      `/answers/${namespace}`,
+      `${head}\nWarning: one (and 2 other pods): privileged\n`,
+    );
   }
   machine.write("/answers/default", "Warning: a webhook wants an owner\n");
 });
@@ -46,7 +49,11 @@ const parameters = {
   ETCD_TOPOLOGY: "external",
 } as const;
 const check = (more: Partial<StepParameters["check-members"]> = {}): Outcome =>
-  machine.step("check-members", { ...parameters, EXEMPT_NAMESPACES: "kube-system kube-flannel", ...more });
+  machine.step("check-members", {
+    ...parameters,
+    EXEMPT_NAMESPACES: "kube-system kube-flannel",
+    ...more,
+  });
 
 it("names the pods that would be refused, in all namespaces that are not exempt", () => {
   const { code, stderr } = check();
@@ -55,7 +62,9 @@ it("names the pods that would be refused, in all namespaces that are not exempt"
     "cp1: check-members: with the hardened profile, these pods could not be created again:",
     "    db/one (and 2 other pods): privileged",
     "    web/one (and 2 other pods): privileged",
-    expect.stringMatching(/^ {2}fix: .*kubectl label namespace.*\[PodSecurity\]; no node was changed$/),
+    expect.stringMatching(
+      /^ {2}fix: .*kubectl label namespace.*\[PodSecurity\]; no node was changed$/,
+    ),
     "",
   ]);
 });
@@ -68,7 +77,9 @@ it("passes if there are none, also if a namespace is deleted meanwhile", () => {
 
 it("does not pass a namespace that it cannot check", () => {
   machine.write("/answers/db", "Error from server: admission webhook denied the request\n");
-  expect(check().stderr).toContain("the pods of the namespace db cannot be checked: Error from server: admission");
+  expect(check().stderr).toContain(
+    "the pods of the namespace db cannot be checked: Error from server: admission",
+  );
 });
 
 it("can be ignored", () => {
@@ -77,7 +88,10 @@ it("can be ignored", () => {
 
 it("does not ask without the profile, nor once a control plane has it", () => {
   expect(machine.step("check-members", parameters)).toEqual(checked);
-  machine.write("/cluster/kubeadm-config", `${version}value: ${controlPlaneFilesPath}/${profileFiles.admission}\n`);
+  machine.write(
+    "/cluster/kubeadm-config",
+    `${version}value: ${controlPlaneFilesPath}/${profileFiles.admission}\n`,
+  );
   expect(check()).toEqual(checked);
   expect(machine.calls("kubectl").filter((call) => call.includes("namespace"))).toEqual([]);
 });
