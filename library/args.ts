@@ -127,7 +127,7 @@ export interface KubernetesArgs {
   readonly allowUnknownKeys?: readonly string[];
   /**
    * kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and
-   * `PodDisruptionBudgets`.
+   * `PodDisruptionBudgets`; before `profile: hardened` is switched on, `PodSecurity`.
    */
   readonly ignorePreflightErrors?: readonly string[];
   /** The certificates of the control planes. */

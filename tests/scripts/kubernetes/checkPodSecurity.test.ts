@@ -46,6 +46,9 @@ const parameters = {
   KUBERNETES_VERSION: "1.37.2",
   KUBEADM_CONFIG: version,
   IGNORED_CHECKS: "",
+  NETWORK_PLUGIN: "flannel",
+  OTHER_NETWORKS: "",
+  CILIUM_SETTINGS: "",
   ETCD_TOPOLOGY: "external",
 } as const;
 const check = (more: Partial<StepParameters["check-members"]> = {}): Outcome =>
