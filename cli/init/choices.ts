@@ -12,6 +12,7 @@ import { parseTarget, targetIn, type Target, type WantedHost } from "./target";
 export function addOptions(options: InitOptions, overrides: Overrides): void {
   const { kubernetesVersion, virtualIp, existingLoadBalancer, sshKey, sshAgent } = options;
   if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
+  if (options.podNetwork !== undefined) overrides.set("network.cni.plugin", options.podNetwork);
   if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
   if (existingLoadBalancer !== undefined) setExisting(existingLoadBalancer, overrides);
   if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });

@@ -40,6 +40,12 @@ export function createCommand(): Command {
     .option("--kubernetes-version <version>", `the exact version (proposed: ${proposedVersion})`)
     .addOption(
       new Option(
+        "--pod-network <name>",
+        "only cilium enforces NetworkPolicy, and is proposed if the nodes' kernels fit",
+      ).choices(["cilium", "flannel"]),
+    )
+    .addOption(
+      new Option(
         "--control-planes <count>",
         "how many of the hosts are control planes; the others are workers (proposed: 3, or 1 with fewer hosts)",
       )

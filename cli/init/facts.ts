@@ -6,6 +6,10 @@ import { ipv4, machineAddress } from "../../config/schema/values";
 /** What a host says about itself. */
 export interface Facts {
   readonly hostname: string;
+  /** What `uname -r` prints. */
+  readonly kernel: string;
+  /** Whether the kernel describes its types to BPF programs. */
+  readonly hasBtf: boolean;
   /** Its IPv4 addresses, each with its network. */
   readonly addresses: readonly { readonly address: string; readonly network: Netmask }[];
   /** The address of it at which the SSH connection has arrived. */
@@ -24,6 +28,8 @@ export function factsScript(virtualIp: string | undefined): string {
 virtual_ip=${shellQuote(virtualIp ?? "")}
 {
   echo "hostname $(uname -n)"
+  echo "kernel $(uname -r)"
+  [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
   echo "connection $SSH_CONNECTION"
   ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
   ip -4 route show | sed 's/^/route /'
@@ -60,6 +66,8 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
   const reached = [...all("route"), ...all("nameserver"), [client]].flat().flatMap(networkIn);
   return {
     hostname: all("hostname")[0]?.[0] ?? "",
+    kernel: all("kernel")[0]?.[0] ?? "",
+    hasBtf: all("btf").length > 0,
     addresses,
     arrivedAt,
     defaultAddress: addresses.find((one) => one.device === device)?.address,

@@ -3,6 +3,7 @@ export interface InitOptions {
   readonly from?: string;
   readonly stack?: string;
   readonly kubernetesVersion?: string;
+  readonly podNetwork?: "cilium" | "flannel";
   readonly controlPlanes?: number;
   readonly virtualIp?: string;
   readonly existingLoadBalancer?: string;

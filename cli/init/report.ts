@@ -1,5 +1,6 @@
 import { loginOf } from "../../components/engine/connection";
 import { adviceOf } from "../../config/checks/advice";
+import { ciliumKernel } from "../../config/facts/cilium";
 import {
   endpointText,
   etcdMembersOf,
@@ -10,13 +11,14 @@ import {
 import type { StackSettings } from "../../config/sources/stackSettings";
 import { keyText } from "./loginKeys";
 import type { NewStack } from "./newStack";
+import { unfitForCilium } from "./podNetwork";
 import type { Project } from "./project";
 import { say, table } from "./say";
 import type { Survey } from "./survey";
 import { targetText } from "./target";
 
 /** Shows the cluster that the new stack file describes, and what it could do better. */
-export function showPlan(settings: StackSettings, { access }: Survey): void {
+export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
   const { spec } = settings;
   const { name, kubernetes, network, loadBalancer } = spec;
   const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
@@ -36,11 +38,13 @@ export function showPlan(settings: StackSettings, { access }: Survey): void {
     ...table([
       ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
       ["networks", `pods ${network.podSubnet}, Services ${network.serviceSubnet}`],
+      ["pod network", network.cni.plugin],
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),
   );
   const isFixed =
     spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
+  const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
   const advice = [
     ...(etcdMembersOf(spec).length === 1
       ? ["The cluster is not highly available: that takes three control planes."]
@@ -48,6 +52,11 @@ export function showPlan(settings: StackSettings, { access }: Survey): void {
     ...(balancers.length === 1 && isFixed
       ? [
           `The API's address is that of ${balancers.join()}, and cannot change later.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
+        ]
+      : []),
+    ...(network.cni.plugin === "flannel" && unfit.length > 0
+      ? [
+          `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${unfit.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
         ]
       : []),
     ...adviceOf(spec),

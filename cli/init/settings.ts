@@ -8,6 +8,7 @@ import { networkIn } from "./facts";
 import { addressOf, namesOf } from "./identity";
 import { freeSubnets } from "./networks";
 import type { Overrides } from "./overrides";
+import { unfitForCilium } from "./podNetwork";
 import type { Survey } from "./survey";
 
 /** The load balancer's port on the control planes, where the API servers have 6443. */
@@ -35,21 +36,28 @@ export function settingsOf({ hosts, access }: Survey, overrides: Overrides): Tre
     (path) => networkIn(overrides.get(path, hostOrAddress) ?? ""),
   );
   const port = commonest(hosts.map(({ login }) => login.port));
+  const subnets = freeSubnets(
+    [...hosts.flatMap(({ facts }) => facts.networks), ...endpoints],
+    hosts.length,
+    {
+      podSubnet: overrides.get("network.podSubnet", cidr),
+      serviceSubnet: overrides.get("network.serviceSubnet", cidr),
+    },
+  );
   const proposed = {
-    kubernetes: {},
+    kubernetes: {
+      version: overrides.get("kubernetes.version", z.string()),
+      kubeletServingCertificates: true,
+    },
     ssh: { user: commonest(hosts.map(({ login }) => login.user)), ...(port !== 22 && { port }) },
     loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : place) },
     ...(members.length > 0 && { etcd: { topology: "external", hosts: members } }),
     controlPlanes: entriesOf("control-plane"),
     workers: entriesOf("worker"),
-    network: freeSubnets(
-      [...hosts.flatMap(({ facts }) => facts.networks), ...endpoints],
-      hosts.length,
-      {
-        podSubnet: overrides.get("network.podSubnet", cidr),
-        serviceSubnet: overrides.get("network.serviceSubnet", cidr),
-      },
-    ),
+    network: {
+      ...subnets,
+      cni: { plugin: unfitForCilium(hosts).length > 0 ? "flannel" : "cilium" },
+    },
   };
   const { keyFile, bastion } = access;
   const ssh = {

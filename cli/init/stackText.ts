@@ -13,6 +13,8 @@ import { Failure } from "../failure";
 /** What stands above a setting, by its path. */
 const comments: Readonly<Record<string, string>> = {
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
+  "kubernetes.kubeletServingCertificates":
+    "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
   loadBalancer: "How clients and nodes reach the API. Its address and port cannot change later.",
@@ -26,6 +28,7 @@ const comments: Readonly<Record<string, string>> = {
   workers: "Add or delete an entry, and run `pulumi up`.",
   network:
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
+  "network.cni": "The pod network: docs/pod-networks.md.",
 };
 
 /**

@@ -37,7 +37,7 @@ afterAll(() => setTerminal(wasTerminal));
 describe("the project", () => {
   it("three addresses make a project, a stack and a commented stack file", async () => {
     expect(await world.settings(...world.hosts(3), ...virtualIp)).toEqual({
-      kubernetes: { version: proposedVersion },
+      kubernetes: { version: proposedVersion, kubeletServingCertificates: true },
       ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
       loadBalancer: {
         kind: "haproxy",
@@ -52,7 +52,11 @@ describe("the project", () => {
         ssh: { hostKey: hostKey(`192.168.1.${n}:22`) },
       })),
       workers: [],
-      network: { podSubnet: "10.244.0.0/16", serviceSubnet: "10.96.0.0/12" },
+      network: {
+        podSubnet: "10.244.0.0/16",
+        serviceSubnet: "10.96.0.0/12",
+        cni: { plugin: "cilium" },
+      },
     });
     expect(world.files).toEqual([".gitignore", "Pulumi.prod.yaml", "Pulumi.yaml", "index.js"]);
     expect(world.read("project/Pulumi.prod.yaml")).toMatch(
@@ -213,7 +217,7 @@ describe("the topology", () => {
     [["route 10.0.0.0/8 via 192.168.1.1"], "172.24.0.0/16", "172.25.0.0/16"],
   ])("the networks avoid %j", async (facts, podSubnet, serviceSubnet) => {
     const { network } = await world.settings(world.host("192.168.1.11", { facts }));
-    expect(network).toEqual({ podSubnet, serviceSubnet });
+    expect(network).toMatchObject({ podSubnet, serviceSubnet });
   });
 });
 
@@ -514,5 +518,32 @@ describe("questions", () => {
       `Failure: ${message}; nothing was written`,
     );
     expect([world.read("logins"), world.files]).toEqual(["", []]);
+  });
+});
+
+describe("the pod network", () => {
+  const cniOf = async (...args: string[]) => (await world.settings(...args)).network.cni;
+
+  it.each([[["kernel 5.4.0-216-generic", "btf"]], [["kernel 6.12.25+rpt-rpi-2712"]]])(
+    "is flannel if a node has %j",
+    async (kernel) => {
+      const hosts = [...world.hosts(1), world.host("192.168.1.12", { kernel })];
+      expect(await world.init("--yes", ...hosts)).toContain("unlike that of 192.168.1.12.");
+      expect(world.read("project/Pulumi.prod.yaml")).toContain("plugin: flannel");
+    },
+  );
+
+  it("does not depend on the kernel of a load balancer", async () => {
+    const balancer = world.host("192.168.1.10", { kernel: ["kernel 4.19.0"] });
+    const node = world.host("192.168.1.11", { kernel: ["kernel 5.10.0-8-arm64", "btf"] });
+    expect(await cniOf(node, "--load-balancer-host", balancer)).toEqual({ plugin: "cilium" });
+  });
+
+  it.each([
+    ["--pod-network=flannel", { plugin: "flannel" }],
+    ["--set=network.cni.plugin=none", { plugin: "none" }],
+    ["--set=network.cni.mtu=1400", { plugin: "cilium", mtu: 1400 }],
+  ])("follows %s", async (option, cni) => {
+    expect(await cniOf(...world.hosts(1), option)).toEqual(cni);
   });
 });

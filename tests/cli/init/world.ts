@@ -22,6 +22,7 @@ interface HostOptions {
   hostname?: string;
   addresses?: string[];
   facts?: string[];
+  kernel?: string[];
   accepts?: string;
   keys?: string;
   hidden?: boolean;
@@ -76,8 +77,13 @@ export class World {
 
   host(host: string, options: HostOptions = {}): string {
     const { port = 22, hostname = `node${host.split(".").at(-1)}`, facts = [] } = options;
-    const { addresses = [`${host}/24 eth0`] } = options;
-    const lines = [`hostname ${hostname}`, ...addresses.map((one) => `address ${one}`), ...facts];
+    const { addresses = [`${host}/24 eth0`], kernel = ["kernel 6.1.0-28-amd64", "btf"] } = options;
+    const lines = [
+      `hostname ${hostname}`,
+      ...addresses.map((one) => `address ${one}`),
+      ...kernel,
+      ...facts,
+    ];
     const files = {
       keys: options.keys ?? hostKey(`${host}:${port}`),
       accepts: options.accepts ?? "admin id_a",

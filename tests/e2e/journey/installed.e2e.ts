@@ -23,13 +23,16 @@ const fromGit = new Project({ HOME: project.home, PULUMI_BACKEND_URL: `file://${
 
 const labSettings = path.join(project.home, "lab.yaml");
 
-/** The README's commands with the lab's addresses. `init` has no terminal, and gets the settings that containers need as hosts. */
+/**
+ * The README's commands with the lab's addresses. `init` has no terminal, and gets the settings that containers need as hosts. It would
+ * propose Cilium, whose build only the shard `cilium` has.
+ */
 function readmeCommands(): string[] {
   return commandsBelow("README.md", "Create a cluster").map((command) =>
     command
       .replaceAll("192.168.1.", `${three.origin.network[1]}.`)
       .replace("…", passphrase)
-      .replace(/ init .*/, `$& --yes --settings ${labSettings}`),
+      .replace(/ init .*/, `$& --yes --pod-network flannel --settings ${labSettings}`),
   );
 }
 
