@@ -71,6 +71,23 @@ it("refuses an address on the loopback interface for flannel only", () => {
   expect(host.preflight({ NETWORK_CARD_FOR: "" }).code).toBe(0);
 });
 
+it("refuses a kernel that lacks what the pod network needs", () => {
+  const needs = { KERNEL_NEEDS: "5.10 btf wireguard" };
+  const runs = (release: string): void =>
+    host.stub("uname", `case $1 in -n) echo vm1 ;; -r) echo ${release} ;; *) echo x86_64 ;; esac`);
+  runs("5.4.0-216-generic");
+  host.stub("modinfo", "exit 1");
+  expect(host.findings(needs).map((text) => text.split(",")[0])).toEqual([
+    "runs Linux 5.4.0-216-generic",
+    "has a kernel without BTF (CONFIG_DEBUG_INFO_BTF)",
+    "has no kernel module wireguard",
+  ]);
+  runs("5.10.0-8-amd64");
+  host.stub("modinfo");
+  host.write("/sys/kernel/btf/vmlinux", "");
+  expect(host.preflight(needs).code).toBe(0);
+});
+
 it("refuses another endpoint for a member, whose API server has no certificate for it, and another address", () => {
   host.mark("c1", "cp1", "control-plane");
   host.write("/var/lib/kubeadm-ha/admin.conf", "    server: https://192.168.1.7:6443\n");

@@ -1,0 +1,90 @@
+import { loadAll } from "js-yaml";
+
+import { downloadsOf } from "../../../cli/images/downloads";
+import { preflightParameters } from "../../../components/hosts/requirements";
+import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
+import { kubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
+import { podNetworkOf } from "../../../components/network/podNetwork";
+import { ciliumVersion } from "../../../config/facts/cilium";
+import type { Spec, SpecInput } from "../../../config/schema/spec";
+import { specOf } from "../../support/spec";
+import { hosts, stackFile } from "../../support/stackFile";
+
+const withCilium = (cni: object = {}, more: Partial<SpecInput> = {}): Spec =>
+  specOf(stackFile({}, { network: { cni: { plugin: "cilium", ...cni } }, ...more }));
+
+const manifestOf = (spec: Spec): string => podNetworkOf(spec).manifest(undefined) ?? "";
+
+const objectOf = (spec: Spec, kind: string): any =>
+  loadAll(manifestOf(spec)).find((object: any) => object.kind === kind);
+
+it("is the pinned release, and has no placeholder", () => {
+  expect(objectOf(withCilium(), "DaemonSet").metadata.labels).toMatchObject({
+    "helm.sh/chart": `cilium-${ciliumVersion}`,
+  });
+  expect(manifestOf(withCilium())).not.toContain("endpoint.invalid");
+});
+
+it.each(["DaemonSet", "Deployment"])("the pods of its %s change with the configuration", (kind) => {
+  const [plain, changed] = [{}, { mtu: 1400 }].map((cni) => objectOf(withCilium(cni), kind));
+  expect(changed.spec.template).not.toEqual(plain.spec.template);
+});
+
+it("does not change with another worker, or another Kubernetes", () => {
+  const more = { workers: hosts("w", 3, 100), kubernetes: { version: "1.30.14" } };
+  expect(manifestOf(withCilium({}, more))).toBe(manifestOf(withCilium()));
+});
+
+it("the operator tolerates the taints of control planes, and does not count on other tainted nodes", () => {
+  const tainted = (prefix: string, base: number) =>
+    hosts(prefix, 1, base).map((host) => ({
+      ...host,
+      taints: [{ key: `only-${prefix}`, effect: "NoSchedule" as const }],
+    }));
+  const nodes = { controlPlanes: tainted("cp", 20), workers: tainted("w", 100) };
+  const { spec } = objectOf(withCilium({}, nodes), "Deployment");
+  expect(spec.replicas).toBe(1);
+  expect(spec.template.spec.tolerations.at(-1)).toEqual({ key: "only-cp", operator: "Exists" });
+});
+
+it("a node needs its ports and its kernel", () => {
+  expect(preflightParameters("worker", withCilium({ encryption: "wireguard" }))).toMatchObject({
+    PORTS: expect.stringContaining(" 4240 "),
+    OPEN_PORTS: "10250/tcp 4240/tcp 8472/udp 51871/udp",
+    KERNEL_NEEDS: "5.10 btf wireguard",
+  });
+  expect(preflightParameters("load-balancer", withCilium()).KERNEL_NEEDS).toBe("");
+});
+
+it("replaceKubeProxy takes kube-proxy out of kubeadm's configuration and of the images", () => {
+  const spec = withCilium({ replaceKubeProxy: true });
+  const cluster = kubeadmCluster({ ...spec, name: "prod" });
+  expect(initConfiguration(cluster, spec.controlPlanes[0]!)).toContain("proxy:\n  disabled: true");
+  const images = downloadsOf(spec).images.map(({ source }) => source);
+  expect(images.filter((image) => /kube-proxy|cilium/.test(image))).toEqual([
+    `quay.io/cilium/cilium:v${ciliumVersion}`,
+    `quay.io/cilium/operator-generic:v${ciliumVersion}`,
+  ]);
+});
+
+it.each([
+  [{ replaceKubeProxy: true }, { version: "1.30.14" }, "needs Kubernetes 1.31"],
+  [{ replaceKubeProxy: true }, { kubeProxy: { mode: "nftables" } }, "has no effect"],
+  [{ replaceKubeProxy: true }, { cluster: { proxy: { disabled: false } } }, "contradicts"],
+  [{}, { cluster: { proxy: { disabled: true } } }, "contradicts"],
+  [{}, { kubelet: { maxPods: 300 } }, "has only 256 addresses"],
+  [{ image: "example.com:5000/cilium:v1.18.2" }, {}, "must be an image of Cilium 1."],
+  [{ operatorImage: `example.com/op:v1.18.2@sha256:${"0".repeat(64)}` }, {}, "must be an image of"],
+])("%j with kubernetes %j is refused", (cni, kubernetes, message) => {
+  expect(() => withCilium(cni, { kubernetes: { version: "1.37.2", ...kubernetes } })).toThrow(
+    message,
+  );
+});
+
+it.each([ciliumVersion.replace(/\d+$/, "99"), "approved"])(
+  "an image may have the tag %s",
+  (tag) => {
+    const image = `example.com/cilium:${tag}`;
+    expect(manifestOf(withCilium({ image }))).toContain(`image: ${image}\n`);
+  },
+);
