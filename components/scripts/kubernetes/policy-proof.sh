@@ -12,7 +12,7 @@ prove_policy() {
   apply_probe_policy '{egress: [{to: [{podSelector: $pods}]}]}' || return 1
   all_pass "a NetworkPolicy to block" is_cut_off "$pods" ||
     cluster_fault "a NetworkPolicy is not enforced on $(pick host name <<<"$BEHIND" | paste -sd ' ')" \
-      "if a policy of yours in kube-system allows everything, let it leave out the label app=$PROBE; else see what the pod network logs there" ||
+      "let your own policies in kube-system leave out pods with the label app=$PROBE; else see what the pod network logs there" ||
     return 1
   apply_probe_policy '{ingress: [{}], egress: [{}]}' || return 1
   all_pass "a NetworkPolicy to allow" is_let_through "$pods" ||

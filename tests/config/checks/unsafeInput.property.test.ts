@@ -119,6 +119,18 @@ const others: readonly SpecInput[] = [
     network: { cni: { plugin: "none" } },
   },
   { ...stackFile(), loadBalancer: { kind: "nginx", hosts: hosts("lb", 1, 10), port: 6443 } },
+  {
+    ...stackFile(),
+    network: {
+      cni: {
+        plugin: "cilium",
+        routing: "native",
+        encryption: "wireguard",
+        image: "a.b/c:v1",
+        operatorImage: "a.b/d:v1",
+      },
+    },
+  },
 ];
 
 /**

@@ -18,6 +18,6 @@ main() {
   section events.txt "$get events -A -o wide --sort-by=.lastTimestamp"
   section objects.txt "$get daemonsets,deployments,poddisruptionbudgets,services -A" "$get leases -n kube-system" \
     "$get certificatesigningrequests,apiservices,validatingwebhookconfigurations,mutatingwebhookconfigurations"
-  section settings.txt "$get configmaps -n kube-system kubeadm-ha kubeadm-config kubelet-config kube-proxy coredns --ignore-not-found -o json |
+  section settings.txt "$get configmaps -n kube-system kubeadm-ha kubeadm-config kubelet-config kube-proxy coredns cilium-config --ignore-not-found -o json |
     jq -r '(.items // [.])[] | .metadata.name as \$name | .data | to_entries[] | \"# \\(\$name): \\(.key)\\n\\(.value)\\n\"'"
 }
