@@ -48,8 +48,8 @@ function warning(cause: string, id: string, fix: string): string {
 }
 
 function itemsOf(value: unknown): readonly string[] {
-  return [value ?? []]
-    .flat()
+  const values: readonly unknown[] = Array.isArray(value) ? value : [value ?? ""];
+  return values
     .flatMap((one) => String(one).split(","))
     .map((item) => item.trim())
     .filter((item) => item !== "");

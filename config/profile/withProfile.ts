@@ -1,7 +1,7 @@
 import yaml from "js-yaml";
 import { minor as minorOf } from "semver";
 
-import { argumentsOf } from "../checks/rules/extraArgs";
+import { argumentsOf, argumentValues } from "../checks/rules/extraArgs";
 import { kubeadmApi } from "../facts/versions";
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
@@ -30,7 +30,7 @@ export function withProfile<S extends Spec>(spec: S): S {
       ...kubernetes,
       cluster: {
         ...kubernetes.cluster,
-        apiServer: withAuditFolder(spec, withAddedArguments(spec, "apiServer")),
+        apiServer: withAuditFolder(withAddedArguments(spec, "apiServer")),
         controllerManager: withAddedArguments(spec, "controllerManager"),
         scheduler: withAddedArguments(spec, "scheduler"),
       },
@@ -89,9 +89,10 @@ function withAddedArguments(spec: Spec, component: Component): Tree {
   return { ...(isTree(own) && own), extraArgs };
 }
 
-/** An audit log at the user's own path is on the user's own volume. */
-function withAuditFolder(spec: Spec, apiServer: Tree): Tree {
-  if (!("audit-log-path" in addedArguments(spec, "apiServer"))) return apiServer;
+/** An audit log in another folder is on the user's own volume. */
+function withAuditFolder(apiServer: Tree): Tree {
+  const paths = argumentValues(apiServer, "audit-log-path");
+  if (!paths.some((path) => String(path).startsWith(`${auditFolder}/`))) return apiServer;
   const { extraVolumes } = apiServer;
   const own: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
   if (own.some((one) => valueAt(one, "mountPath") === auditFolder)) return apiServer;

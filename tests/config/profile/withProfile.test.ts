@@ -92,6 +92,7 @@ describe("the user's settings win", () => {
     const volumes = (extraArgs: object): unknown =>
       valueAt(settings(apiServer(extraArgs, { extraVolumes })), "cluster.apiServer.extraVolumes");
     expect(volumes({})).toMatchObject([...extraVolumes, { hostPath: "/var/log/kubeadm-ha/audit" }]);
+    expect(volumes({ "audit-log-path": "/var/log/kubeadm-ha/audit/own.log" })).toHaveLength(2);
     expect(volumes({ "audit-log-path": "/own/audit.log" })).toEqual(extraVolumes);
   });
 });
