@@ -126,6 +126,7 @@ const others: readonly SpecInput[] = [
         plugin: "cilium",
         routing: "native",
         encryption: "wireguard",
+        replaceKubeProxy: true,
         image: "a.b/c:v1",
         operatorImage: "a.b/d:v1",
       },
