@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
 import { endpointText } from "../config/facts/topology";
+import { applyManifests } from "./addons/manifests";
 import { withMockedOutputs } from "./engine/mocks";
 import { outputOf } from "./engine/printed";
 import { hideStandIns } from "./engine/standIns";
@@ -104,10 +105,14 @@ export async function createCluster(
   // The run proves that the cluster works, and that it has backups.
   const kubelets = controlPlanes.verifyKubelets(reconciled.nodes);
   const verified = verifyCluster(cluster, members, { ...reconciled, kubelets });
-  loadBalancer.verify(joined, verified);
-  new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
-  encryptOlderSecrets(cluster, members.first, verified);
+  const balancersVerified = loadBalancer.verify(joined, verified);
+  const backups = new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
+  const encrypted = encryptOlderSecrets(cluster, members.first, verified);
   protectCluster(cluster, verified);
+
+  // Pulumi starts no step after a failure, so the user's manifests come last.
+  const ended = [verified, ...balancersVerified, ...backups.steps, encrypted];
+  applyManifests(cluster, members.first, ended, opts);
 
   return {
     // Whatever uses the kubeconfig needs a cluster that works.

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
+import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
@@ -18,6 +19,8 @@ export interface ClusterConfig extends StackSettings {
   readonly aptKey: string | undefined;
   /** The user's own CNI manifest (`network.cni.plugin: manifest`). */
   readonly cniManifest: string | undefined;
+  /** The text of each of the user's add-ons. It may have Secrets. */
+  readonly addons: readonly Addon[];
   /** SHA-256 of an external etcd's release archives, by architecture. */
   readonly etcdChecksums: Partial<Record<Architecture, string>>;
   /** The password and the keys of the backup repository, as a secret. */
@@ -47,6 +50,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     sshPrivateKey: sshPrivateKey(spec, file.sshPrivateKey),
     aptKey: apt && readLocalFile(apt.keyFile)?.trim(),
     cniManifest: cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined,
+    addons: addonsOf(spec),
     etcdChecksums: etcdChecksumsOf(spec),
     backupCredentials: pulumi.secret(parseBackupCredentials(file.backupCredentials)),
     secretFiles: pulumi.secret(parseSecretFiles(file.secretFiles)),

@@ -13,9 +13,9 @@ type Outputs = Readonly<Record<string, unknown>>;
 /** What the engine says of a stack's resources, by URN. */
 type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
-/** The URNs of a cluster's steps, settings and key for Secrets. A host's component or a resource of the user's may have the same logical name. */
+/** The URNs of a cluster's steps, settings, manifests and key for Secrets. Another resource may have the same logical name. */
 const ownUrn =
-  /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:Settings)::/;
+  /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:(Settings|Manifests))::/;
 
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for

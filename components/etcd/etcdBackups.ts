@@ -25,6 +25,9 @@ export interface EtcdBackupsArgs {
 
 /** Snapshots that the hosts with etcd create by themselves, and a warning when the newest is old. */
 export class EtcdBackups extends pulumi.ComponentResource {
+  /** All its steps. */
+  readonly steps: readonly remote.Command[];
+
   constructor(name: string, args: EtcdBackupsArgs, opts: pulumi.ComponentResourceOptions) {
     super("kubeadm-ha:index:EtcdBackups", name, {}, opts);
     const { spec, members, verified } = args;
@@ -57,7 +60,7 @@ export class EtcdBackups extends pulumi.ComponentResource {
     });
     const first = members.find(({ host }) => host.mode === "normal")?.host;
     if (backup.enabled && first !== undefined) {
-      runStep(
+      const checked = runStep(
         `${name}-check`,
         "check-backups",
         first.target,
@@ -72,7 +75,9 @@ export class EtcdBackups extends pulumi.ComponentResource {
           runsAgainFor: { VERIFIED: verified.stdout },
         },
       );
+      scheduled.push(checked);
     }
+    this.steps = scheduled;
     this.registerOutputs();
   }
 }

@@ -1,5 +1,6 @@
 import type { remote } from "@pulumi/command";
 
+import { hasSecretData, readManifest } from "../../config/sources/manifest";
 import { runStep } from "../engine/command";
 import { firstAvailable } from "../hosts/host";
 import { podNetworkOf } from "../network/podNetwork";
@@ -39,6 +40,8 @@ export function installAddons(
       parent: cluster.beforeJoins,
       // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
       dependsOn: [joined],
+      secret: hasSecretData(readManifest(manifest).objects),
+      publicOutput: true,
       runsAgainFor: { RESTORED: cluster.restoreId },
     },
   );

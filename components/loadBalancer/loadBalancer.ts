@@ -66,15 +66,16 @@ export class LoadBalancer extends pulumi.ComponentResource {
    *
    * @param verified the verification of the cluster. It may run for long, and a host runs one step at a time.
    */
-  verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): void {
-    if (this.balancer === undefined) return;
+  verify(controlPlanes: readonly JoinedNode[], verified: remote.Command): remote.Command[] {
+    const { balancer } = this;
+    if (balancer === undefined) return [];
     const after = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
-    for (const host of this.hosts) {
+    return this.hosts.map((host) =>
       runStep(
         `${host.resourceName}-verify`,
         "verify-load-balancer",
         host.target,
-        loadBalancerVerification(this.balancer, this.args.spec),
+        loadBalancerVerification(balancer, this.args.spec),
         {
           parent: this,
           runsAgainFor: {
@@ -83,8 +84,8 @@ export class LoadBalancer extends pulumi.ComponentResource {
           dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...after],
           publicOutput: true,
         },
-      );
-    }
+      ),
+    );
   }
 
   private configure(

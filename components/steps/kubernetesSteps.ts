@@ -59,6 +59,15 @@ export interface KubernetesSteps {
     DNS_DOMAIN: string;
     POD_NETWORK_HELP: string;
   };
+  "apply-manifests": {
+    HOST_NAME: string;
+    /** Its manifest; empty if the stack file does not want it. */
+    METRICS_SERVER: string;
+    /** A list in JSON, with the `name` and the `manifest` of each. */
+    ADDONS: string;
+    /** The setting `addonsMayDelete`, an entry a line. */
+    MAY_DELETE: string;
+  };
   "check-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;

@@ -5,7 +5,7 @@ import type { Step } from "./steps";
 /**
  * How long a step may run before it is ended on its host, in seconds. A preparation downloads packages and images, which a slow
  * connection delays; `reconcile-members`, updates and `begin-maintenance` drain nodes, for as long as the stack file allows; backups
- * and databases may be large; and a person may follow a log.
+ * and databases may be large; each add-on may wait for its webhook; and a person may follow a log.
  */
 const timeLimit = (step: Step): number =>
   step.startsWith("prepare-") || longSteps.includes(step) ? 3600 : 900;
@@ -14,7 +14,7 @@ const longSteps: readonly Step[] = [
   ...(["begin-maintenance", "verify-host"] as const),
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
   ...(["restore-etcd", "restore-control-plane", "stop-etcd"] as const),
-  ...(["defragment-etcd", "show-logs", "encrypt-secrets"] as const),
+  ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests"] as const),
 ];
 
 /**

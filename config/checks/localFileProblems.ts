@@ -3,6 +3,7 @@ import { hostKeyProblems } from "../facts/logins";
 import { rule, type Rule, type Settings } from "./rules/rule";
 import type { Spec } from "../schema/spec";
 import { etcdVersionOf } from "../facts/topology";
+import { addonProblems } from "./addonProblems";
 import type { Problem } from "./problem";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import { shellPath } from "../sources/shellPath";
@@ -26,6 +27,7 @@ export function localFileProblems(
       unreadable("network.cni.file", cni.plugin === "manifest" ? cni.file : undefined),
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
+    rule(["addons"], addonProblems),
   ];
   return checks.flatMap((check) => check(settings));
 }

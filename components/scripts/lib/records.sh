@@ -18,6 +18,7 @@ declare -gA LAYOUTS=(
   ['node-version']='name version'                   # node_versions
   ['test-pod']='node state address pod obstacle...' # read_probes
   ['daemon-pod']='namespace pod condition...'       # own_daemons
+  ['object']='kind group namespace name...'         # entries_of
   ['copy']='name bytes id owner'                    # read_copies
 )
 

@@ -1,5 +1,6 @@
 import type { Problem } from "../problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
+import { duplicateAddonProblems, metricsServerProblems } from "./addons";
 import { argumentNameProblems } from "./argumentNames";
 import {
   clusterNameProblems,
@@ -80,6 +81,8 @@ const rules: readonly Rule[] = [
   rule(["endpoint", "loadBalancer", "hosts"], endpointProblems),
   rule(["restore", "etcd", "controlPlanes", "hosts"], restoreHostProblems),
   rule(["mirror"], aptProblems),
+  rule(["addons"], duplicateAddonProblems),
+  rule(["metricsServer", "kubernetes", "profile"], metricsServerProblems),
 ];
 
 /** Checks everything that the schema cannot express: mostly settings that do not fit together. */

@@ -10,6 +10,7 @@ const shapes = [{}, { etcd: 3, kind: "nginx" }, { balancers: 2, virtualIp: true 
 const more = {
   restore: { from: "latest", reason: "all lost" },
   monitoring: { scrapers: ["192.168.1.40"] },
+  metricsServer: true,
   profile: "hardened" as const,
 };
 /** What the commands in commands/ run, beside steps that Pulumi runs, too. */

@@ -28,8 +28,16 @@ ignore_nodes_that_are_down() {
 }
 
 install_pod_network() {
-  try_on_this_node pod-network network.cni "$CNI_MANIFEST"
-  apply_objects "$CNI_MANIFEST"
+  local objects recorded ADOPTS=no
+  objects=$(objects_in "the pod network" "$CNI_MANIFEST") || exit
+  recorded=$(recorded_objects pod-network)
+  # Earlier releases have neither recorded nor marked what they applied.
+  [[ -n $recorded ]] || ADOPTS=yes
+  objects=$(with_owner pod-network "$objects")
+  record_objects pod-network "$objects"
+  try_on_this_node pod-network network.cni "$objects"
+  apply_manifest pod-network "the pod network" "$objects"
+  prune_objects pod-network "$objects"
 }
 
 # update_kube_proxy: does nothing in a cluster without kube-proxy, whose pod network replaces it. It only acts if the settings differ from

@@ -1,0 +1,92 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { nodesOf } from "../../config/facts/topology";
+import { readManifest, withoutSecretData } from "../../config/sources/manifest";
+import { runStep } from "../engine/command";
+import { isInState } from "../engine/existingResources";
+import type { Host } from "../hosts/host";
+import type { Cluster } from "../kubernetes/cluster";
+import { caValidityHours, Certificates } from "../pki/certificates";
+import { yamlDocuments } from "../text/yaml";
+import { metricsServerHost, metricsServerManifest } from "./render/metricsServer";
+
+/**
+ * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
+ * keeps the step, which prunes them: also those of a first run that failed, and those that a restore brings back.
+ *
+ * @param after all other steps that end a run.
+ */
+export function applyManifests(
+  cluster: Cluster,
+  first: Host,
+  after: readonly (remote.Command | undefined)[],
+  opts: pulumi.ComponentResourceOptions,
+): void {
+  const { name, spec, config } = cluster;
+  if (!spec.metricsServer && spec.addons.length === 0 && !isInState(`${name}-manifests`)) return;
+  const parent = new Part("Manifests", `${name}-manifests`, {}, opts);
+  const nodes = nodesOf(spec).length;
+  const applied = runStep(
+    `${name}-apply-manifests`,
+    "apply-manifests",
+    first.target,
+    {
+      METRICS_SERVER: spec.metricsServer ? metricsServer(name, nodes, parent) : "",
+      ADDONS: JSON.stringify(config.addons),
+      MAY_DELETE: spec.addonsMayDelete.join("\n"),
+    },
+    {
+      parent,
+      dependsOn: after,
+      secret: true,
+      publicOutput: true,
+      // An upgrade replaces objects of kubeadm's that an add-on may have patched.
+      runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
+    },
+  );
+
+  // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
+  const show = (type: string, own: string, text: string): void => {
+    const objects = readManifest(text).objects.map(({ value }) => withoutSecretData(value));
+    const options = { parent, dependsOn: [applied], protect: false };
+    new Part(type, `${name}-${own}`, { manifest: yamlDocuments(objects) }, options);
+  };
+  if (spec.metricsServer) {
+    const none = { caCertificate: "", certificate: "", key: "" };
+    show("MetricsServer", "metrics-server", metricsServerManifest(nodes, none));
+  }
+  for (const addon of config.addons) show("Addon", `addon-${addon.name}`, addon.manifest);
+}
+
+/** It has a CA of its own, because Kubernetes would accept a certificate of the cluster's CA as a user. */
+function metricsServer(
+  prefix: string,
+  nodes: number,
+  parent: pulumi.Resource,
+): pulumi.Output<string> {
+  const certificates = new Certificates({ parent, prefix });
+  const ca = certificates.authority("metrics-server-ca", "metrics-server-ca");
+  const leaf = certificates.leaf("metrics-server", ca, {
+    commonName: metricsServerHost,
+    dnsNames: [metricsServerHost],
+    use: "both",
+    validityHours: caValidityHours,
+  });
+  return pulumi
+    .output({ ...leaf, caCertificate: ca.certificate.certPem })
+    .apply((tls) => metricsServerManifest(nodes, tls));
+}
+
+/** A resource that only exists in the state. Its type is a part of URNs, and must not change. */
+class Part extends pulumi.ComponentResource {
+  constructor(
+    type: string,
+    name: string,
+    inputs: pulumi.Inputs,
+    opts: pulumi.ComponentResourceOptions,
+  ) {
+    super(`kubeadm-ha:index:${type}`, name, inputs, opts);
+    this.registerOutputs();
+  }
+}

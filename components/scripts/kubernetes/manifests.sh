@@ -1,0 +1,126 @@
+# Applies manifests so that their objects can be pruned later (prune.sh). An OWNER is `pod-network`, `metrics-server` or `addons`. The
+# cluster's record lists the objects of each owner's manifests, and an annotation marks those that the owner has created. OBJECTS are in
+# JSON, a line each. They may be Secrets, so they never become an argument, and never go into a file or a log.
+
+OWNER_ANNOTATION=kubeadm-ha/owner
+# How long a manifest may wait for a CRD or a webhook, whose pod may have to pull its image first.
+APPLY_SECONDS=300
+# The errors that can pass while it waits.
+NOT_YET='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
+NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout'
+# What kubectl prints beside its errors, for example while an APIService is down.
+KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
+
+# `entry` is an object's line in the layout `object`. Whether its kind has namespaces is not known before the object exists.
+# shellcheck disable=SC2016 # These variables are jq's.
+OBJECT_FUNCTIONS='
+  def entry($namespace): "\(.kind) \(.apiVersion | split("/") | if length > 1 then .[0] else "-" end) \($namespace) \(.metadata.name)";
+  def entry: entry(.metadata.namespace | select(. != "") // "default");
+  def installed_entry: entry(.metadata.namespace // "-");
+  def owner: .metadata.annotations["'$OWNER_ANNOTATION'"];'
+
+# objects_in WHAT MANIFEST: prints its objects, without what an object has that was saved from a cluster. kubectl's errors may quote the
+# manifest, and are cut there.
+objects_in() {
+  local said
+  if ! { said=$({ kubectl patch --local --type merge -p '{}' -o json -f - <<<"$2" |
+    jq -c '.items[]? // . | del(.metadata | .uid, .resourceVersion, .managedFields, .creationTimestamp, .generation)' >&3; } 2>&1); } 3>&1; then
+    die "the manifest of $1 cannot be read: $(head -n 1 <<<"${said%%[\"\'\`\{]*}")" "correct it, then $RUN_AGAIN"
+  fi
+}
+
+# recorded_objects OWNER: prints a line of the layout `object` for each.
+recorded_objects() {
+  cluster_record "objects.$1" | sed '/^<no value>$/d'
+}
+
+# entries_of OBJECTS: prints the same for these.
+entries_of() {
+  jq -r "$OBJECT_FUNCTIONS entry" <<<"$1"
+}
+
+# record_objects OWNER OBJECTS: adds them to the record. That comes before they are applied, so an interrupted run forgets none.
+record_objects() {
+  local former all
+  former=$(recorded_objects "$1")
+  all=$({ printf '%s\n' "$former" && entries_of "$2"; } | awk 'NF && !seen[$0]++')
+  [[ $all == "$former" ]] || write_cluster_record "objects.$1" "$all"
+}
+
+# installed_objects OBJECTS: prints the kind and the metadata of those that the cluster has. One of an unknown kind does not exist.
+installed_objects() {
+  local names said
+  names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
+  if ! { said=$({ kube get --ignore-not-found --show-managed-fields -o json -f - <<<"$names" |
+    jq -c '.items[]? // . | select(.kind != "List") | {apiVersion, kind, metadata}' >&3; } 2>&1); } 3>&1; then
+    ! grep -vE "$KUBECTL_NOISE|no matches for kind" <<<"$said" >&2
+  fi
+}
+
+# with_owner OWNER OBJECTS: prints them, with the annotation on those that are new or have it already. The others existed before, and are
+# only changed. An object that moves from an add-on to another owner changes hands, but an add-on that patches the pod network takes nothing.
+# With ADOPTS=yes, an object that only kubeadm-ha can have created gets it, too.
+with_owner() {
+  local installed
+  installed=$(installed_objects "$2") || return 1
+  jq -cn --arg owner "$1" --arg key "$OWNER_ANNOTATION" --arg adopts "${ADOPTS:-no}" --slurpfile installed <(printf %s "$installed") \
+    "$OBJECT_FUNCTIONS"'
+    def was_ours: [.metadata.managedFields[]? | select(.subresource | not).manager] | any(. == "kubeadm-ha")
+      and all(test("^(kubeadm-ha|kube-controller-manager|kubectl-(patch|rollout|edit|annotate|label))$"));
+    INDEX($installed[]; installed_entry) as $index | inputs | ($index[entry] // $index[entry("-")]) as $there
+    | if $there | . == null or (owner | IN($owner, "addons")) or ($adopts == "yes" and was_ours)
+      then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$2"
+}
+
+# apply_manifest OWNER WHAT OBJECTS: applies them in three parts: what others need, Secrets, and the rest. A part that fails does not hold
+# up the next, which may bring or repair the webhook that it waits for.
+apply_manifest() {
+  local begin=$SECONDS waiting='first secrets rest' failed part errors said
+  while true; do
+    failed='' errors=''
+    for part in $waiting; do
+      said=$(apply_part "$1" "$part" "$3" 2>&1 >>"$LOG") && continue
+      [[ $part != secrets ]] || said=$(without_secrets <<<"$said")
+      failed+=" $part" errors+=$said$'\n'
+    done
+    [[ -n $failed ]] || break
+    if [[ ! $errors =~ $NOT_YET ]] || ((SECONDS - begin >= APPLY_SECONDS)); then manifest_fails "$2" "$errors"; fi
+    waiting=$failed
+    sleep 2
+  done
+  waited "$begin" "the objects of $2"
+}
+
+# apply_part OWNER first|secrets|rest OBJECTS: add-ons have a field manager of their own. With the same one, an add-on that patches an
+# object of ours would remove all its other fields.
+apply_part() {
+  local objects manager=kubeadm-ha
+  [[ $1 != addons ]] || manager=kubeadm-ha-addons
+  objects=$(jq -c --arg part "$2" 'select($part == (if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount") then "first"
+    elif .kind == "Secret" then "secrets" else "rest" end))' <<<"$3") || return 1
+  [[ -n $objects ]] || return 0
+  objects=$(with_owner "$1" "$objects") || return 1
+  kube apply --server-side --force-conflicts "--field-manager=$manager" -f - <<<"$objects"
+}
+
+# without_secrets < ERRORS: the API and webhooks may quote a Secret that they refuse, so only known phrases are printed.
+without_secrets() {
+  local known
+  known=$(grep -oE "$NOT_YET|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
+    awk '!seen[$0]++' | paste -sd ,) || true
+  echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
+}
+
+# manifest_fails WHAT ERRORS
+manifest_fails() {
+  local advice="correct it"
+  printf '%s' "$2" >>"$LOG"
+  case $2 in
+    *"database space exceeded"*) die "$1 cannot be applied" "$ETCD_IS_FULL" ;;
+    *"no matches for kind"*) advice="check the kind and its apiVersion; its CRD must be in the same manifest, or in an earlier one" ;;
+    *webhook*) advice="if a webhook does not answer, see why its pod does not run: \`kubectl get pods -A\`; otherwise correct the manifest" ;;
+    *immutable*) advice="give the object another name, or delete it with kubectl" ;;
+  esac
+  die "$1 cannot be applied:
+$(grep -vE "$KUBECTL_NOISE" <<<"$2" | sed -n '1,10s/^/    /p' | cut -c 1-400)" "$advice, then $RUN_AGAIN"
+}

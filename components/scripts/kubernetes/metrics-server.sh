@@ -1,0 +1,55 @@
+# What metrics-server needs beside its manifest: a cluster without another one, and the proof that it serves metrics.
+
+METRICS_API=v1beta1.metrics.k8s.io
+# How long its pods may take to pull their image, and to read the kubelets twice.
+METRICS_SECONDS=300
+
+# refuse_other_metrics_server OBJECTS: only one program can serve the API, and ours could not be removed again from somebody else's objects.
+refuse_other_metrics_server() {
+  local other
+  other=$(installed_objects "$(jq -c 'select(.kind | IN("APIService", "Deployment"))' <<<"$1")" |
+    jq -r "$OBJECT_FUNCTIONS"' select(owner | not) | "\(.kind) \(.metadata.name)"' | paste -sd ,)
+  [[ -z $other ]] || die "the cluster has another metrics-server (${other//,/, }); nothing was changed" \
+    "remove it in the way that it was installed, or set metricsServer: false, then $RUN_AGAIN"
+}
+
+# prove_metrics: a node without metrics is only a warning, because it may be in maintenance, and lack its serving certificate.
+prove_metrics() {
+  local ready lacking=''
+  ready=$(node_states | pick node-state name ready=True)
+  if [[ -z $ready ]]; then
+    warn "no node is Ready, so metrics-server was not verified" "install a pod network, then try \`kubectl top nodes\`"
+    return
+  fi
+  wait_until "$METRICS_SECONDS" metrics-server serves_metrics || die "metrics-server serves no metrics:
+$(metrics_server_state | cut -c 1-400 | sed 's/^/    /')" \
+    "nodes must be able to pull its image, its pods must reach port 10250 of all nodes, and control planes must reach its Service; then $RUN_AGAIN"
+  wait_until 60 "the metrics of every node" has_metrics_of "$ready" ||
+    warn "no metrics of: $(paste -sd ' ' <<<"$lacking")" "kubectl -n kube-system logs -l k8s-app=metrics-server"
+}
+
+# serves_metrics: the pods of a former manifest do not count.
+serves_metrics() {
+  kube -n kube-system get deployment metrics-server -o json | jq -e '.metadata.generation as $wanted | .status
+    | .observedGeneration == $wanted and .updatedReplicas == .replicas and .availableReplicas > 0' && [[ -n $(nodes_with_metrics) ]]
+}
+
+nodes_with_metrics() {
+  kube get --raw "/apis/${METRICS_API#*.}/${METRICS_API%%.*}/nodes" | jq -r '.items[].metadata.name'
+}
+
+# has_metrics_of NAMES: sets the caller's `lacking` to those that have none.
+has_metrics_of() {
+  lacking=$(except host name "$(nodes_with_metrics || true)" <<<"$1")
+  [[ -z $lacking ]]
+}
+
+metrics_server_state() {
+  local columns=':.metadata.name,:.status.phase,:.status.containerStatuses[*].state.waiting.message'
+  columns+=',:.status.conditions[?(@.reason=="Unschedulable")].message'
+  {
+    kube get apiservice "$METRICS_API" -o 'jsonpath={.status.conditions[*].message}{"\n"}' || true
+    kube -n kube-system get pods -l k8s-app=metrics-server --no-headers -o "custom-columns=$columns" | sed 's/ *<none>//g' || true
+    kube -n kube-system logs -l k8s-app=metrics-server --tail=100 | grep -E '^[EF][0-9]{4} |^panic|^Error' | tail -n 2 || true
+  } 2>>"$LOG"
+}

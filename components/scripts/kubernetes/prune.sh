@@ -1,0 +1,118 @@
+# Deletes the objects that have left an owner's manifests (manifests.sh).
+
+# Objects of these kinds take data with them. They go last, in this order, and only if MAY_DELETE names them.
+DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Namespace'
+# How long all deletions together may wait for finalizers.
+PRUNE_SECONDS=120
+
+# prune_objects OWNER OBJECTS [PATTERN]: prunes what the record has beside these objects, or only the lines of it that match the pattern.
+# The last one goes first, so that a custom resource goes while its controller still runs.
+prune_objects() {
+  local recorded leaving entry rest
+  local OWNER=$1 WANTED DEPENDENTS PRUNE_BEGIN=$SECONDS DONE='' KEPT='' UNTOLD='' FOREIGN=''
+  WANTED=$(entries_of "$2")
+  recorded=$(recorded_objects "$OWNER")
+  leaving=$(without_lines "$WANTED" <<<"$recorded" | grep -E "${3:-.}" | tac) || return 0
+  DEPENDENTS=$(data_with_owners)
+  while read -r entry; do
+    prune_object "$entry" </dev/null
+  done < <(except object kind "$DATA_KINDS" <<<"$leaving" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
+  rest=$(without_lines "$DONE" <<<"$recorded")
+  [[ $rest == "$recorded" ]] || write_cluster_record "objects.$OWNER" "$rest"
+  warn_of_kept
+}
+
+# without_lines LINES < LINES
+without_lines() {
+  grep -vxFf <(printf '%s\n' "$1") || true
+}
+
+# data_with_owners: prints a line for each object with data: its title, and the UIDs of the objects with which Kubernetes deletes it.
+data_with_owners() {
+  kube get "${DATA_KINDS// /,}" -A \
+    -o 'jsonpath={range .items[*]}{.kind}/{.metadata.namespace}/{.metadata.name} {.metadata.ownerReferences[*].uid}{"\n"}{end}' | sed 's|//|/|'
+}
+
+# prune_object ENTRY: adds it to DONE, unless it stays in the record for a later run. All is decided by the object that the API returns,
+# because kubectl also finds one by a kind that is misspelled.
+prune_object() {
+  local found uid owner waits kind group namespace name title untold
+  found=$(find_object "$1") || exit
+  read -r uid owner waits kind group namespace name <<<"$found"
+  title=$kind/${namespace/#-/}/$name
+  title=${title/\/\///}
+  if [[ -z $found ]] || is_wanted "$kind" "$group" "$namespace" "$name"; then
+    :
+  elif [[ $owner != "$OWNER" ]]; then
+    [[ $owner != - ]] || FOREIGN+=", $title"
+  elif holds_wanted "$kind" "$name"; then
+    warn "kept $title: it has left its manifest, but objects that need it have not" "put it back, or remove these, too"
+    return
+  else
+    untold=$({ [[ " $DATA_KINDS " != *" $kind "* ]] || echo "$title"; } && awk -v uid="$uid" 'index($0, uid) { print $1 }' <<<"$DEPENDENTS")
+    untold=$(without_lines "${MAY_DELETE:-}" <<<"$untold")
+    if [[ -n $untold ]]; then
+      KEPT+=", $title" UNTOLD+=$untold$'\n'
+      return
+    fi
+    delete_object "$1" "$title" "$waits"
+  fi
+  DONE+=$1$'\n'
+}
+
+# on_object get|delete ENTRY OPTIONS...: names no version, because the cluster may no longer serve the one of the manifest.
+on_object() {
+  local kind group namespace name
+  read -r kind group namespace name <<<"$2"
+  kube -n "$namespace" "$1" --ignore-not-found "${@:3}" -- "$kind.${group/#-/v1.}" "$name"
+}
+
+# find_object ENTRY: prints its UID, its owner, whether its deletion takes time, and its entry; nothing if it or its kind does not exist.
+find_object() {
+  on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
+    "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") \(installed_entry)"' ||
+    grep -qE "doesn't have a resource type|no matches for|may not (contain|be)" "$ANSWER" ||
+    die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
+}
+
+# is_wanted KIND GROUP NAMESPACE NAME: a manifest may give any namespace to an object that has none.
+is_wanted() {
+  local conditions=(kind="$1" group="$2" name="$4")
+  [[ $3 == - ]] || conditions+=(namespace="$3")
+  [[ -n $(pick object line "${conditions[@]}" <<<"$WANTED") ]]
+}
+
+# holds_wanted KIND NAME: succeeds for a Namespace or a CRD whose deletion would take objects that a manifest still has.
+holds_wanted() {
+  local kind
+  case $1 in
+    Namespace) [[ -n $(pick object line namespace="$2" <<<"$WANTED") ]] ;;
+    CustomResourceDefinition)
+      kind=$(kube get "$1" "$2" -o 'jsonpath={.spec.names.kind}') || die "cannot read the $1 $2"
+      [[ -n $(pick object line kind="$kind" group="${2#*.}" <<<"$WANTED") ]]
+      ;;
+    *) return 1 ;;
+  esac
+}
+
+# delete_object ENTRY TITLE WAITS: Kubernetes finishes a deletion by itself, so one that hangs is only a warning.
+delete_object() {
+  note "pruning $2"
+  run_or_die "$2 has left its manifest, and cannot be deleted" "delete it with kubectl, then $RUN_AGAIN" on_object delete "$1" --wait=false
+  [[ $3 == false ]] || wait_until $((PRUNE_BEGIN + PRUNE_SECONDS - SECONDS)) "the deletion of $2" is_deleted "$1" ||
+    warn "$2 is still being deleted" "\`kubectl describe\` shows its finalizers; a Namespace also waits for every APIService that is down"
+}
+
+is_deleted() {
+  local found
+  found=$(on_object get "$1" -o name) && [[ -z $found ]]
+}
+
+warn_of_kept() {
+  local how="use kubectl"
+  [[ $OWNER != addons ]] || how="set addonsMayDelete: [$(awk 'NF && !seen[$0]++' <<<"$UNTOLD" | paste -sd , | sed 's/,/, /g')]"
+  [[ -z $KEPT ]] || warn "no longer in a manifest, and kept because data would be lost: ${KEPT#, }" \
+    "to delete them with their data, $how; to keep one without this warning, remove its annotation $OWNER_ANNOTATION"
+  [[ -z $FOREIGN ]] || warn "no longer in a manifest, and left as they are because kubeadm-ha does not own them: ${FOREIGN#, }" \
+    "they still have what the manifest has set; change or delete them with kubectl if you need to"
+}

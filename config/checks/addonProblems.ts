@@ -1,0 +1,43 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { addonsOf } from "../sources/addons";
+import { hasSecretData, readManifest, type ManifestObject } from "../sources/manifest";
+import { whyUnreadable } from "../sources/readLocalFile";
+import type { Problem } from "./problem";
+import type { Settings } from "./rules/rule";
+
+/** A wrong file would have one for each of its documents. */
+const faultsShown = 5;
+
+/** Checks the manifests of the add-ons, and names the file and the line of each problem. */
+export function addonProblems({ addons }: Settings<"addons">): Problem[] {
+  const seen = new Map<string, { readonly place: string; readonly object: ManifestObject }>();
+  return addonsOf({ addons }).flatMap(({ name, manifest }, index) => {
+    const file = addons[index]?.file;
+    const path = `addons[${index}].${file === undefined ? "manifest" : "file"}`;
+    const unreadable = file === undefined ? undefined : whyUnreadable(file);
+    if (unreadable !== undefined) return [{ path, message: unreadable }];
+
+    const placeOf = (line: number): string => `${file ?? name}, line ${line}`;
+    const { objects, faults } = readManifest(manifest);
+    const messages = faults.map(({ line, message }) => `${placeOf(line)}: ${message}`);
+    // A command that should have written the file may have failed, and all its objects would be pruned.
+    if (objects.length + faults.length === 0) {
+      messages.push(`${file ?? name} has no objects; to remove an add-on, delete its entry`);
+    }
+    for (const object of objects) {
+      const place = placeOf(object.line);
+      const title = `the ${object.kind} ${object.name}`;
+      const key = [object.group, object.kind, object.namespace, object.name].join("/");
+      const first = seen.get(key) ?? { place, object };
+      seen.set(key, first);
+      if (!isDeepStrictEqual(first.object.value, object.value)) {
+        messages.push(`${place}: ${title} differs from that in ${first.place}; keep one of them`);
+      }
+      if (file === undefined && hasSecretData([object])) {
+        messages.push(`${place}: ${title} would be plain text in Pulumi's state; use \`file\``);
+      }
+    }
+    return messages.slice(0, faultsShown).map((message) => ({ path, message }));
+  });
+}

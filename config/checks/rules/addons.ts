@@ -1,0 +1,38 @@
+import { lt } from "semver";
+
+import { requestsServingCertificates } from "../../facts/servingCertificates";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** An add-on's name is also that of its resource. */
+export function duplicateAddonProblems({ addons }: Settings<"addons">): Problem[] {
+  return addons.flatMap(({ name }, index) => {
+    const first = addons.findIndex((other) => other.name === name);
+    const message = `${name} is also the name of addons[${first}]; choose another one`;
+    return first === index ? [] : [{ path: `addons[${index}].name`, message }];
+  });
+}
+
+/** metrics-server verifies the kubelets, and its release does not support every Kubernetes that kubeadm-ha does. */
+export function metricsServerProblems(
+  settings: Settings<"metricsServer" | "kubernetes" | "profile">,
+): Problem[] {
+  const { metricsServer, kubernetes } = settings;
+  const problems: Problem[] = [];
+  if (!metricsServer) return problems;
+  if (kubernetes.kubeletServingCertificates === false) {
+    const message =
+      "cannot be false with metricsServer, which verifies the kubelets' certificates; remove one of the two settings";
+    problems.push({ path: "kubernetes.kubeletServingCertificates", message });
+  } else if (!requestsServingCertificates(settings)) {
+    const message =
+      "needs kubelets with certificates of the cluster's CA; remove your own serverTLSBootstrap or tlsCertFile and their arguments, or put your own metrics-server into `addons`";
+    problems.push({ path: "metricsServer", message });
+  }
+  if (lt(kubernetes.version, "1.31.0")) {
+    const message =
+      "needs Kubernetes 1.31 or later; upgrade first, or put an older release of metrics-server into `addons`";
+    problems.push({ path: "metricsServer", message });
+  }
+  return problems;
+}
