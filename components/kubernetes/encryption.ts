@@ -54,9 +54,9 @@ export function encryptOlderSecrets(
   { name, kubeadm, afterJoins, restoreId }: Cluster,
   first: Host,
   verified: remote.Command,
-): void {
-  if (!kubeadm.encryptsSecrets) return;
-  runStep(
+): remote.Command | undefined {
+  if (!kubeadm.encryptsSecrets) return undefined;
+  return runStep(
     `${name}-encrypt-secrets`,
     "encrypt-secrets",
     first.target,

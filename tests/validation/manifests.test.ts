@@ -1,0 +1,251 @@
+import { join } from "node:path";
+
+import { metricsServerManifest } from "../../components/addons/render/metricsServer";
+import { warningsIn } from "../../components/steps/warnings";
+import { yamlDocuments } from "../../components/text/yaml";
+import { etcd } from "../../lab/build/recipes/programs";
+import { kubernetesReleases } from "../../lab/build/versions";
+import { ApiServer, freePort } from "../support/apiServer";
+import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
+import { keyPair } from "../support/keyPair";
+import { succeeded, type Outcome } from "../support/sandbox";
+
+jest.setTimeout(600_000);
+const releases = kubernetesReleases.slice(0, 1);
+const programsOf = buildReleasesFirst(releases);
+const folderOf = buildFirst([etcd]);
+const api = new ApiServer();
+
+beforeAll(() => api.start(programsOf(releases[0]!.version), join(folderOf(etcd), "etcd")));
+afterAll(() => api.stop());
+beforeEach(() => api.bash("write_cluster_record objects.addons ''"));
+
+interface Options {
+  readonly mayDelete?: readonly string[];
+  readonly metrics?: string;
+  /** Bash text that runs before the step. */
+  readonly before?: string;
+}
+
+function apply(
+  addons: Record<string, readonly object[] | string>,
+  { mayDelete = [], metrics = "", before = "" }: Options = {},
+): Promise<Outcome> {
+  const texts = Object.entries(addons).map(([name, objects]) => ({
+    name,
+    manifest: typeof objects === "string" ? objects : yamlDocuments(objects),
+  }));
+  return api.bash(`${before}\nrun_step apply-manifests`, "apply-manifests", {
+    ADDONS: JSON.stringify(texts),
+    METRICS_SERVER: metrics,
+    MAY_DELETE: mayDelete.join("\n"),
+  });
+}
+
+function object(type: string, path: string, more: object = {}): object {
+  const [apiVersion, kind] = type.split(" ");
+  const [name, namespace] = path.split("/").reverse();
+  return { apiVersion, kind, metadata: { name, ...(namespace && { namespace }) }, ...more };
+}
+const map = (path: string, data: object = { a: "1" }): object =>
+  object("v1 ConfigMap", path, { data });
+const role = (path: string): object => object("rbac.authorization.k8s.io/v1 ClusterRole", path);
+const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+const definition = (group: string, version = "v1"): object =>
+  object("apiextensions.k8s.io/v1 CustomResourceDefinition", `things.${group}`, {
+    spec: {
+      ...{ group, scope: "Namespaced", names: { kind: "Thing", plural: "things" } },
+      versions: [...new Set(["v1", version])].map((name) => ({
+        ...{ name, served: name === version, storage: name === version },
+        schema: { openAPIV3Schema: { type: "object" } },
+      })),
+    },
+  });
+const existing = (what: string): Promise<string> =>
+  api.kubectl(`get ${what} --ignore-not-found -o name`);
+const create = (...objects: object[]): Promise<string> =>
+  api.kubectl("create -f -", yamlDocuments(objects));
+
+it("prunes what leaves, and keeps what only moves or is spelled differently", async () => {
+  const list = { apiVersion: "v1", kind: "List", items: [map("moves"), map("leaves")] };
+  const one = [list, role("stray/a role"), object("v1 ServiceAccount", "leaves")];
+  expect(await apply({ one, two: [map("whole")] })).toEqual(succeeded);
+  const uids = (): Promise<string> =>
+    api.kubectl("get configmap/moves 'clusterrole/a role' -o jsonpath={..uid}");
+  const before = await uids();
+
+  expect(await apply({ three: [map("default/moves", { b: "2" }), role("a role")] })).toEqual(
+    succeeded,
+  );
+  expect(await uids()).toBe(before);
+  expect(await api.kubectl("get configmap moves -o jsonpath={.data}")).toBe('{"b":"2"}');
+  expect(await existing("configmap/leaves configmap/whole serviceaccount/leaves")).toBe("");
+
+  expect(await apply({})).toEqual(succeeded);
+  expect(await existing("configmap/moves 'clusterrole/a role'")).toBe("");
+  expect((await api.bash("recorded_objects addons")).stdout).toBe("");
+});
+
+it("leaves an object that it has only patched, or that somebody has created again", async () => {
+  await create(map("patched", { mine: "1", theirs: "1" }));
+  for (const mine of ["2", "3"]) {
+    expect(await apply({ a: [map("patched", { mine }), map("again")] })).toEqual(succeeded);
+  }
+  await api.kubectl("delete configmap again");
+  await create(map("again"));
+  expect(warningsIn((await apply({})).stdout)).toEqual([
+    expect.stringContaining("does not own them: ConfigMap/default/again, ConfigMap/default/patched"),
+  ]);
+  expect(await api.kubectl("get configmap patched again -o jsonpath={..data}")).toBe(
+    '{"mine":"3","theirs":"1"} {"a":"1"}',
+  );
+});
+
+it("keeps namespaces, CRDs, volumes and their owners until it is told", async () => {
+  const data = [
+    object("keep.test/v1 Thing", "shop/db"),
+    object("v1 PersistentVolumeClaim", "shop/data", { spec: claim }),
+    definition("keep.test"),
+    object("v1 Namespace", "shop"),
+  ];
+  expect(await apply({ data })).toEqual(succeeded);
+  const uid = await api.kubectl("-n shop get things.keep.test db -o jsonpath={.metadata.uid}");
+  const ownerReferences = [{ apiVersion: "keep.test/v1", kind: "Thing", name: "db", uid }];
+  const metadata = { name: "owned", namespace: "shop", ownerReferences };
+  await create(object("v1 PersistentVolumeClaim", "", { metadata, spec: claim }));
+  const all = [
+    ...["PersistentVolumeClaim/shop/owned", "PersistentVolumeClaim/shop/data"],
+    ...["CustomResourceDefinition/things.keep.test", "Namespace/shop"],
+  ];
+  const inShop = "-n shop things.keep.test/db pvc/data crd/things.keep.test";
+
+  expect(warningsIn((await apply({})).stdout)).toEqual([
+    expect.stringContaining(`set addonsMayDelete: [${all.join(", ")}]`),
+  ]);
+  expect((await existing(inShop)).split("\n")).toHaveLength(3);
+
+  const needed = await apply({ data: data.slice(0, 1) }, { mayDelete: all });
+  expect(needed.stdout).toMatch(/kept CustomResourceDefinition.*\n.*kept Namespace\/shop/);
+  expect(await existing("-n shop pvc/data")).toBe("");
+
+  expect((await apply({}, { mayDelete: all })).stdout).toContain("shop is still being deleted");
+  await api.kubectl("wait --for=delete crd/things.keep.test");
+  expect(await api.kubectl("get namespace shop -o jsonpath={.status.phase}")).toBe("Terminating");
+});
+
+it("prunes a custom resource whose version is no longer served, and forgets one without a CRD", async () => {
+  const things = [object("old.test/v1 Thing", "one"), object("gone.test/v1 Thing", "one")];
+  await create(definition("gone.test"));
+  expect(await apply({ definitions: [definition("old.test")], things })).toEqual(succeeded);
+  await api.kubectl("delete crd things.gone.test");
+  expect(await apply({ definitions: [definition("old.test", "v2")] })).toEqual(succeeded);
+  expect(await existing("things.v2.old.test")).toBe("");
+  expect((await api.bash("recorded_objects addons")).stdout).not.toContain("Thing ");
+});
+
+it("prunes nothing after a failure, and not the object that a misspelled kind resembles", async () => {
+  expect(await apply({ a: [map("former")] })).toEqual(succeeded);
+  const wrong = [object("v1 configmap", "typo"), map("partial")];
+  const { code, stderr } = await apply({ a: wrong }, { before: "APPLY_SECONDS=0" });
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/the add-on a cannot be applied:\n.*no matches for kind "configmap"/);
+  expect(await existing("configmap/former")).not.toBe("");
+  expect(await apply({ a: [map("typo")] })).toEqual(succeeded);
+  expect(await existing("configmap/former configmap/partial configmap/typo")).toBe(
+    "configmap/typo",
+  );
+});
+
+it("waits for a webhook, and removes a broken one before anything else", async () => {
+  const url = `https://127.0.0.1:${await freePort()}`;
+  const rules = [{ apiGroups: [""], apiVersions: ["*"], operations: ["*"], resources: ["configmaps"] }];
+  const webhook = { name: "a.b.test", clientConfig: { url }, sideEffects: "None", rules };
+  const hook = object("admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration", "hook", {
+    webhooks: [{ ...webhook, admissionReviewVersions: ["v1"] }],
+  });
+  // Its pod starts during the first pause.
+  const before = "sleep() { kube delete --ignore-not-found validatingwebhookconfiguration hook >>$LOG; }";
+  expect(await apply({ hook: [hook], late: [map("late")] }, { before })).toEqual(succeeded);
+  expect(await existing("configmap/late validatingwebhookconfiguration/hook")).toBe("configmap/late");
+
+  const broken = await apply({ hook: [hook], late: [map("late")] }, { before: "APPLY_SECONDS=0" });
+  expect(broken.stderr).toMatch(/add-on late cannot be applied:\n.*failed calling webhook/);
+  expect(await apply({ late: [map("later")] })).toEqual(succeeded);
+});
+
+it("never shows or logs the values of a Secret", async () => {
+  const secret = (password: unknown): object[] => [
+    object("v1 Secret", "login", { stringData: { password } }),
+  ];
+  expect(await apply({ a: secret("open-sesame") })).toEqual(succeeded);
+  const { stderr } = await apply({ a: secret(86753090) });
+  expect(stderr).toContain("a Secret is refused");
+  const unreadable = await apply({ a: "stringData: { password: open-sesame }" });
+  expect(unreadable.stderr).toContain("the manifest of the add-on a cannot be read");
+  expect(stderr + unreadable.stderr + api.log()).not.toMatch(/sesame|8675309/);
+});
+
+it("takes large manifests, and files from Windows or from `kubectl get`", async () => {
+  const large = [1, 2, 3, 4].map((n) => map(`large${n}`, { text: "x y\n".repeat(200_000) }));
+  const saved =
+    "---\r\n# nothing\r\n---\r\napiVersion: v1\r\nkind: ConfigMap\r\nmetadata:\r\n  name: saved\r\n  uid: a\r\n  resourceVersion: '1'\r\n";
+  expect(await apply({ large, saved })).toEqual(succeeded);
+  expect(await existing("configmap/large4 configmap/saved")).toMatch(/large4\n.*saved/);
+});
+
+describe("the pod network", () => {
+  const install = (objects: readonly object[]): Promise<Outcome> =>
+    api.bash("main() { install_pod_network; }; run_step addons", "addons", {
+      ...{ CNI_MANIFEST: yamlDocuments(objects) || "# nothing", OTHER_NETWORKS: "" },
+      ...{ KUBEADM_CONFIG: "-", KUBE_PROXY_CONFIG: "-", DRAIN_RBAC: "-" },
+      ...{ DNS_ADDRESS: "-", DNS_DOMAIN: "-", POD_NETWORK_HELP: "-" },
+    });
+
+  it("adopts what an earlier release has created, and is not taken by an add-on's patch", async () => {
+    const network = [map("network", { a: "1", b: "1" }), map("theirs")];
+    await create(map("theirs", { other: "1" }));
+    await api.bash('apply_objects "$TEXT"', "", { TEXT: yamlDocuments(network) });
+    expect(await install([...network, object("v1 Namespace", "network")])).toEqual(succeeded);
+
+    expect(await apply({ patch: [map("network", { b: "2" })], own: [map("taken")] })).toEqual(
+      succeeded,
+    );
+    expect(await api.kubectl("get configmap network -o jsonpath={.data}")).toBe('{"a":"1","b":"2"}');
+    expect((await install([])).code).toBe(1);
+    const { stdout } = await install([map("taken")]);
+    expect(stdout).toMatch(/data would be lost: Namespace\/network\t.*\n.*ConfigMap\/default\/theirs/);
+    expect(await apply({})).toEqual(succeeded);
+    expect(await existing("configmap/network configmap/theirs configmap/taken")).toBe(
+      "configmap/theirs\nconfigmap/taken",
+    );
+  });
+});
+
+describe("metrics-server", () => {
+  const ca = keyPair("ca");
+  const tls = { ...keyPair("metrics-server", ca), caCertificate: ca.certificate };
+  const metrics = metricsServerManifest(2, tls);
+
+  it("is fit for Pod Security, and while it is down the scripts work and remove it", async () => {
+    await api.kubectl("label namespace kube-system pod-security.kubernetes.io/warn=restricted");
+    const dryRun = 'kube apply --server-side --dry-run=server -f - <<<"$TEXT" >>$LOG';
+    expect(await api.bash(dryRun, "", { TEXT: metrics })).toEqual(succeeded);
+    expect((await apply({ a: [map("beside")] }, { metrics })).stdout).toContain("no node is Ready");
+    await api.kubectl("wait --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io");
+
+    const before = 'rm -r "$KUBECACHEDIR"';
+    const next = [definition("down.test"), object("down.test/v1 Thing", "one")];
+    expect((await apply({ next }, { metrics, before })).code).toBe(0);
+    expect(await existing("configmap/beside things.down.test/one")).toBe("thing.down.test/one");
+    expect((await apply({ next }, { before })).code).toBe(0);
+    const kinds = "apiservices,deployments,services,secrets,clusterroles,rolebindings";
+    expect(await existing(`-A ${kinds} -l k8s-app=metrics-server`)).toBe("");
+  });
+
+  it("is refused beside somebody else's", async () => {
+    await api.kubectl("-n kube-system create deployment metrics-server --image=theirs");
+    expect((await apply({}, { metrics })).stderr).toContain(
+      "the cluster has another metrics-server (Deployment metrics-server)",
+    );
+  });
+});
