@@ -146,9 +146,9 @@ it("prunes a custom resource whose version is no longer served, and forgets one 
 it("prunes nothing after a failure, and not the object that a misspelled kind resembles", async () => {
   expect(await apply({ a: [map("former")] })).toEqual(succeeded);
   const wrong = [object("v1 configmap", "typo"), map("partial")];
-  const { code, stderr } = await apply({ a: wrong }, { before: "APPLY_SECONDS=0" });
+  const { code, stderr } = await apply({ a: wrong });
   expect(code).toBe(1);
-  expect(stderr).toMatch(/the add-on a cannot be applied:\n.*no matches for kind "configmap"/);
+  expect(stderr).toMatch(/the add-on a cannot be applied:\n.*Kind=configmap/);
   expect(await existing("configmap/former")).not.toBe("");
   expect(await apply({ a: [map("typo")] })).toEqual(succeeded);
   expect(await existing("configmap/former configmap/partial configmap/typo")).toBe(

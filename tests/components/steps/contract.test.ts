@@ -29,6 +29,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   encrypt: ["static-pods"],
   "update-worker": ["hardened-files", "update-node", "kubelet", "drain"],
   addons: clusterProof,
+  "apply-manifests": ["prune"],
   verify: clusterProof,
   probe: clusterProof,
   "reconcile-members": ["drain"],

@@ -12,8 +12,12 @@ let host: RunningNode;
 beforeEach(() => (host = new RunningNode("cp1", addressOf("cp1"))));
 afterEach(() => host.remove());
 
-const flannel = "kind: Namespace\nmetadata: {name: kube-flannel}\n";
-const calico = "kind: Namespace\nmetadata: {name: calico-system}\n";
+/** What the step gives to the objects that it creates. The stub of kubectl only reads JSON, and keeps the text. */
+const mark = '"annotations":{"kubeadm-ha/owner":"pod-network"}';
+const namespace = (name: string): string =>
+  `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"${name}",${mark}}}\n`;
+const flannel = namespace("kube-flannel");
+const calico = namespace("calico-system");
 
 /** What a test changes in the stack file. */
 interface Changes {
@@ -73,7 +77,7 @@ describe("the pod network", () => {
 
 describe("new settings of a DaemonSet", () => {
   const network = (image: string): string =>
-    `{"kind":"DaemonSet","metadata":{"namespace":"net","name":"cni"},"spec":{"template":{"image":"${image}"}}}\n`;
+    `{"apiVersion":"apps/v1","kind":"DaemonSet","metadata":{"namespace":"net","name":"cni",${mark}},"spec":{"template":{"image":"${image}"}}}\n`;
   const deletions = (): string[] =>
     host.calls("kubectl").filter((call) => / delete pod /.test(call));
   /** Whether the other nodes were let go with this image. */

@@ -90,6 +90,7 @@ answer_proof() {
       esac
       ;;
     *' get --ignore-not-found -o json -f -') [[ ! -e /cluster/objects ]] || jq -s '{kind: "List", items: .}' </cluster/objects ;;
+    *' get --ignore-not-found --show-managed-fields -o json -f -') ;;
     *' replace '*) cat >/cluster/objects ;;
     *' delete pod coredns-1 '*) ;;
     *' delete pod '*) cp /cluster/objects /cluster/daemon ;;

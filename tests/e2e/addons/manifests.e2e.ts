@@ -1,0 +1,160 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { eventually } from "../support/eventually";
+import { pulumiFiles } from "../support/suite/pulumiFiles";
+import { kubernetes, type Edit } from "../support/suite/stackFile";
+import { suite } from "../support/suite/suites";
+
+const pair = suite("pair");
+const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-addons-"));
+const file = path.join(folder, "shop.yaml");
+const password = "open-sesame";
+
+/** Each object comes before what it needs. */
+const shop = (color: string, secret: string): string => `
+apiVersion: shop.test/v1
+kind: Offer
+metadata: { name: first, namespace: shop }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web, namespace: shop }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web, color: ${color} } }
+    spec:
+      containers:
+        - name: web
+          image: registry.k8s.io/pause:3.10.2
+          envFrom: [{ secretRef: { name: login } }]
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: login, namespace: shop }
+stringData: { password: ${secret} }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: data, namespace: shop }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: offers.shop.test }
+spec:
+  group: shop.test
+  scope: Namespaced
+  names: { kind: Offer, plural: offers }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+---
+apiVersion: v1
+kind: Namespace
+metadata: { name: shop }
+`;
+const map = (name: string): string =>
+  `---\napiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name} }\n`;
+const withData = [
+  "PersistentVolumeClaim/shop/data",
+  "CustomResourceDefinition/offers.shop.test",
+  "Namespace/shop",
+];
+
+const settings =
+  (values: Readonly<Record<string, unknown>>): Edit =>
+  ({ config }) => {
+    for (const [key, value] of Object.entries(values)) config[`kubeadm-ha:${key}`] = value;
+  };
+const existing = async (what: string): Promise<string[]> =>
+  (await pair.kubectl(`get ${what} --ignore-not-found -o name`)).split("\n").filter(Boolean);
+const rolledOut = (what: string): Promise<string> =>
+  eventually(120, () => pair.kubectl(`rollout status --timeout=15s ${what}`));
+
+beforeAll(async () => {
+  writeFileSync(file, shop("red", `${password}-1`) + map("moves") + map("leaves"));
+  await pair.ensureCluster(settings({ addons: [{ name: "shop", file }] }));
+});
+
+// The stack keeps the step that prunes, which other scenarios do not expect.
+afterAll(async () => {
+  rmSync(folder, { recursive: true });
+  await pair.removeHosts();
+});
+
+describe("an add-on", () => {
+  it("is added, with a custom resource and its CRD", async () => {
+    await rolledOut("-n shop deployment/web");
+    expect(await existing("-n shop offers")).toEqual(["offer.shop.test/first"]);
+    const owner = "-o jsonpath='{.metadata.annotations.kubeadm-ha/owner}'";
+    expect(await pair.kubectl(`-n kube-flannel get ds kube-flannel-ds ${owner}`)).toBe("pod-network");
+  });
+
+  it("is changed, and the preview shows the lines but no Secret", async () => {
+    const uid = "get configmap moves -o jsonpath='{.metadata.uid}'";
+    const before = await pair.kubectl(uid);
+    writeFileSync(file, shop("blue", `${password}-2`));
+    const other = { name: "other", manifest: map("moves") };
+    pair.writeStackFile(settings({ addons: [{ name: "shop", file }, other] }));
+    const preview = await pair.pulumiPreview(["--diff"]);
+    expect(preview.output).toMatch(/- +color: red\n +\+ +color: blue\n/);
+    expect(preview.output).toMatch(/- +name: leaves\n/);
+
+    const { changed, output } = await pair.pulumiUp();
+    expect(changed.filter((line) => !line.includes(" addon-"))).toEqual(["updated apply-manifests"]);
+    await rolledOut("-n shop deployment/web");
+    expect(await existing("-n shop pods -l color=blue")).toHaveLength(1);
+    const stored = await pair.kubectl("-n shop get secret login -o jsonpath='{.data.password}'");
+    expect(atob(stored)).toBe(`${password}-2`);
+    expect([await pair.kubectl(uid), await existing("configmap/leaves")]).toEqual([before, []]);
+
+    expect(preview.output + output).not.toContain(password);
+    const plain = [...pulumiFiles(pair.lab)].filter(([, text]) => text.includes(password));
+    expect(plain.map(([name]) => name)).toEqual([]);
+    const search = `grep -rlsF ${password} /var/log /var/lib/kubeadm-ha /run/{log,kubeadm-ha} /tmp`;
+    expect((await pair.onHost("cp1", search)).stdout).toBe("");
+  });
+
+  it("is removed, but for its namespace, CRD and volume", async () => {
+    pair.writeStackFile();
+    expect((await pair.pulumiUp()).output).toContain(`addonsMayDelete: [${withData.join(", ")}]`);
+    expect(await existing("-n shop deployments,secrets,offers,pvc")).toEqual([
+      "persistentvolumeclaim/data",
+    ]);
+    expect(await existing("configmap/moves")).toEqual([]);
+  });
+
+  it("loses these when the stack file names them", async () => {
+    pair.writeStackFile(settings({ addonsMayDelete: withData }));
+    await pair.pulumiUp();
+    expect(await existing("namespace/shop crd/offers.shop.test")).toEqual([]);
+  });
+});
+
+describe("metrics-server", () => {
+  const own = "-n kube-system -l k8s-app=metrics-server";
+
+  it("is switched on in the running cluster, and serves `kubectl top`", async () => {
+    pair.writeStackFile(settings({ metricsServer: true }));
+    await pair.pulumiUp();
+    expect(await pair.kubectl("top nodes --no-headers")).toMatch(/^cp1 +\d+m .*\nw1 +\d+m /);
+    await rolledOut("-n kube-system deployment/metrics-server");
+    const nodes = await pair.kubectl(`get pods ${own} -o jsonpath='{..spec.nodeName}'`);
+    expect(nodes.split(" ").sort()).toEqual(["cp1", "w1"]);
+    expect(await pair.kubectl(`get deployments,apiservices ${own} -o json`)).not.toMatch(
+      /insecure-tls|"insecureSkipTLSVerify": true/,
+    );
+  });
+
+  it("holds up no step while it is down, and is switched off", async () => {
+    await pair.kubectl("-n kube-system scale deployment metrics-server --replicas=0");
+    await eventually(60, () =>
+      pair.kubectl("wait --timeout=15s --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io"),
+    );
+    pair.writeStackFile(kubernetes({ kubeletServingCertificates: true }));
+    const again = ["check-members", "addons", "w1-update"];
+    await pair.pulumiUp(again.flatMap((name) => ["--replace", `**Command::cluster-${name}`]));
+    expect(await existing(`apiservices,deployments,secrets,clusterroles ${own}`)).toEqual([]);
+  });
+});
