@@ -106,7 +106,11 @@ export async function createCluster(
   const kubelets = controlPlanes.verifyKubelets(reconciled.nodes);
   const verified = verifyCluster(cluster, members, { ...reconciled, kubelets });
   const balancersVerified = loadBalancer.verify(joined, verified);
-  const backups = new EtcdBackups(`${name}-backups`, { spec, members: etcd?.members ?? joined, verified }, opts);
+  const backups = new EtcdBackups(
+    `${name}-backups`,
+    { spec, members: etcd?.members ?? joined, verified },
+    opts,
+  );
   const encrypted = encryptOlderSecrets(cluster, members.first, verified);
   protectCluster(cluster, verified);
 

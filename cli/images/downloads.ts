@@ -1,11 +1,14 @@
 import { loadAll, YAMLException } from "js-yaml";
 
+import { metricsServerImage } from "../../components/addons/render/metricsServer";
 import { etcdReleases, packagesOf } from "../../components/hosts/packages";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { areImagesKnown, kubeadmImages } from "../../config/facts/kubeadmImages";
 import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
 import { isTree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
+import { addonsOf } from "../../config/sources/addons";
+import { readManifest } from "../../config/sources/manifest";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 
@@ -37,6 +40,10 @@ export function downloadsOf(spec: Spec): Downloads {
     ...kubeadmImages(kubernetes.version, kubernetes.cluster, etcd.topology === "stacked"),
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
+    ...(spec.metricsServer ? [metricsServerImage] : []),
+    ...addonsOf(spec).flatMap(({ manifest }) =>
+      imagesIn(readManifest(manifest).objects.map(({ value }) => value)),
+    ),
   ]);
   const ofRoles = hostEntriesOf(spec).flatMap(({ role }) =>
     packagesOf(role, spec).PACKAGES.split(" "),
@@ -96,7 +103,11 @@ function imagesIn(value: unknown): readonly string[] {
   ];
 }
 
-function warningsOf({ kubernetes: { version }, network: { cni } }: Spec): readonly string[] {
+function warningsOf({
+  kubernetes: { version },
+  network: { cni },
+  addons,
+}: Spec): readonly string[] {
   const warnings = [];
   if (!areImagesKnown(version)) {
     warnings.push(
@@ -108,6 +119,9 @@ function warningsOf({ kubernetes: { version }, network: { cni } }: Spec): readon
     warnings.push(
       `if ${cni.file} installs an operator, add the images of the pods that it creates`,
     );
+  }
+  if (addons.length > 0) {
+    warnings.push("if an add-on creates pods of its own, as an operator does, add their images");
   }
   return warnings;
 }

@@ -3,16 +3,20 @@ import type { StackSettings } from "../../config/sources/stackSettings";
 import type { ClusterState } from "../state";
 import { table } from "../table";
 
-/** The settings with their defaults. Of `kubernetes.files` there are only the sizes: such a file may have a webhook's credentials. */
+/** The settings with their defaults. Of `kubernetes.files` and of add-ons' manifests there are only the sizes: they may have credentials. */
 export function settingsText({ spec, lostHosts }: StackSettings): string {
   const sizes = Object.entries(spec.kubernetes.files).map(([name, text]) => [
     name,
     `${text.length} characters`,
   ]);
   const kubernetes = { ...spec.kubernetes, files: Object.fromEntries(sizes) as object };
+  const addons = spec.addons.map((addon) => ({
+    ...addon,
+    manifest: addon.manifest && `${addon.manifest.length} characters`,
+  }));
   const gone = lostHosts.map(({ host }) => host.name);
   // YAML has no `undefined`.
-  return yamlDocument(JSON.parse(JSON.stringify({ ...spec, kubernetes, gone })));
+  return yamlDocument(JSON.parse(JSON.stringify({ ...spec, kubernetes, addons, gone })));
 }
 
 /** A run as `pulumi stack history --json` prints it. */

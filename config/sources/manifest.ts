@@ -62,7 +62,10 @@ export function readManifest(text: string): Manifest {
         const values = loadAll(document, null, { schema, json: true });
         // Aliases can form a circle, which this refuses.
         JSON.stringify(values);
-        for (const value of values) if (value !== null) add(value, line);
+        // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
+        if (values.length > 1 || lines.filter((one) => one.startsWith("apiVersion:")).length > 1) {
+          faults.push({ line, message: "separate objects by a line ---" });
+        } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
       } catch (error) {
         faults.push(syntaxFault(error, first, lines.length));
       }
@@ -74,7 +77,9 @@ export function readManifest(text: string): Manifest {
 
 /** Whether one of them is a Secret with values. */
 export function hasSecretData(objects: readonly ManifestObject[]): boolean {
-  return objects.some(({ value }) => JSON.stringify(withoutSecretData(value)) !== JSON.stringify(value));
+  return objects.some(
+    ({ value }) => JSON.stringify(withoutSecretData(value)) !== JSON.stringify(value),
+  );
 }
 
 /** A copy in which no Secret has its values, not even one inside of another object. */
@@ -125,7 +130,8 @@ function secretFault({ data, stringData, sops }: Tree): string | undefined {
     values === null ||
     (isTree(values) && Object.values(values).every((one) => one === null || matches(one, pattern)));
   if (sops !== undefined) return "is encrypted with SOPS; decrypt the file before the run";
-  if (!all(data, /^[A-Za-z0-9+/=\r\n]*$/)) return "needs base64 in `data`; text goes in `stringData`";
+  if (!all(data, /^[A-Za-z0-9+/=\r\n]*$/))
+    return "needs base64 in `data`; text goes in `stringData`";
   return all(stringData, /^/) ? undefined : "needs texts in `stringData`; put numbers in quotes";
 }
 

@@ -94,7 +94,9 @@ it("leaves an object that it has only patched, or that somebody has created agai
   await api.kubectl("delete configmap again");
   await create(map("again"));
   expect(warningsIn((await apply({})).stdout)).toEqual([
-    expect.stringContaining("does not own them: ConfigMap/default/again, ConfigMap/default/patched"),
+    expect.stringContaining(
+      "does not own them: ConfigMap/default/again, ConfigMap/default/patched",
+    ),
   ]);
   expect(await api.kubectl("get configmap patched again -o jsonpath={..data}")).toBe(
     '{"mine":"3","theirs":"1"} {"a":"1"}',
@@ -158,15 +160,20 @@ it("prunes nothing after a failure, and not the object that a misspelled kind re
 
 it("waits for a webhook, and removes a broken one before anything else", async () => {
   const url = `https://127.0.0.1:${await freePort()}`;
-  const rules = [{ apiGroups: [""], apiVersions: ["*"], operations: ["*"], resources: ["configmaps"] }];
+  const rules = [
+    { apiGroups: [""], apiVersions: ["*"], operations: ["*"], resources: ["configmaps"] },
+  ];
   const webhook = { name: "a.b.test", clientConfig: { url }, sideEffects: "None", rules };
   const hook = object("admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration", "hook", {
     webhooks: [{ ...webhook, admissionReviewVersions: ["v1"] }],
   });
   // Its pod starts during the first pause.
-  const before = "sleep() { kube delete --ignore-not-found validatingwebhookconfiguration hook >>$LOG; }";
+  const before =
+    "sleep() { kube delete --ignore-not-found validatingwebhookconfiguration hook >>$LOG; }";
   expect(await apply({ hook: [hook], late: [map("late")] }, { before })).toEqual(succeeded);
-  expect(await existing("configmap/late validatingwebhookconfiguration/hook")).toBe("configmap/late");
+  expect(await existing("configmap/late validatingwebhookconfiguration/hook")).toBe(
+    "configmap/late",
+  );
 
   const broken = await apply({ hook: [hook], late: [map("late")] }, { before: "APPLY_SECONDS=0" });
   expect(broken.stderr).toMatch(/add-on late cannot be applied:\n.*failed calling webhook/);
@@ -210,10 +217,14 @@ describe("the pod network", () => {
     expect(await apply({ patch: [map("network", { b: "2" })], own: [map("taken")] })).toEqual(
       succeeded,
     );
-    expect(await api.kubectl("get configmap network -o jsonpath={.data}")).toBe('{"a":"1","b":"2"}');
+    expect(await api.kubectl("get configmap network -o jsonpath={.data}")).toBe(
+      '{"a":"1","b":"2"}',
+    );
     expect((await install([])).code).toBe(1);
     const { stdout } = await install([map("taken")]);
-    expect(stdout).toMatch(/data would be lost: Namespace\/network\t.*\n.*ConfigMap\/default\/theirs/);
+    expect(stdout).toMatch(
+      /data would be lost: Namespace\/network\t.*\n.*ConfigMap\/default\/theirs/,
+    );
     expect(await apply({})).toEqual(succeeded);
     expect(await existing("configmap/network configmap/theirs configmap/taken")).toBe(
       "configmap/theirs\nconfigmap/taken",

@@ -92,3 +92,15 @@ spec: { properties: { containers: { type: array } } }
   );
   expect(() => withManifest("a: [")).toThrow("(network.cni.file) is not valid YAML");
 });
+
+it("has the images of metrics-server and of the add-ons", () => {
+  const manifest =
+    "{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ image: 'shop:1' }] } }";
+  const addons = [{ name: "shop", manifest }];
+  const { images, warnings } = downloadsOf({ ...spec, metricsServer: true, addons });
+  expect(images.slice(-2).map(({ source }) => source)).toEqual([
+    "registry.k8s.io/metrics-server/metrics-server:v0.8.1",
+    "shop:1",
+  ]);
+  expect(warnings).toEqual([expect.stringContaining("an add-on creates pods")]);
+});

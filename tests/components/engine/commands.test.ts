@@ -181,10 +181,10 @@ describe("secrets", () => {
     );
   });
 
-  it("are all outputs but those of preflights, joins, verifications, backups, the check of members, and the time of workers' certificates", () => {
+  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, the check of members, and the time of workers' certificates", () => {
     const isPublic = (name: string): boolean =>
       /(^|-)(preflight|join|verify|schedule-backups)$|^w\d-certificates$/.test(name) ||
-      ["check-members", "backups-check"].includes(name);
+      ["check-members", "addons", "backups-check"].includes(name);
     // The SDK adds the connection. The output of a deletion is never in the state.
     expect(each(({ options }) => [...options.additionalSecretOutputs].sort())).toEqual(
       each((command) => [

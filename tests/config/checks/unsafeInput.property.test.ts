@@ -98,6 +98,8 @@ const complete: SpecInput = {
     images: "http://10.0.0.9:5000",
     files: "http://10.0.0.9/files",
   },
+  addons: [{ name: "shop", file: "shop.yaml" }],
+  addonsMayDelete: ["PersistentVolumeClaim/shop/data"],
   loginUserKubeconfig: true,
   backup: {
     enabled: true,
@@ -139,7 +141,7 @@ const others: readonly SpecInput[] = [
  * machines' ids, which no script reads.
  */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|restore\.reason|.*\.(hostKey|machineId))$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|restore\.reason|.*\.(hostKey|machineId))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;

@@ -88,7 +88,9 @@ describe("an add-on", () => {
     await rolledOut("-n shop deployment/web");
     expect(await existing("-n shop offers")).toEqual(["offer.shop.test/first"]);
     const owner = "-o jsonpath='{.metadata.annotations.kubeadm-ha/owner}'";
-    expect(await pair.kubectl(`-n kube-flannel get ds kube-flannel-ds ${owner}`)).toBe("pod-network");
+    expect(await pair.kubectl(`-n kube-flannel get ds kube-flannel-ds ${owner}`)).toBe(
+      "pod-network",
+    );
   });
 
   it("is changed, and the preview shows the lines but no Secret", async () => {
@@ -102,7 +104,9 @@ describe("an add-on", () => {
     expect(preview.output).toMatch(/- +name: leaves\n/);
 
     const { changed, output } = await pair.pulumiUp();
-    expect(changed.filter((line) => !line.includes(" addon-"))).toEqual(["updated apply-manifests"]);
+    expect(changed.filter((line) => !line.includes(" addon-"))).toEqual([
+      "updated apply-manifests",
+    ]);
     await rolledOut("-n shop deployment/web");
     expect(await existing("-n shop pods -l color=blue")).toHaveLength(1);
     const stored = await pair.kubectl("-n shop get secret login -o jsonpath='{.data.password}'");
@@ -150,7 +154,9 @@ describe("metrics-server", () => {
   it("holds up no step while it is down, and is switched off", async () => {
     await pair.kubectl("-n kube-system scale deployment metrics-server --replicas=0");
     await eventually(60, () =>
-      pair.kubectl("wait --timeout=15s --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io"),
+      pair.kubectl(
+        "wait --timeout=15s --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io",
+      ),
     );
     pair.writeStackFile(kubernetes({ kubeletServingCertificates: true }));
     const again = ["check-members", "addons", "w1-update"];
