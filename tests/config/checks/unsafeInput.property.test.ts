@@ -20,10 +20,12 @@ const complete: SpecInput = {
   controlPlanes: built.controlPlanes.map((entry) => ({ ...entry, schedulable: true })),
   name: "prod",
   protect: true,
+  profile: "default",
   endpoint: "api.example.com",
   kubernetes: {
     version: "1.37.2",
     ignorePreflightErrors: ["Swap"],
+    kubeletServingCertificates: true,
     kubeletArguments: { "cloud-provider": "external" },
     certificates: { validityHours: 9000, earlyRenewalHours: 100 },
     rollout: { workersAtOnce: 2, drainSeconds: 60 },
@@ -98,6 +100,7 @@ const complete: SpecInput = {
     images: "http://10.0.0.9:5000",
     files: "http://10.0.0.9/files",
   },
+  metricsServer: true,
   addons: [{ name: "shop", file: "shop.yaml" }],
   addonsMayDelete: ["PersistentVolumeClaim/shop/data"],
   loginUserKubeconfig: true,
@@ -244,6 +247,7 @@ it("covers every key of the schema", () => {
     complete,
     ...others,
     { cni: { plugin: "manifest", file: "cni.yaml" } },
+    { addons: [{ manifest: "any text" }] },
   ]);
   const fragments = ["cluster", "kubelet", "kubeProxy", "settings", "allowUnknownKeys"];
   const schema = z.toJSONSchema(specSchema, { io: "input", unrepresentable: "any" });

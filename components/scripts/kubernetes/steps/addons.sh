@@ -28,15 +28,15 @@ ignore_nodes_that_are_down() {
 }
 
 install_pod_network() {
-  local objects recorded ADOPTS=no
+  local objects recorded adopts=no
   objects=$(objects_in "the pod network" "$CNI_MANIFEST") || exit
   recorded=$(recorded_objects pod-network)
   # Earlier releases have neither recorded nor marked what they applied.
-  [[ -n $recorded ]] || ADOPTS=yes
-  objects=$(with_owner pod-network "$objects")
+  [[ -n $recorded ]] || adopts=yes
+  objects=$(ADOPTS=$adopts with_owner pod-network "$objects")
   record_objects pod-network "$objects"
   try_on_this_node pod-network network.cni "$objects"
-  apply_manifest pod-network "the pod network" "$objects"
+  ADOPTS=$adopts apply_manifest pod-network "the pod network" "$objects"
   prune_objects pod-network "$objects"
 }
 
