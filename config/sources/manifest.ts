@@ -56,6 +56,9 @@ export function readManifest(text: string): Manifest {
     const line = first + lines.findIndex((one) => !/^(---)?\s*(#|$)/.test(one));
     if (/^---[ \t]*[^\s#]/.test(document)) {
       faults.push({ line: first, message: "only a comment may follow --- in its line" });
+    } else if (document.includes("\ufffd")) {
+      const at = first + lines.findIndex((one) => one.includes("\ufffd"));
+      faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
     } else {
       try {
         // Like kubectl, this accepts a key that is there twice.
@@ -86,9 +89,10 @@ export function hasSecretData(objects: readonly ManifestObject[]): boolean {
 export function withoutSecretData(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutSecretData);
   if (!isTree(value)) return value;
-  const isSecret = value["kind"] === "Secret";
+  // A reference to a Secret has no metadata. A kind or a key that is misspelled must not give the values away.
+  const isSecret = matches(value["kind"], /^secrets?$/i) && "metadata" in value;
   return mapValues(value, (inner, key) => {
-    if (isSecret && (key === "data" || key === "stringData") && inner !== null) {
+    if (isSecret && !publicKeys.includes(key) && inner !== null) {
       return isTree(inner) ? mapValues(inner, () => hidden) : hidden;
     }
     // kubectl keeps a copy of the whole object in this annotation.
@@ -98,6 +102,7 @@ export function withoutSecretData(value: unknown): unknown {
 }
 
 const hidden = "[secret]";
+const publicKeys = ["apiVersion", "kind", "metadata", "type", "immutable"];
 
 function mapValues(tree: Tree, convert: (value: unknown, key: string) => unknown): Tree {
   return Object.fromEntries(Object.entries(tree).map(([key, one]) => [key, convert(one, key)]));

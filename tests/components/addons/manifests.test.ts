@@ -23,6 +23,7 @@ items:
         kubectl.kubernetes.io/last-applied-configuration: '{"kind":"Secret","data":{"a":"sesame"}}'
     data: { a: sesame== }
     stringData: { b: sesame }
+  - { apiVersion: v1, kind: secret, metadata: { name: misspelled }, stringdata: { a: sesame } }
 `;
 writeFileSync(file, manifest);
 

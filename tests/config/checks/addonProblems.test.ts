@@ -56,6 +56,7 @@ it.each([
   [`${map}...\n${secret}`, "line 1: separate objects by a line ---"],
   [`${map}${secret}`, "line 1: separate objects by a line ---"],
   [`${map}---\n${map}data: {}\n`, "line 5: the ConfigMap a differs from that in a.yaml, line 1"],
+  [Buffer.from(`${map}data: { a: é }`, "latin1"), "line 4: has an unknown character"],
   ["# nothing\n", "a.yaml has no objects"],
 ])("refuses %j, and quotes no value", (text, message) => {
   expect(problemsOf(text)).toEqual([expect.stringContaining(message)]);
