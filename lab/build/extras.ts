@@ -1,6 +1,8 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { ciliumImages } from "./recipes/ciliumImages";
 import { images } from "./recipes/images";
+import { localPathImages } from "./recipes/localPath";
+import { metallbImages } from "./recipes/metallb";
 import { metricsServerImage } from "./recipes/metricsServer";
 import type { KubernetesRelease } from "./versions";
 
@@ -8,6 +10,8 @@ import type { KubernetesRelease } from "./versions";
 export const extras = {
   cilium: ciliumImages,
   "metrics-server": metricsServerImage,
+  metallb: metallbImages,
+  "local-path": localPathImages,
 } as const satisfies Record<string, Recipe>;
 
 /** The name of an optional build. */

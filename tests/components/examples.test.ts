@@ -2,9 +2,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import os from "node:os";
 import { join } from "node:path";
 
+import { load } from "js-yaml";
+
 import type { SpecInput } from "../../config/schema/spec";
 import { validate } from "../../config/checks/validate";
-import { furnishHome } from "../support/examplesHome";
+import { weakenedControls } from "../../config/profile/weakenedControls";
+import { furnishHome, withDownloadsAtHome } from "../support/examplesHome";
 import { plan, standardInput, type Plan } from "../support/product";
 import { committedStackFiles, inputOf } from "../support/stackFiles";
 
@@ -28,7 +31,7 @@ const connection = (product: Plan, command: string): unknown =>
   product.command(command).inputs["connection"];
 
 it.each(files)("%s is valid, and a preview shows the joins of its nodes", async (path) => {
-  const input: SpecInput = inputOf(path);
+  const input = (load(withDownloadsAtHome(path)) as { config: SpecInput }).config;
   expect(validate(input)).toMatchObject({ ok: true });
   const { commands, outputs } = await plan(input, { preview: true });
   const names = [...input.controlPlanes, ...(input.workers ?? [])].map(({ name }) => name);
@@ -38,6 +41,11 @@ it.each(files)("%s is valid, and a preview shows the joins of its nodes", async 
     ),
   ).toEqual(names);
   for (const name of names) expect([...commands.keys()]).toContain(`${name}-join`);
+});
+
+it("oidc weakens no control of the hardened profile", () => {
+  const result = validate({ ...inputOf("examples/Pulumi.oidc.yaml"), profile: "hardened" });
+  expect(result.ok && weakenedControls(result.spec, {})).toEqual([]);
 });
 
 it("three-vms connects through a jump host, and uses the platform's load balancer", async () => {

@@ -1,11 +1,16 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { hostsOf } from "../../config/facts/topology";
 import { validate } from "../../config/checks/validate";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
-import { committedStackFiles, inputOf } from "./stackFiles";
+import { committedStackFiles, inputOf, root } from "./stackFiles";
+
+/** An example's text with the manifests that it says to download in the home of {@link furnishHome}: the project's folder has none. */
+export function withDownloadsAtHome(file: string): string {
+  return readFileSync(path.join(root, file), "utf8").replaceAll("file: addons/", "file: ~/addons/");
+}
 
 /**
  * Makes a folder the home of somebody who has all files that the examples of stack files name, and has seen all their hosts.
@@ -25,6 +30,12 @@ export function furnishHome(home: string): void {
   write(".ssh/known_hosts", lines);
   write("site/known_hosts", lines);
   write("site/apt-key.asc", "the apt key\n");
+  for (const file of committedStackFiles("examples")) {
+    for (const { name, file: download } of inputOf(file).addons ?? []) {
+      if (download)
+        write(download, `apiVersion: v1\nkind: Namespace\nmetadata: { name: ${name} }\n`);
+    }
+  }
   const sums = ["amd64", "arm64"].map(
     (one) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${one}.tar.gz\n`,
   );

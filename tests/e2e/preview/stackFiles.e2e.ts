@@ -14,7 +14,7 @@ import type { Result } from "../../../lab/process";
 import { encryptionSalt, pulumi } from "../../../lab/pulumi";
 import { shortName } from "../../../lab/resourceNames";
 import { dropState, stateResources } from "../../../lab/state";
-import { furnishHome } from "../../support/examplesHome";
+import { furnishHome, withDownloadsAtHome } from "../../support/examplesHome";
 import { hostKey } from "../../support/stackFile";
 import { committedStackFiles, inputOf } from "../../support/stackFiles";
 import { tenLines, tenMistakes } from "../../support/tenMistakes";
@@ -39,7 +39,8 @@ function run(lab: Lab, ...args: readonly string[]): Promise<Result> {
 
 describe.each(committedStackFiles("examples"))("%s", (file) => {
   it("has a preview that creates all resources, with the steps of every host", async () => {
-    const { code, stdout, stderr } = await run(openLab(stack, file), "preview", "--json");
+    writeFileSync(written, withDownloadsAtHome(file));
+    const { code, stdout, stderr } = await run(openLab(stack, written), "preview", "--json");
     expect([code, stderr]).toEqual([0, ""]);
     const { steps, changeSummary } = JSON.parse(stdout) as {
       steps: readonly { op: string; urn: string }[];
