@@ -1,4 +1,5 @@
 import { requestsServingCertificates } from "../../facts/servingCertificates";
+import { readKubernetes } from "../../schema/fragments/fragments";
 import { valueAt } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
@@ -10,8 +11,9 @@ import type { Settings } from "./rule";
 export function workerNameProblems(
   settings: Settings<"kubernetes" | "metricsServer" | "profile" | "endpoint" | "hosts">,
 ): Problem[] {
-  if (!requestsServingCertificates(settings)) return [];
-  const { kubernetes, endpoint, hosts } = settings;
+  const { endpoint, hosts } = settings;
+  const kubernetes = readKubernetes(settings.kubernetes).settings;
+  if (!requestsServingCertificates({ ...settings, kubernetes })) return [];
   const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
   const ofApi = ["kubernetes", endpoint ?? [], certSANs ?? []]
     .flat()
