@@ -57,6 +57,11 @@ describe("a cluster whose Nodes are Ready is degraded", () => {
       `${restarting} w1`,
     ],
     [
+      "a kubelet of the stack that asks for a serving certificate in vain",
+      stacked().read(() => ({ unapprovedKubelets: ["stranger", "w1"] })),
+      "CertificateExpiresSoon: the kubelet of w1 gets no new serving certificate (`kubectl describe csr` says why)",
+    ],
+    [
       "kubelets that no API server reaches",
       stacked().read(kubelet("w1", 0)).read(kubelet("w2", 0)),
       "KubeletUnreachable: the API server on cp1, cp2, cp3 does not reach the kubelet of w1, w2 (no answer within 2 s)",

@@ -68,7 +68,7 @@ EOF`,
   );
   await eventually(60, async () => {
     expect(await pair.kubectl("describe csr foreign")).toMatch(
-      /not-approved:\s+it asks for DNS:w1, DNS:kubernetes, and the stack has only w1 and [^]*Status:\s+Pending/,
+      /not-approved=it asks for DNS:w1, DNS:kubernetes, and the stack has only w1 and [^]*Status:\s+Pending/,
     );
   });
 });

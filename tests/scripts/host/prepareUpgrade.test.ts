@@ -69,3 +69,15 @@ it("control planes renew certificates every week, on different days", () => {
   expect(new Set(days).size).toBe(3);
   expect(host.read("/var/lib/kubeadm-ha/scheduled/renew-certificates")).toBe("HOST_NAME=cp3\n");
 });
+
+it("a control plane approves the kubelets' requests at once, and only as long as the stack file asks for it", () => {
+  const role = { ROLE: "control-plane", KUBEADM_IMAGES: "etcd|pause", HAS_ETCD: "yes" } as const;
+  const unit = "kubeadm-ha-approve-kubelets.service";
+  host.delete("/var/lib/kubeadm-ha/marker");
+  expect(host.prepare({ ...role, APPROVES_KUBELETS: "yes" })).toEqual(succeeded);
+  expect(host.read(`/etc/systemd/system/${unit}`)).toContain("Type=exec\n");
+  expect(host.calls("systemctl")).toContain(`systemctl restart ${unit}`);
+  expect(host.prepare(role)).toEqual(succeeded);
+  expect(host.has(`/etc/systemd/system/${unit}`)).toBe(false);
+  expect(host.calls("systemctl")).toContain(`systemctl stop ${unit}`);
+});

@@ -166,3 +166,20 @@ it("a control plane writes metrics about these pods", () => {
     'kubeadm_ha_pod_restarts_total{pod="ns/a",app="kube-proxy",node="w1"} 4',
   ]);
 });
+
+it("kubelets that have asked for a serving certificate in vain are read, if this host approves them", () => {
+  const request = (node: string, minutes: number, status = {}): object => ({
+    metadata: { creationTimestamp: ago(minutes / 60) },
+    spec: { username: `system:node:${node}` },
+    status,
+  });
+  list(
+    "certificatesigningrequests",
+    ...[request("waiting", 5), request("asked-again", 15), request("asked-again", 0)],
+    ...[request("just-asked", 0), request("gave-up", 60)],
+    ...[request("served", 10), request("served", 5, { certificate: "x" })],
+  );
+  expect(observed()).not.toHaveProperty("unapprovedKubelets");
+  machine.write("/var/lib/kubeadm-ha/scheduled/approve-kubelets", "");
+  expect(observed().unapprovedKubelets).toEqual(["asked-again", "waiting"]);
+});

@@ -228,3 +228,47 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     expect(host.started()).toEqual([]);
   },
 );
+
+describe("the verification of kubelets", () => {
+  const flag = "kubelet-certificate-authority";
+  const verifying = argument("apiServer", flag, "/etc/kubernetes/pki/ca.crt");
+  const update = (VERIFY_KUBELETS: "later" | "now"): Outcome => {
+    host.forget();
+    return host.update(verifying, { VERIFY_KUBELETS });
+  };
+
+  it("begins in a second pass, which the first one asks for", () => {
+    expect(update("later")).toEqual({
+      ...succeeded,
+      stdout: expect.stringMatching(/^\d+$/) as string,
+    });
+    expect(host.started()).toEqual([]);
+    expect(update("now")).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-apiserver"]);
+    expect(host.manifest("kube-apiserver")).toContain(flag);
+  });
+
+  it("stays once it has begun, and the second pass then does nothing", () => {
+    update("now");
+    expect(update("later")).toEqual(succeeded);
+    expect(host.started()).toEqual([]);
+    expect(update("now")).toEqual(succeeded);
+    expect(host.calls()).toEqual([]);
+  });
+
+  it("is finished after an interruption", () => {
+    update("now");
+    host.write("/var/lib/kubeadm-ha/kubeadm-settings.yaml", "");
+    expect(update("now")).toEqual(succeeded);
+    expect(host.has("/var/lib/kubeadm-ha/kubeadm-settings.yaml")).toBe(false);
+  });
+
+  it("by other API servers does not fail a kubelet that gives its certificate up", () => {
+    host.extendStub(
+      "kubectl",
+      '[[ $* != *" logs "* || $* == *--server=* ]] || { echo x509 >&2; exit 1; }',
+    );
+    expect(host.update({ kubelet: { serverTLSBootstrap: false } })).toEqual(succeeded);
+    expect(host.calls("kubectl").join("\n")).toMatch(/--server=\S+ -n kube-system logs /);
+  });
+});
