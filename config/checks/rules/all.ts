@@ -53,7 +53,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes"], certificateProblems),
   rule(["kubernetes"], kubernetesFragmentProblems),
   rule(["kubernetes"], argumentNameProblems),
-  rule(["kubernetes", "metricsServer", "profile", "endpoint", "hosts"], workerNameProblems),
+  rule(["kubernetes", "metricsServer", "profile", "hosts"], workerNameProblems),
   rule(["kubernetes", "network"], podAddressProblems),
   rule(["kubernetes", "network"], kubeProxyProblems),
   rule(["containerd"], containerdProblems),
