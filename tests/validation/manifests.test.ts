@@ -253,6 +253,15 @@ describe("metrics-server", () => {
     expect(await existing(`-A ${kinds} -l k8s-app=metrics-server`)).toBe("");
   });
 
+  it("fails the run if it serves no metrics, after the add-ons have been applied", async () => {
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    await create(object("v1 Node", "cp1", { status }));
+    const { stderr } = await apply({ a: [map("after")] }, { metrics, before: "METRICS_SECONDS=0" });
+    expect(stderr).toMatch(/metrics-server serves no metrics:\n.*metrics-server.*\n {2}fix: nodes/);
+    expect(await existing("configmap/after")).not.toBe("");
+    expect((await apply({})).code).toBe(0);
+  });
+
   it("is refused beside somebody else's", async () => {
     await api.kubectl("-n kube-system create deployment metrics-server --image=theirs");
     expect((await apply({}, { metrics })).stderr).toContain(

@@ -7,7 +7,7 @@ OWNER_ANNOTATION=kubeadm-ha/owner
 APPLY_SECONDS=300
 # The errors that can pass while it waits.
 NOT_YET='no matches for kind|failed calling webhook|conversion webhook|could not find the requested resource|unable to handle the request'
-NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout'
+NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(]Timeout[)]'
 # What kubectl prints beside its errors, for example while an APIService is down.
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
 
