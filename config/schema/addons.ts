@@ -13,6 +13,7 @@ const addon = z
       .meta({ examples: ["addons/metallb.yaml"] }),
     manifest: z
       .string()
+      .regex(/\S/, "must be text in YAML or JSON")
       .optional()
       .describe(
         "Its objects as text, instead of `file`. Settings are plain text in Pulumi's state, so a Secret with data must be in a file.",
