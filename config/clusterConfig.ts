@@ -2,6 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
+import { readCaFile } from "./sources/caFile";
+import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
 import type { Architecture } from "./facts/etcdReleases";
@@ -27,6 +29,10 @@ export interface ClusterConfig extends StackSettings {
   readonly backupCredentials: pulumi.Output<BackupCredentials>;
   /** Files on the control planes that nobody else may read, as a secret. */
   readonly secretFiles: pulumi.Output<ControlPlaneFiles>;
+  /** The certificates of the CAs in `registries`, by host. */
+  readonly registryCas: ReadonlyMap<string, string>;
+  /** The passwords of `registries`, as a secret. */
+  readonly registryPasswords: pulumi.Output<RegistryPasswords>;
   /** The settings as a program has passed them, if they are in no stack file. */
   readonly args?: Readonly<Record<string, unknown>>;
   /** The resources from which a program has taken each host's settings, by the host's name. */
@@ -54,6 +60,12 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     etcdChecksums: etcdChecksumsOf(spec),
     backupCredentials: pulumi.secret(parseBackupCredentials(file.backupCredentials)),
     secretFiles: pulumi.secret(parseSecretFiles(file.secretFiles)),
+    registryCas: new Map(
+      spec.registries.flatMap(({ host, caFile }) =>
+        caFile === undefined ? [] : [[host, readCaFile(caFile) ?? ""] as const],
+      ),
+    ),
+    registryPasswords: pulumi.secret(parseRegistryPasswords(file.registryPasswords)),
   };
 }
 

@@ -106,14 +106,15 @@ export async function ensureStack(
 export async function pulumi(
   lab: Lab,
   args: readonly string[],
-  options: { readonly timeout?: number; readonly env?: Readonly<Record<string, string>> } = {},
+  options: Pick<RunOptions, "timeout" | "env" | "input"> = {},
 ): Promise<Result> {
   await ensureStack(lab);
   const { program, env } = await environment(lab);
   // On real machines Pulumi takes no processor from the hosts. Here etcd would lose its leader while Pulumi starts the program.
   return attempt("nice", ["-n", "10", program, ...withConfigFile(args, configFile(lab))], {
     cwd: lab.root,
-    timeout: options.timeout ?? 1800,
+    timeout: 1800,
+    ...options,
     env: { ...env, ...options.env },
   });
 }

@@ -66,6 +66,11 @@ export interface HighlyAvailableClusterArgs {
   /** Where packages, images and release archives come from, if not from upstream. */
   readonly mirror?: MirrorArgs;
   /**
+   * Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see
+   * kubeadm-ha/docs/registries.md. A change restarts nothing.
+   */
+  readonly registries?: readonly RegistryArgs[];
+  /**
    * Write a kubeconfig with administrator rights to `~/.kube/config` of the login user on every control plane. An
    * existing file that contains other clusters is not changed. Default: `true`.
    */
@@ -81,6 +86,8 @@ export interface HighlyAvailableClusterArgs {
    * Secret files on the control planes, such as an EncryptionConfiguration: text by file name. See `kubernetes.files`.
    */
   readonly secretFiles?: Input<Readonly<Record<string, Input<string>>>>;
+  /** The password of each entry of `registries` that has a `username`, by its `host`. */
+  readonly registryPasswords?: Input<Readonly<Record<string, Input<string>>>>;
 }
 
 /** Kubernetes and the configuration of its components. */
@@ -721,4 +728,20 @@ export interface MirrorAptArgs {
   readonly components?: readonly string[];
   /** File with the repository's public key, ASCII-armored. */
   readonly keyFile: string;
+}
+
+/** An image registry. */
+export interface RegistryArgs {
+  /** The registry as it is in the names of images, with its port if they have one. */
+  readonly host: string;
+  /**
+   * Where nodes look for this registry's images first, in this order. A path comes before each image's own, as a
+   * project of Harbor does. A mirror gets its CA and its login from the entry of its own host. Default:
+   * `mirror.images`.
+   */
+  readonly mirrors?: readonly string[];
+  /** File with the certificate of this host's CA, in PEM, if the nodes do not trust it. */
+  readonly caFile?: string;
+  /** Who logs in to this host, for all pods. The password is in the secret `registryPasswords`. */
+  readonly username?: string;
 }

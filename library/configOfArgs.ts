@@ -20,8 +20,8 @@ export async function configOfArgs(
   name: string,
   args: HighlyAvailableClusterArgs,
 ): Promise<ClusterConfig> {
-  const { sshPrivateKey, backupCredentials, secretFiles, ...settings } = args;
-  const given = { sshPrivateKey, backupCredentials, secretFiles };
+  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, ...settings } = args;
+  const given = { sshPrivateKey, backupCredentials, secretFiles, registryPasswords };
   const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
@@ -51,6 +51,9 @@ export async function configOfArgs(
     ...(isUnread("secretFiles") && {
       secretFiles: pulumi.secret(secretFiles).apply((files) => files ?? {}),
     }),
+    ...(isUnread("registryPasswords") && {
+      registryPasswords: pulumi.secret(registryPasswords).apply((passwords) => passwords ?? {}),
+    }),
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),
   };
@@ -79,6 +82,7 @@ async function settleSecrets(given: Readonly<Record<SecretKey, unknown>>): Promi
     sshPrivateKey: undefined,
     backupCredentials: undefined,
     secretFiles: undefined,
+    registryPasswords: undefined,
   };
   const unread: SecretKey[] = [];
   for (const key of secretKeys.filter((one) => given[one] !== undefined)) {

@@ -53,7 +53,7 @@ export function downloadsOf(spec: Spec): Downloads {
     version: 1,
     images: [...images].map((source) => ({
       source,
-      mirror: mirror.images === undefined ? null : inMirror(source, mirror.images),
+      mirror: inMirror(source, spec),
     })),
     packages: [
       ...["kubeadm", "kubectl", "kubelet"].map((name) => ({ name, version: kubernetes.version })),
@@ -75,12 +75,15 @@ function archivesOf(version: string, files: string | undefined): readonly Downlo
   });
 }
 
-/** containerd asks the mirror for an image's path without its registry. Docker Hub's own images are in `library/`. */
-function inMirror(image: string, url: string): string {
+/** containerd asks the first mirror for an image's path without its registry. Docker Hub's own images are in `library/`. */
+function inMirror(image: string, spec: Spec): string | null {
   const [, registry = "docker.io", name = ""] =
     /^(?:(localhost|[^/]*[.:][^/]*)\/)?(.*)$/.exec(image) ?? [];
   const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
-  return `${url.replace(/^https?:\/\/|\/v2$/g, "")}/${path}`;
+  const [url] = spec.registries.find(({ host }) => host === registry)?.mirrors ?? [
+    spec.mirror.images,
+  ];
+  return url === undefined ? null : `${url.replace(/^https?:\/\/|\/v2(?=\/|$)/g, "")}/${path}`;
 }
 
 function imagesOfManifest(file: string): readonly string[] {

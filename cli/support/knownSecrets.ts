@@ -5,7 +5,7 @@ import type { ClusterState } from "../state";
 const publicSettings = /^(RESTIC_REPOSITORY|SNAPSHOTS_\w+|REPOSITORY_DAYS)$/;
 
 /**
- * The user's secrets that hosts have got: the backups' credentials, and what may be secret in `secretFiles`. Unlike keys, they cannot be
+ * The user's secrets that hosts have got: the backups' credentials, the registries' logins, and what may be secret in `secretFiles`. Unlike keys, they cannot be
  * recognized by their looks. They are taken from the state, which has them wherever the program got them from.
  */
 export function knownSecretsIn(
@@ -25,8 +25,20 @@ export function knownSecretsIn(
         ),
       ];
     });
+  const logins = resources
+    .filter(({ name }) => name.endsWith("-registries"))
+    .flatMap(({ inputs: { stdin } }) => loginsIn(assigned(typeof stdin === "string" ? stdin : "")));
   // A shorter text, such as `true`, is also part of much that is no secret.
-  return [...new Set(secrets)].filter((secret) => secret.length >= 6);
+  return [...new Set([...secrets, ...logins])].filter((secret) => secret.length >= 6);
+}
+
+/** The logins in the files of `configure-registries`: each as it is there, and its password. */
+function loginsIn(parameters: ReadonlyMap<string, string>): readonly string[] {
+  const decoded = (text = ""): string => Buffer.from(text, "base64").toString();
+  const files = (parameters.get("FILES") ?? "").split("\n").map((line) => line.split(" ")[2]);
+  return files
+    .flatMap((file) => [...decoded(file).matchAll(/"Basic (.+)"/g)])
+    .flatMap(([, login = ""]) => [login, decoded(login).replace(/^[^:]*:/, "")]);
 }
 
 /** Reads what `assignments` has written. */

@@ -9,7 +9,7 @@ import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
 import { connectionHooks, rememberForMessages } from "./connectionHook";
 import { hooked } from "./mocks";
-import type { PrepareStep, Step, StepParameters } from "../steps/steps";
+import type { PrepareStep, RegistryStep, Step, StepParameters } from "../steps/steps";
 import { warningHook } from "./warningHook";
 
 /** A step's parameters as Pulumi knows them: some only when other resources are there. */
@@ -60,7 +60,9 @@ export interface RepeatedStepOptions extends StepOptions {
 }
 
 /** Runs an installed step whenever one of its parameters or the connection changes. The host's name is always one of them. */
-export function runStep<S extends Exclude<Step, "preflight" | PrepareStep | "teardown" | "claim">>(
+export function runStep<
+  S extends Exclude<Step, "preflight" | RegistryStep | PrepareStep | "teardown" | "claim">,
+>(
   name: string,
   step: S,
   target: StepTarget,

@@ -2,8 +2,9 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { claimProgram, preflightProgram, teardownProgram } from "../steps/bundle";
+import { claimProgram, preflightProgram, registryProgram, teardownProgram } from "../steps/bundle";
 import { asRoot, installedStep, withSudo } from "../steps/stepCommand";
+import type { RegistryStep } from "../steps/steps";
 import {
   command,
   standardInput,
@@ -51,6 +52,27 @@ export function runPreflight(
   });
 }
 
+/** Runs a step for `registries` whenever its parameters change. They have passwords, so its whole input is secret. */
+export function runRegistryStep<S extends RegistryStep>(
+  name: string,
+  step: S,
+  target: StepTarget,
+  parameters: Omit<StepInputs<S>, "HOST_NAME">,
+  options: StepOptions,
+): remote.Command {
+  const all = { HOST_NAME: target.host.name, ...parameters };
+  return command(
+    name,
+    step,
+    target,
+    { ...options, secret: true },
+    {
+      create: `${asRoot(step, target.host.login.user)} bash -s`,
+      stdin: standardInput(target, all, { after: registryProgram(step) }),
+    },
+  );
+}
+
 /**
  * Registers what cleans a host when its entry leaves the stack file. Before that nothing runs, and the host is not contacted. Pulumi
  * also runs it after it has replaced the resource: {@link registerClaim} keeps the host from being cleaned then.
@@ -59,11 +81,11 @@ export function registerTeardown(
   name: string,
   target: StepTarget,
   parameters: StepInputs<"teardown">,
-  options: StepOptions,
+  { hasRegistries, ...options }: StepOptions & { readonly hasRegistries: boolean },
 ): remote.Command {
   return command(name, "teardown", target, options, {
     delete: `${asRoot("teardown", target.host.login.user)} bash -s`,
-    stdin: standardInput(target, parameters, { after: teardownProgram() }),
+    stdin: standardInput(target, parameters, { after: teardownProgram(hasRegistries) }),
   });
 }
 

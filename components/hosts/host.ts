@@ -12,6 +12,7 @@ import { runPreparation } from "../engine/preparation";
 import type { CertificatesStep, PrepareStep } from "../steps/steps";
 import { machineId } from "./conflicts";
 import type { Machine } from "./machine";
+import { configureRegistries } from "./registries";
 import { claimOf, monitoringOf, teardownOf } from "./removable";
 
 /** A machine that the stack has claimed and prepared for its role. It is cleaned when its entry leaves the stack file. */
@@ -47,13 +48,14 @@ export class Host {
     const parent = machine;
     const teardown = teardownOf(name, args, { parent, dependsOn: [hostsReady] });
     const claim = claimOf(name, args, { parent, dependsOn: [teardown] });
+    const registries = configureRegistries(machine, { parent, dependsOn: [claim] });
     const { step, inputs: parameters } = machine.preparation;
     const { program, acceptsUpload } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,
       target,
       { step, parameters, program, acceptsUpload, claim },
-      { parent, dependsOn: after },
+      { parent, dependsOn: registries === undefined ? after : [...after, registries] },
     );
     this.prepared =
       monitoringOf(name, args, teardown, { parent, dependsOn: [prepared] }) ?? prepared;

@@ -15,6 +15,7 @@ import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";
 import { LostHost } from "./lostHost";
 import { Machine } from "./machine";
+import { checkRegistries } from "./registries";
 
 /** What {@link Hosts} need. */
 export interface HostsArgs {
@@ -59,12 +60,13 @@ export class Hosts {
 
     const results = checkTogether(machines);
     const preflights = machines.map(({ preflight }) => preflight);
+    const checks = [...preflights, ...machines.flatMap((one) => checkRegistries(one) ?? [])];
     // All hosts wait for this one resource, because an edge from every host to every other would be a million for a thousand hosts.
     const ready = new random.RandomId(
       `${name}-hosts-ready`,
       { byteLength: 4 },
       // The results are known when the checks that were repeated have passed, too.
-      { parent, dependsOn: results.apply(() => preflights), ignoreChanges: ["*"] },
+      { parent, dependsOn: results.apply(() => checks), ignoreChanges: ["*"] },
     );
 
     // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.

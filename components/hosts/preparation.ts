@@ -16,6 +16,7 @@ import type { StepInputs } from "../engine/command";
 import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt";
 import { containerdConfig, registryMirror } from "../kubernetes/render/containerd";
 import { hostsEntries } from "./render/hostsEntries";
+import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
 import type { HostArgs } from "./hostArgs";
@@ -72,7 +73,10 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
     KUBERNETES_KEY: spec.mirror.apt === undefined ? kubernetesKey : "",
     CONTAINERD_PACKAGE: spec.containerd.package,
-    REGISTRY_MIRROR: spec.mirror.images === undefined ? "" : registryMirror(spec.mirror.images),
+    REGISTRY_MIRROR:
+      spec.mirror.images === undefined || coversDefaultMirror(spec)
+        ? ""
+        : registryMirror(spec.mirror.images),
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
     IMAGES: podNetworkOf(spec).images.join("\n"),
@@ -103,7 +107,7 @@ function baseParameters({ host, role, config, clusterId }: HostArgs) {
  * What is reached without the HTTP proxy: the cluster's networks, its endpoint and the mirror. Single hosts are left out: each new one
  * would restart containerd on all others.
  */
-function proxyExceptions(spec: Spec): string[] {
+export function proxyExceptions(spec: Spec): string[] {
   const { mirror, network } = spec;
   const mirrors = [mirror.apt?.url, mirror.images, mirror.files].filter((url) => url !== undefined);
   return [

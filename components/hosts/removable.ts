@@ -6,6 +6,7 @@ import { isInState } from "../engine/existingResources";
 import { registerClaim, registerMonitoring, registerTeardown } from "../engine/hostCommands";
 import { targetOf, type HostArgs } from "./hostArgs";
 import { monitoringParameters } from "./monitoring";
+import { hasRegistries } from "./registries";
 
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */
 const retriesWithoutHooks = 10;
@@ -27,7 +28,7 @@ export function teardownOf(
       CLUSTER_ID: clusterId,
       LOGIN_USER: target.host.login.user,
     },
-    options,
+    { ...options, hasRegistries: hasRegistries(resourceName, args) },
   );
 }
 

@@ -8,6 +8,7 @@ const baselines: Readonly<Partial<Record<Step, string>>> = {
   "prepare-load-balancer": "prepare",
   "prepare-etcd": "prepare",
   "prepare-node": "prepare",
+  "configure-registries": "registries",
   "configure-monitoring": "monitoring",
   "certificates-control-plane": "certificates",
   "certificates-worker": "certificates",

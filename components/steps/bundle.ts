@@ -7,7 +7,7 @@ import { networkVariables } from "../network/scriptVariables";
 import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
-import type { InspectionStep, PrepareStep } from "./steps";
+import type { InspectionStep, PrepareStep, RegistryStep } from "./steps";
 
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
@@ -48,6 +48,19 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 /** The program of a preflight, which runs before anything is installed on a host. */
 export function preflightProgram(): string {
   return `${compact(preflightText(script))}run_step preflight\n`;
+}
+
+const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {
+  "check-registries": ["lib", "proxy", "registry-client"],
+  "configure-registries": [
+    ...["lib", "commands", "lock", "baseline", "files"],
+    ...["prepare-base", "registry-files"],
+  ],
+};
+
+/** The program of a step for `registries`, which may run before anything is installed on a host. */
+export function registryProgram(step: RegistryStep): string {
+  return `${compact([...registryLibraries[step], step].map(script).join(""))}run_step ${step}\n`;
 }
 
 /** The program of a step that only reads. bash has read all of it when `main` begins. */
@@ -95,8 +108,9 @@ export function uploadRunner(): string {
 }
 
 /** The program of a teardown, which runs the one that is installed on the host. */
-export function teardownProgram(): string {
-  return compact(script("begin-teardown"));
+export function teardownProgram(hasRegistries = false): string {
+  const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
+  return compact((hasRegistries ? registries : "") + script("begin-teardown"));
 }
 
 /** The program that claims a host for its stack, or releases it. */

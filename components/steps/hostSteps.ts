@@ -40,6 +40,22 @@ export interface HostSteps {
     /** The API's, `host:port`, on control planes; empty on other hosts. */
     ENDPOINT: string;
   };
+  "check-registries": {
+    HOST_NAME: string;
+    /**
+     * A line for each server: its name, the root of its API, `alone` unless it is a mirror or has one, and its login and its CA in
+     * Base64, or `-` for none.
+     */
+    SERVERS: string;
+    PROXY_EXCEPTIONS: string;
+  };
+  "configure-registries": {
+    HOST_NAME: string;
+    ROLE: Role;
+    CLUSTER_ID: string;
+    /** A line for each file: its path, its mode, and its text in Base64. */
+    FILES: string;
+  };
   "prepare-load-balancer": PrepareBaseParameters;
   "prepare-etcd": PrepareBaseParameters & {
     ETCD_VERSION: string;
@@ -57,7 +73,7 @@ export interface HostSteps {
     KUBERNETES_KEY: string;
     CONTAINERD_PACKAGE: string;
     CONTAINERD_CONFIG: string;
-    /** `hosts.toml` for all registries; empty without a mirror. */
+    /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
     REGISTRY_MIRROR: string;
     /** Further images to pull ahead, one a line. */
     IMAGES: string;

@@ -1,5 +1,5 @@
 import type { Role } from "../../config/facts/topology";
-import type { InspectionStep, Step } from "./steps";
+import type { InspectionStep, RegistryStep, Step } from "./steps";
 
 const everyHost: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
 const allButWorkers: readonly Role[] = ["load-balancer", "etcd", "control-plane"];
@@ -44,6 +44,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   monitoring: everyHost,
   inotify: nodes,
   "containerd-drop-ins": nodes,
+  "registry-files": nodes,
+  "registry-client": nodes,
   containerd: nodes,
   kernel: nodes,
   "node-network": nodes,
@@ -111,7 +113,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 };
 
 /** The others bring their own program. */
-type InstalledStep = Exclude<Step, "preflight" | "claim" | InspectionStep>;
+type InstalledStep = Exclude<Step, "preflight" | "claim" | RegistryStep | InspectionStep>;
 
 /** The steps that are installed, with the roles that may have to run each. */
 const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {

@@ -24,6 +24,9 @@ export type Step = keyof StepParameters;
 /** Steps that prepare a host for its role. */
 export type PrepareStep = "prepare-load-balancer" | "prepare-etcd" | "prepare-node";
 
+/** Steps for `registries`, which bring their own program. */
+export type RegistryStep = "check-registries" | "configure-registries";
+
 /** Steps that only read, and bring their own program. */
 export type InspectionStep = keyof InspectionSteps;
 

@@ -5,6 +5,7 @@ import type { Spec } from "../schema/spec";
 import { etcdVersionOf } from "../facts/topology";
 import { addonProblems } from "./addonProblems";
 import type { Problem } from "./problem";
+import { readCaFile } from "../sources/caFile";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import { shellPath } from "../sources/shellPath";
 import { privateKeyFault } from "../sources/sshPrivateKey";
@@ -28,6 +29,7 @@ export function localFileProblems(
     ),
     rule(["etcd", "kubernetes"], checksumProblems),
     rule(["addons"], addonProblems),
+    rule(["registries"], caProblems),
   ];
   return checks.flatMap((check) => check(settings));
 }
@@ -105,6 +107,16 @@ function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">)
   if (text === undefined) return unreadable(path, file);
   if (Object.keys(parseChecksums(text, version)).length > 0) return [];
   return [{ path, message: `${file} has no checksums for etcd ${version}; ${remedy}` }];
+}
+
+function caProblems({ registries }: Settings<"registries">): Problem[] {
+  return registries.flatMap(({ caFile }, i) => {
+    if (caFile === undefined || readCaFile(caFile) !== undefined) return [];
+    const message =
+      whyUnreadable(caFile) ??
+      `${caFile} has no certificate, or a damaged one; choose a file in PEM, which has the line -----BEGIN CERTIFICATE-----`;
+    return [{ path: `registries[${i}].caFile`, message }];
+  });
 }
 
 function unreadable(path: string, file: string | undefined): Problem[] {

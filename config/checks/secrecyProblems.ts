@@ -1,8 +1,6 @@
 import { specSchema } from "../schema/spec";
-import type { StackFile } from "../sources/stackFile";
+import { secretKeys, type StackFile } from "../sources/stackFile";
 import type { Problem } from "./problem";
-
-const secretKeys = ["sshPrivateKey", "backupCredentials", "secretFiles"] as const;
 
 /** Secrets are encrypted in the stack file. Settings are not: their values are also plain text in Pulumi's state. */
 export function secrecyProblems(file: StackFile): Problem[] {

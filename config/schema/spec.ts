@@ -9,6 +9,7 @@ import { loadBalancer } from "./loadBalancer";
 import { mirror } from "./mirror";
 import { monitoring } from "./monitoring";
 import { network } from "./network";
+import { registries } from "./registries";
 import { ssh } from "./ssh";
 import { dnsLabel, hostOrAddress } from "./values";
 
@@ -96,6 +97,11 @@ export const specSchema = z.strictObject({
   mirror: mirror
     .prefault({})
     .describe("Where packages, images and release archives come from, if not from upstream."),
+  registries: registries
+    .describe(
+      "Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see kubeadm-ha/docs/registries.md. A change restarts nothing.",
+    )
+    .meta({ examples: [[{ host: "docker.io", mirrors: ["https://harbor.example.com/hub"] }]] }),
   loginUserKubeconfig: z
     .boolean()
     .default(true)

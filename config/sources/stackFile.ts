@@ -1,7 +1,12 @@
 import type { StackText } from "./stackText";
 
 /** The keys below `config:` that are secrets, and no part of the settings' schema. */
-export const secretKeys = ["sshPrivateKey", "backupCredentials", "secretFiles"] as const;
+export const secretKeys = [
+  "sshPrivateKey",
+  "backupCredentials",
+  "secretFiles",
+  "registryPasswords",
+] as const;
 
 /** One of {@link secretKeys}. */
 export type SecretKey = (typeof secretKeys)[number];
@@ -20,6 +25,8 @@ export interface StackFile {
   readonly backupCredentials: string | undefined;
   /** The secret `secretFiles`, decrypted. */
   readonly secretFiles: string | undefined;
+  /** The secret `registryPasswords`, decrypted. */
+  readonly registryPasswords?: string | undefined;
   /** Secrets that are there, but whose values are not known. Their contents are not checked. */
   readonly unreadSecrets?: readonly SecretKey[];
   /** The keys with an encrypted value, or with one somewhere in it. */
@@ -39,12 +46,20 @@ export function stackFileOf(
   file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
-  const { sshPrivateKey, backupCredentials, secretFiles, ...settings } = texts;
+  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, ...settings } = texts;
   const values = Object.fromEntries(
     Object.entries(settings).map(([key, text]) => [key, parseValue(text)]),
   );
   const bytes = Buffer.byteLength(JSON.stringify(texts));
-  return { ...file, values, sshPrivateKey, backupCredentials, secretFiles, bytes };
+  return {
+    ...file,
+    values,
+    sshPrivateKey,
+    backupCredentials,
+    secretFiles,
+    registryPasswords,
+    bytes,
+  };
 }
 
 /** Objects and lists are JSON, others are plain text. */

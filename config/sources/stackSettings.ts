@@ -1,5 +1,6 @@
 import { backupCredentialsProblems } from "./backupCredentials";
 import { controlPlaneFilesProblems } from "./controlPlaneFiles";
+import { registryPasswordsProblems } from "./registryPasswords";
 import { secrecyProblems } from "../checks/secrecyProblems";
 import { localFileProblems } from "../checks/localFileProblems";
 import { loginsOf, type SshLogin } from "../facts/logins";
@@ -47,7 +48,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const found = validation.ok ? [] : validation.problems;
-  const { backup, kubernetes } = settings;
+  const { backup, kubernetes, registries } = settings;
   const local = localFiles
     ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
     : [];
@@ -63,6 +64,9 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
       : []),
     ...(kubernetes && isRead("secretFiles")
       ? controlPlaneFilesProblems(kubernetes, file.secretFiles)
+      : []),
+    ...(registries && isRead("registryPasswords")
+      ? registryPasswordsProblems(registries, file.registryPasswords)
       : []),
   ];
   if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);

@@ -55,12 +55,21 @@ const secretOf = async (output: pulumi.Output<string> | undefined): Promise<[str
 
 it("resolves a stack file", async () => {
   setConfig(file());
-  const { spec, sshPrivateKey, logins, backupCredentials, secretFiles, ...rest } = loadConfig();
+  const {
+    spec,
+    sshPrivateKey,
+    logins,
+    backupCredentials,
+    secretFiles,
+    registryPasswords,
+    ...rest
+  } = loadConfig();
   expect(spec.name).toBe(stackName);
   expect(spec.controlPlanes.map(({ name }) => name)).toEqual(["cp1", "cp2", "cp3"]);
   await expect(secretOf(sshPrivateKey)).resolves.toEqual([key, true]);
   await expect(pulumi.isSecret(backupCredentials)).resolves.toBe(true);
   await expect(pulumi.isSecret(secretFiles)).resolves.toBe(true);
+  await expect(pulumi.isSecret(registryPasswords)).resolves.toBe(true);
   expect(logins.get("w1")).toEqual({
     host: "192.168.1.101",
     port: 22,
@@ -73,6 +82,7 @@ it("resolves a stack file", async () => {
     aptKey: undefined,
     cniManifest: undefined,
     etcdChecksums: {},
+    registryCas: new Map(),
     lostHosts: [],
   });
 });

@@ -3,6 +3,7 @@ import path from "node:path";
 
 import { hostsOf } from "../../config/facts/topology";
 import { validate } from "../../config/checks/validate";
+import { certificate } from "./certificate";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { committedStackFiles, inputOf, root } from "./stackFiles";
@@ -36,6 +37,7 @@ export function furnishHome(home: string): void {
         write(download, `apiVersion: v1\nkind: Namespace\nmetadata: { name: ${name} }\n`);
     }
   }
+  write("site/registry-ca.crt", certificate(1));
   const sums = ["amd64", "arm64"].map(
     (one) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${one}.tar.gz\n`,
   );

@@ -56,14 +56,16 @@ interface Run {
   readonly printed?: Readonly<Record<string, string>>;
   /** The Commands that the state has already, by name. Default: none. */
   readonly inState?: readonly string[];
+  /** The keys of the stack file that are encrypted. Default: none. */
+  readonly secrets?: Readonly<Record<string, string>>;
 }
 
 /** Runs index.ts, the program that Pulumi runs, for a stack file. */
 export async function plan(
   stackFile: SpecInput,
-  { preflights = {}, printed = {}, inState = [], ...options }: Run = {},
+  { preflights = {}, printed = {}, inState = [], secrets, ...options }: Run = {},
 ): Promise<Plan> {
-  setConfig(stackFile);
+  setConfig(stackFile, secrets);
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const outcome: Outcome = (registration) => {
     const name = shortName(registration.name);

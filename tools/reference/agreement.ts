@@ -18,7 +18,7 @@ type Bare<T> =
 
 type Settings = Omit<
   HighlyAvailableClusterArgs,
-  "sshPrivateKey" | "backupCredentials" | "secretFiles"
+  "sshPrivateKey" | "backupCredentials" | "secretFiles" | "registryPasswords"
 >;
 
 type Fits<Given extends Wanted, Wanted> = Given;

@@ -48,6 +48,7 @@ const ownNames: readonly (readonly [RegExp, name: string, description?: string])
   [/\.taints\[\]$/, "Taint", "A taint of a Node."],
   [/^network\.cni$/, "Cni"],
   [/^addons\[\]$/, "Addon", "A manifest of your own."],
+  [/^registries\[\]$/, "Registry", "An image registry."],
 ];
 
 const lateText: ValueType = { kind: "string", isLate: true };
@@ -71,6 +72,11 @@ const secrets: readonly Property[] = [
     type: { kind: "map", of: lateText, isLate: true } as const,
     description:
       "Secret files on the control planes, such as an EncryptionConfiguration: text by file name. See `kubernetes.files`.",
+  },
+  {
+    key: "registryPasswords",
+    type: { kind: "map", of: lateText, isLate: true } as const,
+    description: "The password of each entry of `registries` that has a `username`, by its `host`.",
   },
 ].map((secret) => ({ ...secret, isRequired: false, isSecret: true }));
 

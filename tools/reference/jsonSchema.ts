@@ -82,6 +82,12 @@ export function stackFileJsonSchema(): JsonSchema {
       type: "object",
       additionalProperties: secret("The text of the file."),
     },
+    registryPasswords: {
+      description:
+        "The passwords of `registries` by host, encrypted. `pulumi config set --secret --path 'registryPasswords[\"HOST\"]'` writes one.",
+      type: "object",
+      additionalProperties: secret("The password or the access token."),
+    },
   };
   const prefixed = Object.keys(own).map((key) => [
     `^${prefix}${key}$`,

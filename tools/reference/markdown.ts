@@ -1,7 +1,7 @@
 import { limits } from "../../config/facts/limits";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 import { keysBelow, type Key } from "./keys";
-import { code, typeOf } from "./words";
+import { isNode, code, typeOf } from "./words";
 
 const introduction = `# Configuration
 
@@ -18,13 +18,15 @@ config:
 [examples/](../examples/) has complete stack files. \`pulumi preview\` validates the file and reports all mistakes at once.
 Editors that support JSON Schema can complete and check the settings with [stack-file.schema.json](stack-file.schema.json).
 
-Three more keys are secrets, which Pulumi adds to the file encrypted:
+Four more keys are secrets, which Pulumi adds to the file encrypted:
 
 - \`sshPrivateKey\`: the SSH private key. \`pulumi config set --secret sshPrivateKey < FILE\`
 - \`backupCredentials\`: the password and the keys of the [backup repository](#backup).
   \`pulumi config set --secret backupCredentials < FILE\`
 - \`secretFiles\`: [files on the control planes](#kubernetesfiles) with secrets, such as encryption keys.
   \`pulumi config set --secret --path 'secretFiles["encryption.yaml"]' < FILE\`
+- \`registryPasswords\`: the passwords of [registries](#registries).
+  \`pulumi config set --secret --path 'registryPasswords["harbor.example.com"]'\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
 the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0. Pulumi does not tell a program the path of
@@ -49,8 +51,10 @@ export function configurationMarkdown(): string {
   const { properties = {}, required = [] } = specJsonSchema();
   const sections = Object.entries(properties).map(([name, schema]) => {
     const top: Key = { path: name, schema, isRequired: required.includes(name), onlyWith: [] };
-    const isList = schema.type === "array";
-    return section(name, top, isList ? [] : keysBelow(name, schema));
+    const { items } = schema;
+    if (items === undefined) return section(name, top, keysBelow(name, schema));
+    // The keys of nodes have their own section.
+    return section(name, top, isNode(items) ? [] : keysBelow(`${name}[]`, items));
   });
   const host = properties["loadBalancer"]?.oneOf?.[0]?.properties?.["hosts"]?.items;
   const node = properties["controlPlanes"]?.items;

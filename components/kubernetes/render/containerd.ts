@@ -1,5 +1,6 @@
 import { stringify } from "smol-toml";
 
+import { defaultMirrorApis, splitUrl } from "../../../config/facts/registries";
 import { merge, type Tree } from "../../text/merge";
 
 /** Placeholder for the sandbox (pause) image. The host replaces it: only the installed kubeadm knows which image it needs. */
@@ -36,7 +37,11 @@ export function containerdConfig(settings: Tree): string {
 
 /** `hosts.toml` for pulling the images of all registries from a mirror, which has them under their original paths. */
 export function registryMirror(url: string): string {
-  return `# Written by kubeadm-ha.\n${stringify({
-    host: { [url]: { capabilities: ["pull", "resolve"] } },
-  })}`;
+  const capabilities = ["pull", "resolve"];
+  // containerd adds `/v2` to a path that does not end with it.
+  const isPlain = splitUrl(url)[1] === "" || url.endsWith("/v2");
+  const tables = isPlain
+    ? [[url, { capabilities }] as const]
+    : defaultMirrorApis(url).map((api) => [api, { capabilities, override_path: true }] as const);
+  return `# Written by kubeadm-ha.\n${stringify({ host: Object.fromEntries(tables) })}`;
 }

@@ -1,6 +1,5 @@
 # containerd's configuration on a node, and its restart.
 
-CERTS_D=/etc/containerd/certs.d
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 FORMER_CONFIG=$STATE/containerd-former.toml
 # A member's new configuration waits here until it is this node's turn to be updated (update-node.sh).
@@ -12,7 +11,7 @@ write_registry_mirror() {
   local file=$CERTS_D/_default/hosts.toml
   if [[ -n $REGISTRY_MIRROR ]]; then
     write_if_changed "$file" 0644 "$REGISTRY_MIRROR"
-  elif is_ours "$file"; then
+  elif is_ours "$file" && ! is_of_registries "$file"; then
     rm -f "$file"
   fi
 }

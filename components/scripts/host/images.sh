@@ -3,6 +3,7 @@
 pull_images() {
   local image have from="its registry"
   [[ -z $REGISTRY_MIRROR ]] || from="the mirror (mirror.images)"
+  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)"; fi
   have=$(ctr -n k8s.io images ls -q)
   for image in $(wanted_images); do
     grep -qxF "$image" <<<"$have" || run_or_die "the image $image cannot be pulled" \
@@ -13,10 +14,31 @@ pull_images() {
 # pull_image IMAGE: tries three times, because a registry may fail now and then.
 pull_image() {
   local tries=1
-  until ctr -n k8s.io images pull --hosts-dir "$CERTS_D" "$1"; do
+  until ctr -n k8s.io images pull --hosts-dir "$CERTS_D" "$1" || pull_with_token "$1"; do
     ((tries++ < 3)) || return 1
     sleep 5
   done
+}
+
+# pull_with_token IMAGE: for a registry that only takes tokens, which pods get with the kubelet's login. ctr would need that login in
+# its arguments, so it gets a token in a copy of the registry's file.
+pull_with_token() {
+  local registry=${1%%/*} path=${1#*/} copy=/run/kubeadm-ha/certs.d folder login ca hosts service token code=0
+  is_of_registries "$KUBELET_LOGINS" || return 1
+  login=$(jq -er --arg registry "$registry" '.auths[$registry].auth' "$KUBELET_LOGINS") || return 1
+  folder=$CERTS_D/$(sed -E 's/:(.*)/_\1_/' <<<"$registry")
+  hosts=$(<"$folder/hosts.toml")
+  ca=$(cat "$folder/kubeadm-ha-ca.crt" 2>/dev/null) || true
+  ask_registry "$(sed -nE 's/^server = "(.*)"$/\1/p' <<<"$hosts")/v2/" "$ca"
+  service=$(token_service)
+  [[ $service == https://* ]] || return 1
+  ask_registry "$service&scope=repository:${path%%[:@]*}:pull" "$ca" "Basic $login"
+  token=$(token_in_answer)
+  [[ -n $token ]] || return 1
+  install -D -m 0600 /dev/stdin "$copy/_default/hosts.toml" <<<"${hosts//"Basic $login"/Bearer $token}"
+  ctr -n k8s.io images pull --hosts-dir "$copy" "$1" || code=$?
+  rm -rf "$copy"
+  return "$code"
 }
 
 wanted_images() {

@@ -56,7 +56,9 @@ remove_cni_configuration() {
 
 remove_containerd() {
   local run=/run/containerd
-  if is_ours /etc/containerd/certs.d/_default/hosts.toml; then rm -rf /etc/containerd/certs.d/_default; fi
+  remove_registry_files
+  return_original "$CERTS_D/_default/hosts.toml"
+  rmdir "$CERTS_D/_default" 2>/dev/null || true
   return_original /etc/containerd/config.toml
   rm -f "$CONTAINERD_UNIT"/kubeadm-ha{,-guard}.conf
   rmdir "$CONTAINERD_UNIT" 2>/dev/null || true

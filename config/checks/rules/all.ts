@@ -37,6 +37,7 @@ import {
   subnetSizeProblems,
 } from "./network";
 import { kubeProxyProblems, podAddressProblems } from "./podNetwork";
+import { duplicateRegistryProblems, plainLoginProblems } from "./registries";
 import { restoreHostProblems } from "./restore";
 import { rule, type Rule, type Settings } from "./rule";
 import { workerNameProblems } from "./servingCertificates";
@@ -83,6 +84,8 @@ const rules: readonly Rule[] = [
   rule(["mirror"], aptProblems),
   rule(["addons"], duplicateAddonProblems),
   rule(["metricsServer", "kubernetes", "profile"], metricsServerProblems),
+  rule(["registries"], duplicateRegistryProblems),
+  rule(["registries", "mirror"], plainLoginProblems),
 ];
 
 /** Checks everything that the schema cannot express: mostly settings that do not fit together. */

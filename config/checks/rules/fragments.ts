@@ -33,7 +33,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
   const folder = at("registry.config_path");
   if (isTree(mirrors) && Object.keys(mirrors).length > 0 && folder !== null && folder !== "") {
     const message =
-      "containerd refuses it together with registry.config_path; set mirror.images instead, or put a hosts.toml into /etc/containerd/certs.d/<registry>/ on the nodes";
+      "containerd refuses it together with registry.config_path; set registries or mirror.images instead";
     found.push(["registry.mirrors", message]);
   }
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-import { preflightProgram } from "../../../components/steps/bundle";
+import { preflightProgram, registryProgram } from "../../../components/steps/bundle";
 import { scriptsOf } from "../../../components/steps/roleScripts";
 import type { Role } from "../../../config/facts/topology";
 import { scriptNames, scriptText } from "../../support/stepContracts";
@@ -97,6 +97,18 @@ it("a preflight brings every function that it calls, once", () => {
   const unused = ["take_lock", "begin_baseline", "save_baseline"];
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
   expect(twice(defines)).toEqual([]);
+});
+
+it.each([
+  ["check-registries", ["take_lock", "begin_baseline", "save_baseline"]],
+  // Of prepare-base.sh it only runs refuse_another_owner, and of lock.sh nothing that waits.
+  [
+    "configure-registries",
+    ["wait_until", "install_scripts", "write_hosts_entries", "use_proxy", "trust_mirror", "waited"],
+  ],
+] as const)("%s brings every function that it calls", (step, unused) => {
+  const { defines, calls } = parse(registryProgram(step));
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
 });
 
 it("only os/debian.sh runs apt or dpkg", () => {

@@ -79,7 +79,16 @@ it("every step has a script, and every script is installed on the hosts of some 
   const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
   const ofInspections = ["describe-cluster", "describe-host", "log-files", "sections", "show-logs"];
   expect(missing.sort()).toEqual(
-    [...ofInspections, "former-network", "peers", "preflight", "preflight-warnings", "sftp"].sort(),
+    [
+      ...ofInspections,
+      "check-registries",
+      "configure-registries",
+      "former-network",
+      "peers",
+      "preflight",
+      "preflight-warnings",
+      "sftp",
+    ].sort(),
   );
 });
 

@@ -103,6 +103,7 @@ const complete: SpecInput = {
   metricsServer: true,
   addons: [{ name: "shop", file: "shop.yaml" }],
   addonsMayDelete: ["PersistentVolumeClaim/shop/data"],
+  registries: [{ host: "a.b:8443", mirrors: ["https://c.d/e"], caFile: "ca.crt", username: "me" }],
   loginUserKubeconfig: true,
   backup: {
     enabled: true,
@@ -140,11 +141,11 @@ const others: readonly SpecInput[] = [
 ];
 
 /**
- * Texts that are only used on the machine that runs Pulumi: paths, host keys, a restore's reason, of which hosts get a digest, and
- * machines' ids, which no script reads.
+ * Texts that are only used on the machine that runs Pulumi: paths, host keys, a restore's reason, of which hosts get a digest,
+ * registries' users, which they get in Base64, and machines' ids, which no script reads.
  */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|restore\.reason|.*\.(hostKey|machineId))$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|restore\.reason|registries\.\d+\.(caFile|username)|.*\.(hostKey|machineId))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;

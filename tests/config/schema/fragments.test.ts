@@ -285,7 +285,7 @@ describe("containerd.settings", () => {
     [runc("{ SystemdCgroup: no }"), "can only be true"],
     ["systemd_cgroup: true", "is for an old runtime"],
     ["containerd: { runtimes: { kata: {} } }", "kata.runtime_type: is missing"],
-    ["registry: { mirrors: { docker.io: { endpoint: [a] } } }", "set mirror.images instead"],
+    ["registry: { mirrors: { docker.io: { endpoint: [a] } } }", "set registries or mirror.images"],
   ])("%s is refused", (yaml, message) => {
     expect(problemsOf(withSettings(yaml))).toEqual([expect.stringContaining(message)]);
   });

@@ -1,0 +1,57 @@
+// The steps for the setting `registries`. They come before a node's preparation, which pulls images, and so they bring their own programs.
+import type { remote } from "@pulumi/command";
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../config/clusterConfig";
+import { isKubernetesNode } from "../../config/facts/topology";
+import type { StepOptions } from "../engine/command";
+import { isInState } from "../engine/existingResources";
+import { runRegistryStep } from "../engine/hostCommands";
+import type { HostArgs } from "./hostArgs";
+import type { Machine } from "./machine";
+import { proxyExceptions } from "./preparation";
+import { fileLines, registryFiles, serverLines, type Registries } from "./render/registries";
+
+/** Whether a host has the step that writes the files. It stays when the setting is removed, because it is also what removes them. */
+export function hasRegistries(resourceName: string, { role, config }: HostArgs): boolean {
+  const isWanted = config.spec.registries.length > 0;
+  return isKubernetesNode(role) && (isWanted || isInState(`${resourceName}-registries`));
+}
+
+/** Tries the CAs and the logins from a node, and changes nothing; `undefined` without the setting, and for other hosts. */
+export function checkRegistries(machine: Machine): remote.Command | undefined {
+  const { role, config } = machine.args;
+  if (!isKubernetesNode(role) || config.spec.registries.length === 0) return undefined;
+  return runRegistryStep(
+    `${machine.resourceName}-registry-check`,
+    "check-registries",
+    machine.target,
+    {
+      SERVERS: registriesOf(config).apply(serverLines),
+      PROXY_EXCEPTIONS: proxyExceptions(config.spec).join(","),
+    },
+    { parent: machine, dependsOn: [machine.preflight], publicOutput: true },
+  );
+}
+
+/** Gives a node the mirrors, the CAs and the logins; `undefined` unless it {@link hasRegistries}. */
+export function configureRegistries(
+  { resourceName, args, target }: Machine,
+  options: StepOptions,
+): remote.Command | undefined {
+  if (!hasRegistries(resourceName, args)) return undefined;
+  const files = registriesOf(args.config).apply((all) => fileLines(registryFiles(all)));
+  return runRegistryStep(
+    `${resourceName}-registries`,
+    "configure-registries",
+    target,
+    { ROLE: args.role, CLUSTER_ID: args.clusterId, FILES: files },
+    options,
+  );
+}
+
+function registriesOf(config: ClusterConfig): pulumi.Output<Registries> {
+  const { registries, mirror } = config.spec;
+  const cas = config.registryCas;
+  return config.registryPasswords.apply((passwords) => ({ registries, mirror, cas, passwords }));
+}

@@ -1,0 +1,53 @@
+# Asks a registry over HTTPS. This uses openssl, because a host that is not prepared yet may have no curl. A login is only ever on
+# standard input, and no redirect is followed.
+
+# ask_registry URL CA [AUTHORIZATION]: sets ANSWER, and STATUS, which is empty if no server has answered. CA is certificates that
+# are trusted besides the host's own, and may be empty.
+ask_registry() {
+  local server=${1#https://} host port=443 options
+  server=${server%%/*}
+  host=${server%:*}
+  [[ $server != *:* ]] || port=${server##*:}
+  options=(-connect "$host:$port" -quiet -verify_quiet -verify_return_error -partial_chain)
+  if [[ $host == *[!0-9.]* ]]; then options+=(-servername "$host" -verify_hostname "$host"); else options+=(-verify_ip "$host"); fi
+  [[ -z $2 ]] || options+=(-CAfile /dev/fd/3 -CApath /etc/ssl/certs)
+  ANSWER=$(
+    add_proxy_options "$host" "$port"
+    printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} "" |
+      timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | tr -d '\0\r' || true
+  )
+  STATUS=$(sed -nE '\|^HTTP/1\.[01] [0-9]{3}| { s/^\S+ (...).*/\1/p; q }' <<<"$ANSWER")
+}
+
+# add_proxy_options HOST PORT: adds the proxy of use_proxy to the caller's options, unless the host is an exception.
+add_proxy_options() {
+  local exceptions exception password
+  IFS=', ' read -ra exceptions <<<"${no_proxy:-}"
+  for exception in "${exceptions[@]}"; do
+    exception=${exception#\*}
+    exception=${exception%":$2"}
+    if [[ .$1 == *".${exception#.}" || ,$no_proxy, == *,\*,* ]]; then return; fi
+  done
+  [[ ${https_proxy:-} =~ ^(http://)?(([^:]*):(.*)@)?([^@/]+)/?$ ]] || return 0
+  options+=(-proxy "${BASH_REMATCH[5]}")
+  [[ -n ${BASH_REMATCH[2]} ]] || return 0
+  printf -v password %b "${BASH_REMATCH[4]//%/\\x}"
+  export PROXY_PASSWORD=$password
+  options+=(-proxy_user "${BASH_REMATCH[3]}" -proxy_pass env:PROXY_PASSWORD)
+}
+
+# token_service: prints the URL at which the registry of the last ANSWER gives out tokens; nothing if it has none.
+token_service() {
+  local challenge realm service=''
+  challenge=$(grep -im 1 '^www-authenticate: *bearer ' <<<"$ANSWER") || return 0
+  [[ $challenge =~ realm=\"(https?://[A-Za-z0-9.:-]+)(/[^\"\ ]*)?\" ]] || return 0
+  realm=${BASH_REMATCH[1]}${BASH_REMATCH[2]:-/}
+  if [[ $challenge =~ service=\"([^\"]*)\" ]]; then service=${BASH_REMATCH[1]// /%20}; fi
+  if [[ $realm == *\?* ]]; then realm+='&'; else realm+='?'; fi
+  printf '%s' "${realm}service=$service"
+}
+
+# token_in_answer: prints the token of the last ANSWER, which may have come in chunks; nothing if it has none.
+token_in_answer() {
+  sed -E '1,/^$/d; /^[0-9a-fA-F]{1,6}$/d' <<<"$ANSWER" | tr -d '\n' | sed -nE 's/.*"(access_)?token" *: *"([A-Za-z0-9._~+\/=-]+)".*/\2/p'
+}

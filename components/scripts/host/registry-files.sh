@@ -1,0 +1,29 @@
+# The files of the setting `registries` on a node (components/hosts/render/registries.ts).
+
+CERTS_D=/etc/containerd/certs.d
+KUBELET_LOGINS=/.docker/config.json
+
+# is_of_registries FILE: succeeds if the file exists and configure-registries has written it.
+is_of_registries() {
+  grep -qsF 'kubeadm-ha for the setting registries.' "$1"
+}
+
+# remove_registry_files [KEPT...]: the user's own files stay, and those that were replaced come back. A CA goes after all files that
+# may name it.
+# shellcheck disable=SC2120 # configure-registries passes them
+remove_registry_files() {
+  local file
+  for file in "$KUBELET_LOGINS" "$CERTS_D"/*/hosts.toml "$CERTS_D"/*/kubeadm-ha-ca.crt; do
+    if [[ " $* " == *" $file "* ]] || ! is_of_registries "$file"; then continue; fi
+    return_original "$file"
+    rmdir "${file%/*}" 2>/dev/null || true
+  done
+}
+
+# undo_early_registries: the files come before the preparation. If that never began, no installed teardown would remove them.
+undo_early_registries() {
+  [[ ! -f /var/lib/kubeadm-ha/marker ]] || return 0
+  remove_registry_files
+  rm -rf /var/lib/kubeadm-ha/baselines
+  rmdir "$CERTS_D" "${CERTS_D%/*}" 2>/dev/null || true
+}

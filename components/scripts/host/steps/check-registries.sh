@@ -1,0 +1,78 @@
+# Tries the CAs and the logins of `registries` from this node, and changes nothing. A server that does not answer only gets a warning,
+# because a mirror that is down must not keep a node from being replaced.
+: "${HOST_NAME:?}" "${SERVERS?}" "${PROXY_EXCEPTIONS:?}"
+
+export WITHOUT_LOCK=yes
+
+main() {
+  local name api company login ca
+  use_proxy
+  while read -r name api company login ca; do
+    [[ -n $name ]] || continue
+    if [[ $ca == - ]]; then ca=''; else ca=$(base64 -d <<<"$ca"); fi
+    if [[ $login == - ]]; then check_without_login; else check_login; fi
+  done <<<"$SERVERS"
+}
+
+# The functions below read the variables of main's line.
+
+check_without_login() {
+  is_answered "$api/" || return 0
+  if [[ $company == mirrors && $STATUS == 401 && -z $(token_service) ]]; then
+    warn "the registry $name asks for a login, and has none" "unless pods bring their own, give it an entry with a username in registries"
+  fi
+}
+
+check_login() {
+  local service token
+  is_answered "$api/" "Basic $login" || return 0
+  [[ $STATUS != 200 ]] || return 0
+  service=$(token_service)
+  [[ -n $service ]] || refuse_login
+  [[ $service == https://* ]] || die "the registry $name wants the password at ${service%%\?*}, without TLS; nothing was changed" \
+    "give the registry's token service an https:// address"
+  is_answered "$service" "Basic $login" || return 0
+  token=$(token_in_answer)
+  [[ $STATUS == 200 && -n $token ]] || refuse_login
+  # Some services answer a wrong password with the token of an anonymous user.
+  is_answered "$api/" "Bearer $token" || return 0
+  [[ $STATUS == 200 ]] || refuse_login
+  warn_of_unused_login
+}
+
+# is_answered URL [AUTHORIZATION]: succeeds if the server accepts or refuses the request, and warns if it does neither.
+is_answered() {
+  local reason
+  ask_registry "$1" "$ca" "${2:-}"
+  [[ $STATUS != @(200|401|403) ]] || return 0
+  if [[ -z $STATUS && $ANSWER =~ verify\ error:num=[0-9]+:([[:print:]]+) ]]; then
+    die "the certificate of the registry $name is not trusted at ${1%%\?*}: ${BASH_REMATCH[1]}; nothing was changed" \
+      "set caFile in the entry for $name in registries to the certificate of its CA, and check the names and dates of the registry's own certificate"
+  fi
+  reason=${STATUS:+status $STATUS}
+  [[ -n $reason ]] || reason=$(sed -nE '1 { s/^[0-9A-F]+:error:[^:]*:[^:]*:[^:]*:([^:]*).*/\1/; p }' <<<"$ANSWER" | cut -c 1-200)
+  warn "the registry $name was not checked, because ${1%%\?*} does not answer as one: ${reason:-no answer in 15 s}" \
+    "check its address in registries, and that this host reaches it"
+  return 1
+}
+
+refuse_login() {
+  local user
+  user=$(base64 -d <<<"$login")
+  die "the registry $name refuses the password of ${user%%:*} (status $STATUS); nothing was changed" \
+    "correct its username in registries, or run \`pulumi config set --secret --path 'registryPasswords[\"$name\"]'\`"
+}
+
+# warn_of_unused_login: for a registry that only takes tokens. The kubelet's login gets them, and from 2.1 on containerd's own does.
+warn_of_unused_login() {
+  local version
+  version=$(containerd --version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
+  if [[ -n $version ]] && ((${version%.*} * 100 + ${version#*.} >= 201)); then return; fi
+  if [[ $company == mirrors ]]; then
+    warn "the registry $name only takes tokens, and is a mirror or has one: containerd before 2.1 pulls from it without the login" \
+      "use a newer containerd (containerd.package), or name the registry in the images, and give it \`mirrors: []\`"
+  elif [[ -f /var/lib/kubelet/config.json ]]; then
+    warn "the kubelet reads /var/lib/kubelet/config.json instead of the login of the registry $name" \
+      "move that file's logins to registries, and delete it"
+  fi
+}

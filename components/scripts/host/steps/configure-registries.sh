@@ -1,0 +1,16 @@
+# Writes the files of `registries`, and removes those that are no longer wanted. containerd reads them at each pull, and the kubelet
+# every five minutes, so nothing restarts.
+: "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${FILES?}"
+
+main() {
+  local path mode text wanted=()
+  refuse_another_owner
+  install -d -m 0700 "$STATE"
+  while read -r path mode text; do
+    [[ -n $path ]] || continue
+    wanted+=("$path")
+    keep_original "$path"
+    write_if_changed "$path" "$mode" "$(base64 -d <<<"$text")"
+  done <<<"$FILES"
+  remove_registry_files "${wanted[@]}"
+}

@@ -1,0 +1,32 @@
+import { hostOf, originOf } from "../../facts/registries";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** Each host has one entry, so that it is clear which CA and which login it gets. */
+export function duplicateRegistryProblems({ registries }: Settings<"registries">): Problem[] {
+  const hosts = registries.map(({ host }) => hostOf(originOf(host)));
+  return hosts.flatMap((host, i) => {
+    const first = hosts.indexOf(host);
+    const message = `is the same registry as registries[${first}]; merge the two entries`;
+    return first === i ? [] : [{ path: `registries[${i}].host`, message }];
+  });
+}
+
+/** A password never travels without TLS. */
+export function plainLoginProblems({
+  registries,
+  mirror,
+}: Settings<"registries" | "mirror">): Problem[] {
+  const urls = [
+    ...registries.flatMap(({ mirrors = [] }, i) =>
+      mirrors.map((url, j) => ({ url, path: `registries[${i}].mirrors[${j}]` })),
+    ),
+    { url: mirror.images ?? "", path: "mirror.images" },
+  ];
+  return urls.flatMap(({ url, path }) => {
+    const entry = registries.find(({ host }) => hostOf(originOf(host)) === hostOf(url));
+    if (!url.startsWith("http:") || entry?.username === undefined) return [];
+    const message = `is plain HTTP, over which the login of ${entry.host} is never sent; use https://, or remove that registry's username`;
+    return [{ path, message }];
+  });
+}

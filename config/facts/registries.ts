@@ -1,0 +1,57 @@
+import type { RegistrySpec } from "../schema/registries";
+import type { Spec } from "../schema/spec";
+
+/** The settings that decide where images come from. */
+export type ImageSources = Pick<Spec, "registries" | "mirror">;
+
+/** The URL of a registry itself. Docker Hub has another name there than in the names of images. */
+export function originOf(host: string): string {
+  return `https://${host === "docker.io" ? "registry-1.docker.io" : host}`;
+}
+
+/** A URL's scheme and host, and its path, which may be empty. */
+export function splitUrl(url: string): readonly [server: string, path: string] {
+  const [, server = "", path = ""] = /^(\w+:\/\/[^/]+)(.*)$/.exec(url) ?? [];
+  return [server, path];
+}
+
+/** A URL's host in a form that can be compared: in lowercase, and without the scheme's own port. */
+export function hostOf(url: string): string {
+  const [server] = splitUrl(url.toLowerCase());
+  return server.replace(server.startsWith("https:") ? /:443$/ : /:80$/, "").replace(/^\w+:../, "");
+}
+
+/** The entry with the CA and the login for a URL. Plain HTTP has neither. */
+export function entryFor(
+  url: string,
+  registries: readonly RegistrySpec[],
+): RegistrySpec | undefined {
+  if (!url.startsWith("https:")) return undefined;
+  return registries.find(({ host }) => hostOf(originOf(host)) === hostOf(url));
+}
+
+/** The root of a mirror's API. A path with `v2` in it is that root already, and any other is a prefix of the images' paths. */
+export function apiOf(url: string): string {
+  const [server, path] = splitUrl(url);
+  return /\/v2(\/|$)/.test(path) ? url : `${server}/v2${path}`;
+}
+
+/**
+ * The roots of the API of `mirror.images`. Its path may also be where a server has a whole registry, as in `/repository/docker/v2`,
+ * which is how containerd reads it.
+ */
+export function defaultMirrorApis(url: string | undefined): readonly string[] {
+  if (url === undefined) return [];
+  return [...new Set([apiOf(url) === url ? url : `${url}/v2`, apiOf(url)])];
+}
+
+/** The roots of the APIs that nodes ask for a registry's images before the registry itself, in that order. */
+export function mirrorApisOf(
+  host: string,
+  { registries, mirror }: ImageSources,
+): readonly string[] {
+  const mirrors = registries.find((entry) => entry.host === host)?.mirrors;
+  return mirrors === undefined
+    ? defaultMirrorApis(mirror.images)
+    : [...new Set(mirrors.map(apiOf))];
+}

@@ -1,0 +1,48 @@
+import { z } from "zod";
+
+import type { Problem } from "../checks/problem";
+import type { RegistrySpec } from "../schema/registries";
+
+/** The passwords of `registries`, by host. */
+export type RegistryPasswords = Readonly<Record<string, string>>;
+
+const passwords = z.record(z.string(), z.string().min(1));
+
+/** Reads the secret `registryPasswords`. Without it, or if it is invalid, there are no passwords. */
+export function parseRegistryPasswords(text: string | undefined): RegistryPasswords {
+  return read(text) ?? {};
+}
+
+/** Reports a user without a password, and a password without a user. No message contains a password. */
+export function registryPasswordsProblems(
+  registries: readonly RegistrySpec[],
+  text: string | undefined,
+): Problem[] {
+  const set = (host: string): string =>
+    `\`pulumi config set --secret --path 'registryPasswords["${host}"]'\``;
+  const secret = read(text);
+  if (secret === undefined) {
+    const message = `must have a password for each host; remove it with \`pulumi config rm registryPasswords\`, and add each password with ${set("HOST")}`;
+    return [{ path: "registryPasswords", message }];
+  }
+  const missing = registries.flatMap(({ host, username }, i) => {
+    if (username === undefined || Object.hasOwn(secret, host)) return [];
+    const message = `has no password in the secret registryPasswords; run ${set(host)}`;
+    return [{ path: `registries[${i}].username`, message }];
+  });
+  const unused = Object.keys(secret)
+    .filter((key) => !registries.some(({ host, username }) => host === key && username))
+    .map((host) => ({
+      path: "registryPasswords",
+      message: `has a password for ${host}, but registries has no entry with this host and a username; add one, or run \`pulumi config rm --path 'registryPasswords["${host}"]'\``,
+    }));
+  return [...missing, ...unused];
+}
+
+function read(text = "{}"): RegistryPasswords | undefined {
+  try {
+    return passwords.safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
+}
