@@ -34,8 +34,8 @@ recorded_objects() {
   cluster_record "objects.$1" | sed '/^<no value>$/d'
 }
 
-# entries_of OBJECTS: prints the same for these.
-entries_of() {
+# object_lines OBJECTS: prints the same for these.
+object_lines() {
   jq -r "$OBJECT_FUNCTIONS entry" <<<"$1"
 }
 
@@ -43,7 +43,7 @@ entries_of() {
 record_objects() {
   local former all
   former=$(recorded_objects "$1")
-  all=$({ printf '%s\n' "$former" && entries_of "$2"; } | awk 'NF && !seen[$0]++')
+  all=$({ printf '%s\n' "$former" && object_lines "$2"; } | awk 'NF && !seen[$0]++')
   [[ $all == "$former" ]] || write_cluster_record "objects.$1" "$all"
 }
 

@@ -10,7 +10,7 @@ PRUNE_SECONDS=120
 prune_objects() {
   local recorded leaving entry rest
   local OWNER=$1 WANTED DEPENDENTS PRUNE_BEGIN=$SECONDS DONE='' KEPT='' UNTOLD='' FOREIGN=''
-  WANTED=$(entries_of "$2")
+  WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
   leaving=$(without_lines "$WANTED" <<<"$recorded" | grep -E "${3:-.}" | tac) || return 0
   DEPENDENTS=$(data_with_owners)

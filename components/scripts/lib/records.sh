@@ -18,7 +18,7 @@ declare -gA LAYOUTS=(
   ['node-version']='name version'                   # node_versions
   ['test-pod']='node state address pod obstacle...' # read_probes
   ['daemon-pod']='namespace pod condition...'       # own_daemons
-  ['object']='kind group namespace name...'         # entries_of
+  ['object']='kind group namespace name...'         # object_lines
   ['copy']='name bytes id owner'                    # read_copies
 )
 
