@@ -37,7 +37,7 @@ it.each(versions)("an update renders the manifests that kubeadm %s has installed
     version,
     `kubeadm init phase control-plane all --config /kubeadm.yaml
     kubeadm init phase etcd local --config /kubeadm.yaml
-    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked')
+    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
     SETTINGS_FILE=/kubeadm.yaml render_manifests`,
   );
   const names = machine.list("/etc/kubernetes/manifests");
