@@ -1,6 +1,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { encryptionFile } from "../../config/sources/controlPlaneFiles";
 import { firstAvailable } from "../hosts/host";
 import { kubeadmRenewal } from "../pki/renewal";
 import type { Cluster } from "./cluster";
@@ -8,7 +9,7 @@ import { ControlPlaneNode, type ControlPlaneSettings } from "./controlPlaneNode"
 import { beginEncryption } from "./encryption";
 import type { JoinedNode } from "./join";
 import { shownFiles } from "./render/controlPlaneFiles";
-import { encryptionConfiguration, encryptionFile } from "./render/encryption";
+import { encryptionConfiguration } from "./render/encryption";
 
 /** The control planes of a cluster, and the order in which they change. */
 export class ControlPlanes {

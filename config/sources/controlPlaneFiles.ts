@@ -5,6 +5,9 @@ import type { Problem } from "../checks/problem";
 /** The folder on control planes that has these files. Settings of Kubernetes' components name them with it. */
 export const controlPlaneFilesPath = "/etc/kubernetes/files";
 
+/** The name of the one with the generated key for Secrets (components/scripts/kubernetes/encryption.sh). */
+export const encryptionFile = "kubeadm-ha-encryption.yaml";
+
 /** The contents of files on the control planes, by name. */
 export type ControlPlaneFiles = Readonly<Record<string, string>>;
 
@@ -35,7 +38,12 @@ export function controlPlaneFilesProblems(
   const missing = new Set(
     [...used].map(([, name = ""]) => name).filter((name) => !known.has(name)),
   );
+  const reserved = {
+    path: Object.hasOwn(secret, encryptionFile) ? "secretFiles" : "kubernetes.files",
+    message: `the name ${encryptionFile} is reserved for the generated key; give your file another one`,
+  };
   return [
+    ...(known.has(encryptionFile) ? [reserved] : []),
     ...twice.map((name) => ({
       path: `kubernetes.files.${name}`,
       message: `the secret secretFiles has a file with this name, too; remove one of them`,

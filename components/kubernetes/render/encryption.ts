@@ -1,10 +1,7 @@
 import { createHash } from "node:crypto";
 
-import { controlPlaneFilesPath } from "../../../config/sources/controlPlaneFiles";
+import { controlPlaneFilesPath, encryptionFile } from "../../../config/sources/controlPlaneFiles";
 import { yamlDocument } from "../../text/yaml";
-
-/** The name of the configuration among the control planes' files (components/scripts/kubernetes/encryption.sh). */
-export const encryptionFile = "kubeadm-ha-encryption.yaml";
 
 /** The API server's argument that names such a configuration. */
 export const encryptionArgument = "encryption-provider-config";

@@ -25,6 +25,13 @@ describe("files of the control planes", () => {
     ]);
   });
 
+  it("cannot have the name of the one with the generated key, which would replace them", () => {
+    const name = "kubeadm-ha-encryption.yaml";
+    const message = `the name ${name} is reserved for the generated key; give your file another one`;
+    expect(problems({}, JSON.stringify({ [name]: "x" }))).toEqual([`secretFiles: ${message}`]);
+    expect(problems({ [name]: "x" }, undefined)).toEqual([`kubernetes.files: ${message}`]);
+  });
+
   it.each(["the text of a file", '["a"]', '{"a":1}', '{"../a":"x"}'])(
     "reports a secret that is not a set of files, and does not print it: %s",
     (secret) => {

@@ -5,8 +5,8 @@ import { load } from "js-yaml";
 import {
   encryptionArguments,
   encryptionConfiguration,
-  encryptionFile,
 } from "../../../components/kubernetes/render/encryption";
+import { encryptionFile } from "../../../config/sources/controlPlaneFiles";
 import { caCertificate } from "../../support/files";
 import { RunningControlPlane } from "../../support/runningControlPlane";
 import { addressOf } from "../../support/runningNode";
