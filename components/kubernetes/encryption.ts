@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
-import { isInState } from "../engine/existingResources";
+import { isInState, outputsInState } from "../engine/existingResources";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { encryptionArgument } from "./render/encryption";
@@ -51,16 +51,24 @@ export function beginEncryption(
  * @param verified the user's admission webhooks see these writes, so the cluster must work.
  */
 export function encryptOlderSecrets(
-  { name, kubeadm, afterJoins, restoreId }: Cluster,
+  { name, spec, kubeadm, afterJoins, restoreId }: Cluster,
   first: Host,
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
+  // A control plane that went into maintenance before its turn writes plain text until the run after it.
+  const waiting = spec.controlPlanes.filter(
+    (node) => node.maintenance && !outputsInState(`${name}-${node.name}-encrypt`)?.["create"],
+  );
   return runStep(
     `${name}-encrypt-secrets`,
     "encrypt-secrets",
     first.target,
     {},
-    { parent: afterJoins, dependsOn: [verified], runsAgainFor: { RESTORED: restoreId } },
+    {
+      parent: afterJoins,
+      dependsOn: [verified],
+      runsAgainFor: { RESTORED: restoreId, WAITING: waiting.map((node) => node.name).join(" ") },
+    },
   );
 }

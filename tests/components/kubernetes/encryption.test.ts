@@ -74,3 +74,14 @@ it("does not begin while a control plane is in maintenance, but goes on", async 
   await cluster({}, ["init", "cp1-encrypt"]);
   expect(encryptsSecrets("cluster", spec)).toBe(true);
 });
+
+it("encrypts older Secrets again after the maintenance of a control plane that had not begun", async () => {
+  const controlPlanes = stackFile(shape).controlPlanes.map((node, index) => ({
+    ...node,
+    maintenance: index === 2,
+  }));
+  const during = await cluster({ ...hardened, controlPlanes }, ["cp1-encrypt"]);
+  const after = await cluster(hardened, ["cp1-encrypt"]);
+  expect(parameter(during, "encrypt-secrets", "WAITING")).toBe("cp3");
+  expect(parameter(after, "encrypt-secrets", "WAITING")).toBe("");
+});
