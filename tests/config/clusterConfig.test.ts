@@ -83,6 +83,7 @@ it("resolves a stack file", async () => {
     cniManifest: undefined,
     etcdChecksums: {},
     registryCas: new Map(),
+    addons: [],
     lostHosts: [],
   });
 });

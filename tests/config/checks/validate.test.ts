@@ -82,6 +82,7 @@ describe("a valid stack file", () => {
           hostsEntries: false,
         },
         metricsServer: false,
+        registries: [],
         addons: [],
         addonsMayDelete: [],
         profile: "default",
