@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
+import path from "node:path";
 
-import { load } from "js-yaml";
-
-import { readLocalFile } from "../config/sources/readLocalFile";
+import { readLocalFile, resolvePathsFrom } from "../config/sources/readLocalFile";
 import { stackFileOf, type StackFile } from "../config/sources/stackFile";
 import { parseStackText } from "../config/sources/stackText";
 import { Failure } from "./failure";
+import { fileOfStack, projectAt, type Project } from "./project";
 import { runPulumi } from "./pulumi";
 
 /** A value as `pulumi config --json` lists it. */
@@ -16,22 +16,24 @@ interface ConfigValue {
 
 /**
  * Reads a stack's configuration as Pulumi passes it to a program, with the text of its file. A program's stack need not have a file.
+ * From then on, relative paths in the settings begin in the project's folder, also if the command runs below it.
  *
  * @param selected Pulumi's options that choose the stack.
- * @param configFile default: `Pulumi.<stack>.yaml`.
+ * @param configFile default: the file that Pulumi takes.
  */
 export async function readConfiguration(
   stack: string,
   selected: readonly string[],
   configFile: string | undefined,
 ): Promise<{ readonly stackFile: StackFile; readonly text: string }> {
-  const fileName = configFile ?? `Pulumi.${stack}.yaml`;
-  const projectFile = readLocalFile("Pulumi.yaml") ?? readLocalFile("Pulumi.yml");
+  const project = projectAt(process.cwd());
+  const fileName = configFile ?? usualFile(project, stack);
   const exists = existsSync(fileName);
-  if (projectFile === undefined || (!exists && configFile !== undefined)) {
+  if (project === undefined || (!exists && configFile !== undefined)) {
     const missing = exists ? "Pulumi.yaml" : fileName;
     throw new Failure(`there is no ${missing} here; run this command in the project's folder`);
   }
+  resolvePathsFrom(path.dirname(project.file));
   const listed = exists
     ? await runPulumi([
         "config",
@@ -42,21 +44,27 @@ export async function readConfiguration(
         fileName,
       ])
     : "{}";
-  const { name: project } = load(projectFile) as { name: string };
-  const prefix = `${project}:`;
+  const prefix = `${project.name}:`;
   const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
   const texts = own.flatMap(([key, { value }]) => (value === undefined ? [] : [[key, value]]));
-  const text = readLocalFile(fileName) ?? "";
+  const text = readLocalFile(path.resolve(fileName)) ?? "";
   const stackFile = stackFileOf(
     {
       fileName,
       defaultName: stack,
       encryptedKeys: own.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
-      text: parseStackText(text, project),
+      text: parseStackText(text, project.name),
     },
     Object.fromEntries(texts) as Record<string, string>,
   );
   return { stackFile, text };
+}
+
+/** If Pulumi's own is missing, one with the usual name in the current folder counts: the user may name it to Pulumi with `--config-file`. */
+function usualFile(project: Project | undefined, stack: string): string {
+  const here = `Pulumi.${stack}.yaml`;
+  const own = project === undefined ? here : fileOfStack(project, stack);
+  return [own, here].find(existsSync) ?? own;
 }

@@ -4,8 +4,8 @@ import path from "node:path";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { packageFolder } from "../packageFolder";
-import { projectAt } from "../validate/project";
-import { readPulumiYaml } from "../validate/pulumiYaml";
+import { projectAt } from "../project";
+import { readPulumiYaml } from "../pulumiYaml";
 
 /** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
 const projectName = "kubeadm-ha";

@@ -5,7 +5,14 @@ import type { Command } from "commander";
 
 import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
-import { projectAt, selectedStack, stackOfFile, stacksOf, type Project } from "./project";
+import {
+  fileOfStack,
+  projectAt,
+  selectedStack,
+  stackOfFile,
+  stacksOf,
+  type Project,
+} from "../project";
 import { validateFile, type Target } from "./validateFile";
 
 interface Options {
@@ -66,8 +73,7 @@ function targetsOf(files: readonly string[], { stack, configFile }: Options): re
 /** The file of the named or selected stack, or else all stack files. */
 function usualTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
   const all = stacksOf(project);
-  const fileOf = (name: string): string =>
-    path.relative("", path.join(project.stacksFolder, `Pulumi.${name}.yaml`));
+  const fileOf = (name: string): string => fileOfStack(project, name);
   const names = stack === undefined ? all : [shortName(stack)];
   const isThere = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
   if (isThere) return names.map((name) => targetOf(project, fileOf(name), name));

@@ -1,8 +1,8 @@
 import { secretKeys, stackFileOf, type StackFile } from "../../config/sources/stackFile";
 import { parseStackText, settingOf } from "../../config/sources/stackText";
 import { Failure } from "../failure";
-import type { Project } from "./project";
-import { isMapping, readPulumiYaml } from "./pulumiYaml";
+import type { Project } from "../project";
+import { isMapping, readPulumiYaml } from "../pulumiYaml";
 
 /** Far more values than Pulumi can pass on. Only aliases that contain each other or themselves have as many. */
 const most = { values: 1_000_000, levels: 1000 };

@@ -4,7 +4,7 @@ import { warningsOf } from "../../config/checks/warnings";
 import { secretKeys, type StackFile } from "../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
-import type { Project } from "./project";
+import type { Project } from "../project";
 import { sealedStackFile } from "./sealedStackFile";
 
 /** A stack file to check. Its name is its path from the current folder. */

@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { runPulumi } from "../../cli/pulumi";
 import { readStack } from "../../cli/stack";
+import { absolutePath } from "../../config/sources/readLocalFile";
 import { recordOf } from "../../config/sources/settingsRecord";
 import { resolveSettings } from "../../config/sources/stackSettings";
 import { agent, hostKey, stackFile } from "../support/stackFile";
@@ -168,4 +169,46 @@ it("a program's hosts have no key before they have shown one, and that one after
     { ...record, urn: record.urn.replace(/settings$/, "trusted-keys") },
   ]);
   expect((await readStack(prod)).settings.logins.get("w1")?.hostKey).toBe(hostKey("w1"));
+});
+
+describe("the stack file", () => {
+  beforeEach(() => {
+    process.chdir(mkdtempSync(path.join(folder, "project-")));
+    project(values, []);
+    for (const one of ["stacks", "below"]) mkdirSync(one);
+  });
+  afterEach(() => process.chdir(folder));
+
+  async function expectRead(file: string, configFile?: string): Promise<void> {
+    const stack = await readStack({ ...prod, configFile });
+    expect(JSON.parse(stack.file)).toEqual({ config: values });
+    expect(jest.mocked(runPulumi).mock.calls[0]?.[0].slice(-2)).toEqual(["--config-file", file]);
+  }
+
+  it("is in stackConfigDir, whatever lies beside Pulumi.yaml", async () => {
+    writeFileSync("Pulumi.yaml", "name: infra\nstackConfigDir: stacks\n");
+    renameSync("Pulumi.prod.yaml", "stacks/Pulumi.prod.yaml");
+    writeFileSync("Pulumi.prod.yaml", "config: {}\n");
+    await expectRead("stacks/Pulumi.prod.yaml");
+  });
+
+  it("is found from below the project's folder, where its paths still begin", async () => {
+    const top = process.cwd();
+    process.chdir("below");
+    await expectRead("../Pulumi.prod.yaml");
+    expect(absolutePath("keys/id")).toBe(path.join(top, "keys/id"));
+    expect(process.cwd()).toBe(path.join(top, "below"));
+  });
+
+  it("is named from the current folder", async () => {
+    renameSync("Pulumi.prod.yaml", "below/config.yaml");
+    process.chdir("below");
+    await expectRead("config.yaml", "config.yaml");
+  });
+
+  it.each(["Pulumi.prod.yml", "Pulumi.prod.yaml"])("of Pulumi.yml may be %s", async (file) => {
+    renameSync("Pulumi.yaml", "Pulumi.yml");
+    renameSync("Pulumi.prod.yaml", file);
+    await expectRead(file);
+  });
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { projectAt } from "../../../cli/validate/project";
+import { projectAt } from "../../../cli/project";
 import { sealedStackFile } from "../../../cli/validate/sealedStackFile";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-sealed-"));

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 
-import { readLocalFile, whyUnreadable } from "../../config/sources/readLocalFile";
-import { Failure } from "../failure";
+import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
+import { Failure } from "./failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
 // Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.

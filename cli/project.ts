@@ -3,13 +3,13 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { readLocalFile } from "../../config/sources/readLocalFile";
-import { Failure } from "../failure";
+import { readLocalFile } from "../config/sources/readLocalFile";
+import { Failure } from "./failure";
 import { isMapping, readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */
 export interface Project {
-  /** Its Pulumi.yaml. */
+  /** Its Pulumi.yaml or Pulumi.yml. */
   readonly file: string;
   readonly name: string;
   /** The keys below `config:` in Pulumi.yaml. */
@@ -24,8 +24,8 @@ export interface Project {
 
 /** The project in a folder or above it; `undefined` if there is none. */
 export function projectAt(folder: string): Project | undefined {
-  const file = path.join(folder, "Pulumi.yaml");
-  if (!existsSync(file)) {
+  const file = ["Pulumi.yaml", "Pulumi.yml"].map((one) => path.join(folder, one)).find(existsSync);
+  if (file === undefined) {
     return path.dirname(folder) === folder ? undefined : projectAt(path.dirname(folder));
   }
   const shown = path.relative("", file);
@@ -60,16 +60,24 @@ function readsStackFile(program: string): boolean | undefined {
   return /\bHighlyAvailableCluster\b/.test(program) ? false : undefined;
 }
 
-/** The stack that a file's name belongs to; `undefined` unless it is `Pulumi.<stack>.yaml`. */
+/** Where Pulumi looks for a stack's file, from the current folder. It has the extension of the project's file. */
+export function fileOfStack({ file, stacksFolder }: Project, stack: string): string {
+  return path.relative("", path.join(stacksFolder, `Pulumi.${stack}${path.extname(file)}`));
+}
+
+/** The stack that a file's name belongs to; `undefined` unless it is `Pulumi.<stack>.yaml` or `.yml`. */
 export function stackOfFile(file: string): string | undefined {
-  return /^Pulumi\.(.+)\.yaml$/.exec(path.basename(file))?.[1];
+  return /^Pulumi\.(.+)\.ya?ml$/.exec(path.basename(file))?.[1];
 }
 
 /** The names of the stacks that have a stack file. */
-export function stacksOf({ stacksFolder }: Project): readonly string[] {
+export function stacksOf({ file, stacksFolder }: Project): readonly string[] {
+  const extension = path.extname(file);
   const files = existsSync(stacksFolder) ? readdirSync(stacksFolder).sort() : [];
   // Pulumi.<stack>.deploy.yaml has settings of Pulumi Deployments.
-  return files.flatMap((file) => (file.endsWith(".deploy.yaml") ? [] : (stackOfFile(file) ?? [])));
+  return files
+    .filter((one) => one.endsWith(extension) && !one.endsWith(`.deploy${extension}`))
+    .flatMap((one) => stackOfFile(one) ?? []);
 }
 
 /**
