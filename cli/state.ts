@@ -1,3 +1,4 @@
+import { clusterType, nameIn } from "../components/urns";
 import { Failure } from "./failure";
 
 /** A resource in Pulumi's state, with its secrets as plain values. */
@@ -26,8 +27,6 @@ interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
   /** It has been replaced, and waits for its deletion. */
   readonly delete?: boolean;
 }
-
-const clusterType = "kubeadm-ha:index:HighlyAvailableCluster";
 
 /**
  * Finds a cluster in what `pulumi stack export --show-secrets` prints.
@@ -58,10 +57,6 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
     outputs: revealed(outputs) as StateResource["outputs"],
   }));
   return { component: nameIn(root.urn), resources };
-}
-
-function nameIn(urn: string): string {
-  return urn.split("::").at(-1) ?? urn;
 }
 
 /** An object that has this key with this value is a secret. */

@@ -26,9 +26,6 @@ import type { ClientAccess, Health } from "./outputs";
 import { ClusterPki } from "./pki/clusterPki";
 import { Settings } from "./settings";
 
-/** The type of a cluster's component. It is in the URN of each of its resources. */
-export const clusterType = "kubeadm-ha:index:HighlyAvailableCluster";
-
 /** The options of a cluster's component: the caller's, and those that all its resources inherit. */
 export function clusterOptions(
   opts?: pulumi.ComponentResourceOptions,

@@ -1,10 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import { clusterOptions, clusterType, createCluster, type Created } from "./createCluster";
+import { clusterOptions, createCluster, type Created } from "./createCluster";
 import { readExistingResources } from "./engine/existingResources";
 import { addressesOf, inventoryOf } from "./hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "./outputs";
+import { clusterType } from "./urns";
 
 /**
  * The cluster of a stack file. All its addresses are known, so they are plain values here. The package's class of this name, in

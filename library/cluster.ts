@@ -1,15 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import {
-  clusterOptions,
-  clusterType,
-  createCluster,
-  type Created,
-} from "../components/createCluster";
+import { clusterOptions, createCluster, type Created } from "../components/createCluster";
 import { readExistingResources } from "../components/engine/existingResources";
 import { withoutStandIns } from "../components/engine/standIns";
 import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
+import { clusterType } from "../components/urns";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { configOfArgs } from "./configOfArgs";
 import { refuseLossOfEtcd } from "./majority";

@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { nameIn } from "../urns";
 import { isMocked } from "./isMocked";
 
 let existing: ReadonlySet<string> = new Set();
@@ -77,10 +78,6 @@ export function refusal(urn: string, reason: KeptFor): string {
       "  fix: remove `maintenance: true`, or replace the Commands of other hosts only: pulumi up --replace '**Command::*-HOST-*'",
   };
   return `${name} ${explained[reason]}\n  (if it was marked by \`pulumi state taint\`: pulumi state untaint '${urn}')`;
-}
-
-function nameIn(urn: string): string {
-  return urn.split("::").at(-1) ?? urn;
 }
 
 function stackName(): string {

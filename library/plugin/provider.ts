@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { clusterType } from "../../components/createCluster";
+import { clusterType } from "../../components/urns";
 import { settle } from "../../components/engine/settle";
 import type { HighlyAvailableClusterArgs } from "../args";
 import { HighlyAvailableCluster } from "../cluster";
