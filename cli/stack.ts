@@ -2,11 +2,12 @@ import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../components/outputs";
 import {
+  pinsIn,
+  recordIn,
   settingsIn,
   settingsType,
   withPinnedKeys,
   type RecordKind,
-  type SettingsRecord,
 } from "../config/sources/settingsRecord";
 import {
   InvalidStackFile,
@@ -75,7 +76,8 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
   const access = async (): Promise<Access> => {
     const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
     // A program's outputs may be those of another cluster.
-    if (own.kubeconfig !== undefined || recordIn(await state())?.args !== undefined) return own;
+    if (own.kubeconfig !== undefined || recordIn(keptIn(await state()))?.args !== undefined)
+      return own;
     // Earlier releases have them only in the stack's outputs.
     return JSON.parse(
       await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
@@ -117,9 +119,8 @@ async function settingsOf(
   const own = validated(file);
   const isValid = !(own instanceof InvalidStackFile);
   const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
-  const found = needsState ? await state() : undefined;
-  const record = recordIn(found);
-  const pins = recordIn(found, "trusted-keys") ?? record;
+  const kept = keptIn(needsState ? await state() : undefined);
+  const [record, pins] = [recordIn(kept), pinsIn(kept)];
 
   if (record?.args === undefined) {
     if (isValid) return { settings: withPinnedKeys(own, pins), sshPrivateKey: file.sshPrivateKey };
@@ -132,20 +133,18 @@ async function settingsOf(
   }
   const settings = settingsIn(record);
   if (settings !== undefined) {
-    return { settings: withPinnedKeys(settings, pins), sshPrivateKey: keptIn(found).sshPrivateKey };
+    return {
+      settings: withPinnedKeys(settings, pins),
+      sshPrivateKey: kept("settings").sshPrivateKey,
+    };
   }
   throw new Failure(
     "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
   );
 }
 
-function keptIn(state: ClusterState | undefined, kind: RecordKind = "settings"): Kept {
-  return outputsOf(state, settingsType, kind);
-}
-
-function recordIn(state: ClusterState | undefined, kind?: RecordKind): SettingsRecord | undefined {
-  const { settings } = keptIn(state, kind);
-  return settings === undefined ? undefined : (JSON.parse(settings) as SettingsRecord);
+function keptIn(state: ClusterState | undefined): (kind: RecordKind) => Kept {
+  return (kind) => outputsOf(state, settingsType, kind);
 }
 
 function validated(file: StackFile): StackSettings | InvalidStackFile {

@@ -5,7 +5,7 @@ import {
   recordOf,
   settingsType,
   type RecordKind,
-  type SettingsRecord,
+  type RecordOutputs,
 } from "../config/sources/settingsRecord";
 import { outputsInState } from "./engine/existingResources";
 import { withoutStandIns } from "./engine/standIns";
@@ -30,11 +30,7 @@ export class Settings extends pulumi.ComponentResource {
   }
 }
 
-/** What the last run has kept of a cluster's settings; `undefined` if none has. */
-export function formerSettings(
-  cluster: string,
-  kind: RecordKind = "settings",
-): SettingsRecord | undefined {
-  const text = outputsInState(`${cluster}-${kind}`)?.["settings"];
-  return typeof text === "string" ? (JSON.parse(text) as SettingsRecord) : undefined;
+/** The outputs that the last run has left of a cluster's {@link Settings}. */
+export function formerOutputs(cluster: string): RecordOutputs {
+  return (kind) => outputsInState(`${cluster}-${kind}`);
 }

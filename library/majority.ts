@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import { isInState } from "../components/engine/existingResources";
-import { formerSettings } from "../components/settings";
+import { formerOutputs } from "../components/settings";
 import { hostEntriesOf, majorityOf } from "../config/facts/topology";
-import { isReplaced, recordOf } from "../config/sources/settingsRecord";
+import { isReplaced, recordIn, recordOf } from "../config/sources/settingsRecord";
 import type { StackSettings } from "../config/sources/stackSettings";
 
 /**
@@ -15,7 +15,7 @@ import type { StackSettings } from "../config/sources/stackSettings";
  * @throws RunError
  */
 export function refuseLossOfEtcd(name: string, settings: StackSettings): void {
-  const [before, now] = [formerSettings(name), recordOf(settings)];
+  const [before, now] = [recordIn(formerOutputs(name)), recordOf(settings)];
   if (before === undefined || !isInState(`${name}-init`)) return;
   const restores = now.restore !== undefined && now.restore !== before.restore;
   if (restores) return;

@@ -4,22 +4,22 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { SshLogin } from "../../config/facts/logins";
 import { hostEntriesOf } from "../../config/facts/topology";
-import { withPinnedKeys } from "../../config/sources/settingsRecord";
+import { pinsIn, withPinnedKeys } from "../../config/sources/settingsRecord";
 import { standardInput, type StepTarget } from "../engine/command";
 import { connectionOf } from "../engine/connection";
 import { isInState } from "../engine/existingResources";
 import { hostKeyFile, readHostKey } from "../engine/hostCommands";
 import { settle } from "../engine/settle";
 import { wordFor } from "../engine/standIns";
-import { formerSettings, Settings } from "../settings";
+import { formerOutputs, Settings } from "../settings";
 import { targetOf } from "./hostArgs";
 
 /** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
 const retriesOfFirstLogin = 20;
 
-/** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. Before it was set, only `settings` had them. */
+/** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. */
 export function withFormerKeys(name: string, config: ClusterConfig): ClusterConfig {
-  return withPinnedKeys(config, formerSettings(name, "trusted-keys") ?? formerSettings(name));
+  return withPinnedKeys(config, pinsIn(formerOutputs(name)));
 }
 
 /**

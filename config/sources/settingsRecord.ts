@@ -53,6 +53,23 @@ export function recordOf({
   return { name: spec.name, args, machines, bastion, restore: spec.restore?.reason };
 }
 
+/** The outputs that the state has of a cluster's resource of this kind; `undefined` if it has no such resource. */
+export type RecordOutputs = (kind: RecordKind) => { readonly settings?: unknown } | undefined;
+
+/** What the last run has kept of a cluster's settings; `undefined` if none has. */
+export function recordIn(
+  outputs: RecordOutputs,
+  kind: RecordKind = "settings",
+): SettingsRecord | undefined {
+  const text = outputs(kind)?.settings;
+  return typeof text === "string" ? (JSON.parse(text) as SettingsRecord) : undefined;
+}
+
+/** The record that pins the host keys. Before `ssh.trustOnFirstUse` was set, only `settings` had them. */
+export function pinsIn(outputs: RecordOutputs): SettingsRecord | undefined {
+  return recordIn(outputs, "trusted-keys") ?? recordIn(outputs);
+}
+
 /** The settings in the record of a program's cluster; `undefined` if this release refuses them. */
 export function settingsIn(record: SettingsRecord): StackSettings | undefined {
   const { name, args, machines, bastion } = record;
