@@ -2,6 +2,7 @@ import { join } from "node:path";
 
 import { metricsServerManifest } from "../../components/addons/render/metricsServer";
 import { warningsIn } from "../../components/steps/warnings";
+import { merge } from "../../components/text/merge";
 import { yamlDocuments } from "../../components/text/yaml";
 import { etcd } from "../../lab/build/recipes/programs";
 import { kubernetesReleases } from "../../lab/build/versions";
@@ -133,6 +134,29 @@ it("keeps namespaces, CRDs, volumes and their owners until it is told", async ()
   expect((await apply({}, { mayDelete: all })).stdout).toContain("shop is still being deleted");
   await api.kubectl("wait --for=delete crd/things.keep.test");
   expect(await api.kubectl("get namespace shop -o jsonpath={.status.phase}")).toBe("Terminating");
+});
+
+it("keeps what owns a volume through other objects, unless the volume is a pod's own", async () => {
+  expect(await apply({ a: [map("machine"), map("workload")] })).toEqual(succeeded);
+  const createBelow = async (kind: string, name: string, child: object): Promise<void> => {
+    const uid = await api.kubectl(`get ${kind} ${name} -o jsonpath={.metadata.uid}`);
+    const ownerReferences = [{ apiVersion: "v1", kind, name, uid }];
+    await create(merge({ ...child }, { metadata: { ownerReferences } }));
+  };
+  const volume = (name: string): object =>
+    object("v1 PersistentVolumeClaim", name, { spec: claim });
+  const spec = { containers: [{ name: "a", image: "a" }] };
+  await create(object("v1 ServiceAccount", "default"));
+  await createBelow("ConfigMap", "machine", map("disk"));
+  await createBelow("ConfigMap", "disk", volume("lasting"));
+  await createBelow("ConfigMap", "workload", object("v1 Pod", "pod", { spec }));
+  await createBelow("Pod", "pod", volume("ephemeral"));
+
+  const mayDelete = ["PersistentVolumeClaim/default/lasting"];
+  expect((await apply({})).stdout).toContain(`set addonsMayDelete: [${mayDelete.join()}]`);
+  expect(await existing("configmap machine workload")).toBe("configmap/machine");
+  expect(await apply({}, { mayDelete })).toEqual(succeeded);
+  expect(await existing("configmap machine")).toBe("");
 });
 
 it("prunes a custom resource whose version is no longer served, and forgets one without a CRD", async () => {

@@ -4,6 +4,8 @@
 DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Namespace'
 # How long all deletions together may wait for finalizers.
 PRUNE_SECONDS=120
+# How far the owners of owners are followed. They may form a circle.
+OWNER_LEVELS=5
 
 # prune_objects OWNER OBJECTS [PATTERN]: prunes what the record has beside these objects, or only the lines of it that match the pattern.
 # The last one goes first, so that a custom resource goes while its controller still runs.
@@ -28,9 +30,21 @@ without_lines() {
 }
 
 # data_with_owners: prints a line for each object with data: its title, and the UIDs of the objects with which Kubernetes deletes it.
+# These are its owners, and theirs. A pod's own volume is not meant to last, so the pod's owners do not count.
 data_with_owners() {
-  kube get "${DATA_KINDS// /,}" -A \
-    -o 'jsonpath={range .items[*]}{.kind}/{.metadata.namespace}/{.metadata.name} {.metadata.ownerReferences[*].uid}{"\n"}{end}' | sed 's|//|/|'
+  local data level owners='' depth
+  data=$(kube get "${DATA_KINDS// /,}" -A -o json | jq -c '.items[] | {kind, metadata}') || return 1
+  level=$data
+  for ((depth = 0; depth < OWNER_LEVELS; depth++)); do
+    level=$(jq -cn '[inputs.metadata | .namespace as $namespace | .ownerReferences[]? | select(.kind != "Pod")
+      | {apiVersion, kind, metadata: {name, $namespace}}] | unique[]' <<<"$level") || return 1
+    [[ -n $level ]] || break
+    level=$(installed_objects "$level") || return 1
+    owners+=$level$'\n'
+  done
+  jq -rn --argjson levels "$OWNER_LEVELS" --slurpfile owners <(printf %s "$owners") 'INDEX($owners[].metadata; .uid) as $index
+    | def uids($left): .ownerReferences[]?.uid | ., (select($left > 0) | $index[.] | uids($left - 1));
+    inputs | "\([.kind, .metadata.namespace, .metadata.name | values] | join("/")) \([.metadata | uids($levels)] | join(" "))"' <<<"$data"
 }
 
 # prune_object ENTRY: adds it to DONE, unless it stays in the record for a later run. All is decided by the object that the API returns,
