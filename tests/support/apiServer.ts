@@ -65,6 +65,7 @@ export class ApiServer {
       "endpoint-reconciler-type": "none",
       "service-cluster-ip-range": "127.1.0.0/24",
       "token-auth-file": this.write("tokens", `${token},admin,1,system:masters\n`),
+      "allow-privileged": "true",
       "authorization-mode": "RBAC",
       "service-account-issuer": "https://127.0.0.1",
       "service-account-key-file": key,

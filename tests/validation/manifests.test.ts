@@ -1,6 +1,7 @@
 import { join } from "node:path";
 
 import { metricsServerManifest } from "../../components/addons/render/metricsServer";
+import { podNetworkOf } from "../../components/network/podNetwork";
 import { warningsIn } from "../../components/steps/warnings";
 import { merge } from "../../components/text/merge";
 import { yamlDocuments } from "../../components/text/yaml";
@@ -10,6 +11,8 @@ import { ApiServer, freePort } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { keyPair } from "../support/keyPair";
 import { succeeded, type Outcome } from "../support/sandbox";
+import { specOf } from "../support/spec";
+import { stackFile } from "../support/stackFile";
 
 jest.setTimeout(600_000);
 const releases = kubernetesReleases.slice(0, 1);
@@ -253,6 +256,32 @@ describe("the pod network", () => {
     expect(await existing("configmap/network configmap/theirs configmap/taken")).toBe(
       "configmap/theirs\nconfigmap/taken",
     );
+  });
+
+  it("loses a setting that the failed trial of an earlier run has put back", async () => {
+    const applyAfter = (before: string, cni: object): Promise<Outcome> => {
+      const spec = specOf(stackFile({}, { network: { cni: { plugin: "cilium", ...cni } } }));
+      const TEXT = podNetworkOf(spec).manifest(undefined) ?? "";
+      return api.bash(`${before}\napply_objects "$TEXT"`, "", { TEXT });
+    };
+    const settings = (): Promise<string> =>
+      api.kubectl(
+        "-n kube-system get configmap cilium-config -o jsonpath={.data.mtu},{.data.enable-wireguard}",
+      );
+    const agents = (): Promise<string> =>
+      api.kubectl("-n kube-system get daemonset cilium -o jsonpath={.spec}");
+    const failingTrial = `prove_cluster() { :; }; remove_probes() { :; }
+      restart_daemons() { fault "the pod a is not ready"; }
+      try_on_this_node pod-network network.cni "$TEXT"`;
+
+    expect(await applyAfter("", { mtu: 1400 })).toEqual(succeeded);
+    const former = await agents();
+    const changed = { encryption: "wireguard", image: "example.com/cilium:other" };
+    expect((await applyAfter(failingTrial, changed)).stderr).toContain("its former settings back");
+    expect(await agents()).toBe(former);
+    expect(await settings()).toBe("1400,");
+    expect(await applyAfter("", {})).toEqual(succeeded);
+    expect(await settings()).toBe(",");
   });
 });
 

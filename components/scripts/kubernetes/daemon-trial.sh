@@ -103,7 +103,8 @@ give_up_daemons() {
   [[ $why == "the pod "* || $why == "its "* ]] || why+=$'\n    '$(daemon_error "$3")
   note "$why; returning to the former settings"
   remove_probes
-  run_logged kube replace --field-manager=kubeadm-ha -f - <<<"$3"
+  # `kubectl replace` would give the fields an owner of their own, and no later manifest could remove them.
+  apply_objects "$3"
   rm -f "$4"
   restart_daemons "$3" || why+=$'\n'"    and with the former settings: $FAULT"
   die "$1 does not work with the new settings: $why" \

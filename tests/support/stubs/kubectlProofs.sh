@@ -91,7 +91,6 @@ answer_proof() {
       ;;
     *' get --ignore-not-found -o json -f -') [[ ! -e /cluster/objects ]] || jq -s '{kind: "List", items: .}' </cluster/objects ;;
     *' get --ignore-not-found --show-managed-fields -o json -f -') ;;
-    *' replace '*) cat >/cluster/objects ;;
     *' delete pod coredns-1 '*) ;;
     *' delete pod '*) cp /cluster/objects /cluster/daemon ;;
     *' logs '*--all-containers*) ! holds /cluster/daemon broken || echo 'E1226 no such mode' ;;
