@@ -6,7 +6,7 @@ import { attempt, run } from "../../../lab/process";
 import { stateDirectory } from "../../../lab/state";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { copySources } from "../../support/package";
-import { expectCorednsReady } from "../support/cluster/coredns";
+import { spreadCoredns } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
 import { driftOf, expectNoDrift } from "../support/hosts/drift";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
@@ -104,7 +104,7 @@ beforeAll(async () => {
   await succeed({ ...cluster.lab, root: release }, ["up", "--yes", "--skip-preview"]);
   await cluster.kubectl("create configmap marker --from-literal=by=last-release");
   kubeconfig = await cluster.stackOutput<string>("kubeconfig");
-  await expectCorednsReady(cluster);
+  await spreadCoredns(cluster);
   before = await running();
 });
 
