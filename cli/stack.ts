@@ -149,7 +149,8 @@ function keptIn(state: ClusterState | undefined): (kind: RecordKind) => Kept {
 
 function validated(file: StackFile): StackSettings | InvalidStackFile {
   try {
-    return resolveSettings(file);
+    // No command uses these keys, and `status` must be able to say that a CA has expired.
+    return resolveSettings({ ...file, unreadSecrets: ["pki"] });
   } catch (error) {
     if (error instanceof InvalidStackFile) return error;
     throw error;

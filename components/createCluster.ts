@@ -24,6 +24,7 @@ import { addWorkers } from "./kubernetes/workerNode";
 import { LoadBalancer } from "./loadBalancer/loadBalancer";
 import type { ClientAccess, Health } from "./outputs";
 import { ClusterPki } from "./pki/clusterPki";
+import { ownIdentity } from "./pki/identity";
 import { Settings } from "./settings";
 
 /** The options of a cluster's component: the caller's, and those that all its resources inherit. */
@@ -52,6 +53,7 @@ export async function createCluster(
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
+  const own = ownIdentity(name, given.pki);
   const pinned = withFormerKeys(name, given);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(name, pinned, parent);
@@ -68,6 +70,7 @@ export async function createCluster(
       endpoint: endpointText(spec),
       isMonitored: spec.monitoring !== undefined,
       encryptsSecrets: encryptsSecrets(name, spec),
+      own,
     },
     opts,
   );

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
+import { parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
 import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
@@ -12,6 +13,17 @@ import { readLocalFile } from "./sources/readLocalFile";
 import type { Spec } from "./schema/spec";
 import type { StackFile } from "./sources/stackFile";
 import { warningsOf } from "./checks/warnings";
+
+/** A key of the secret `pki`. */
+export interface GivenKey {
+  /** As a secret. */
+  readonly privateKey: pulumi.Output<string>;
+  /** A CA's certificate, or the public key of the service accounts. An Output only if its value is not known. */
+  readonly publicPart: string | pulumi.Output<string>;
+}
+
+/** The keys of the secret `pki`. */
+export type GivenKeys = ReadonlyMap<OwnKeyName, GivenKey>;
 
 /** The settings, secrets, and the contents of the local files that the settings name. */
 export interface ClusterConfig extends StackSettings {
@@ -33,6 +45,8 @@ export interface ClusterConfig extends StackSettings {
   readonly registryCas: ReadonlyMap<string, string>;
   /** The passwords of `registries`, as a secret. */
   readonly registryPasswords: pulumi.Output<RegistryPasswords>;
+  /** The CAs and the service account key that the stack does not generate. Default: none. */
+  readonly pki?: GivenKeys;
   /** The settings as a program has passed them, if they are in no stack file. */
   readonly args?: Readonly<Record<string, unknown>>;
   /** The resources from which a program has taken each host's settings, by the host's name. */
@@ -66,7 +80,17 @@ export function resolveConfig(file: StackFile): ClusterConfig {
       ),
     ),
     registryPasswords: pulumi.secret(parseRegistryPasswords(file.registryPasswords)),
+    ...(file.pki !== undefined && { pki: givenKeys(file.pki) }),
   };
+}
+
+function givenKeys(secret: string): GivenKeys {
+  return new Map(
+    [...parseOwnKeys(secret)].map(([name, key]) => [
+      name,
+      { ...key, privateKey: pulumi.secret(key.privateKey) },
+    ]),
+  );
 }
 
 /** Pulumi shows a RunError without a stack trace. */

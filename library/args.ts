@@ -88,6 +88,12 @@ export interface HighlyAvailableClusterArgs {
   readonly secretFiles?: Input<Readonly<Record<string, Input<string>>>>;
   /** The password of each entry of `registries` that has a `username`, by its `host`. */
   readonly registryPasswords?: Input<Readonly<Record<string, Input<string>>>>;
+  /**
+   * Your own CAs and service account key for a new cluster, in PEM, by the names of kubeadm's files: `ca.crt`,
+   * `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They cannot change
+   * later: see kubeadm-ha/docs/certificates.md. Default: generated ones.
+   */
+  readonly pki?: Input<Readonly<Record<string, Input<string>>>>;
 }
 
 /** Kubernetes and the configuration of its components. */
@@ -422,11 +428,11 @@ export interface ExternalEtcdArgs {
   readonly electionTimeoutMs?: number;
   /** Directives merged over the section [Service] of etcd's systemd unit. */
   readonly service?: Readonly<Record<string, string>>;
-  /** Certificates of the members and of etcd's clients. The CA itself is valid for ten years. */
+  /** Certificates of the members and of etcd's clients. A generated CA is valid for ten years. */
   readonly certificates?: EtcdCertificatesArgs;
 }
 
-/** Certificates of the members and of etcd's clients. The CA itself is valid for ten years. */
+/** Certificates of the members and of etcd's clients. A generated CA is valid for ten years. */
 export interface EtcdCertificatesArgs {
   /** How long etcd's certificates are valid, in hours. Default: `26280`. */
   readonly validityHours?: number;

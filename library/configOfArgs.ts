@@ -2,10 +2,11 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "../components/engine/isMocked";
 import { settle } from "../components/engine/settle";
-import { resolveConfig, type ClusterConfig } from "../config/clusterConfig";
+import { resolveConfig, type ClusterConfig, type GivenKeys } from "../config/clusterConfig";
 import { valueAt } from "../config/schema/fragments/tree";
 import type { HostAddress } from "../config/schema/spec";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
+import { ownKeyNames } from "../config/sources/ownKeys";
 import { secretKeys, type SecretKey, type StackFile } from "../config/sources/stackFile";
 import { problemsText } from "../config/sources/stackSettings";
 import type { HighlyAvailableClusterArgs } from "./args";
@@ -20,8 +21,9 @@ export async function configOfArgs(
   name: string,
   args: HighlyAvailableClusterArgs,
 ): Promise<ClusterConfig> {
-  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, ...settings } = args;
-  const given = { sshPrivateKey, backupCredentials, secretFiles, registryPasswords };
+  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki, ...settings } =
+    args;
+  const given = { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki };
   const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
@@ -54,9 +56,20 @@ export async function configOfArgs(
     ...(isUnread("registryPasswords") && {
       registryPasswords: pulumi.secret(registryPasswords).apply((passwords) => passwords ?? {}),
     }),
+    ...(isUnread("pki") && { pki: unreadKeys(pki ?? {}) }),
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),
   };
+}
+
+/** Keys that a preview does not know, or that mocks have made up. If not even their names are known, all count as given. */
+function unreadKeys(pki: NonNullable<HighlyAvailableClusterArgs["pki"]>): GivenKeys {
+  const hasNames = !pulumi.Output.isInstance(pki) && !(pki instanceof Promise);
+  const names = ownKeyNames.filter((name) => !hasNames || `${name}.key` in pki);
+  // Only on mocks does this get a value.
+  const privateKey = pulumi.secret(pki).apply(() => "mocked");
+  const key = { privateKey, publicPart: pulumi.unsecret(privateKey) };
+  return new Map(names.map((name) => [name, key]));
 }
 
 /** The messages about secrets are written for a stack file. */
@@ -83,6 +96,7 @@ async function settleSecrets(given: Readonly<Record<SecretKey, unknown>>): Promi
     backupCredentials: undefined,
     secretFiles: undefined,
     registryPasswords: undefined,
+    pki: undefined,
   };
   const unread: SecretKey[] = [];
   for (const key of secretKeys.filter((one) => given[one] !== undefined)) {

@@ -117,7 +117,9 @@ export class Client {
     const { server, ...certificates } = this.access;
     const headers = { "Content-Type": "application/apply-patch+yaml" };
     const signal = AbortSignal.timeout(timeout);
-    const options = { ...certificates, method, headers, agent: this.agent, signal };
+    // The cluster's CA may be an intermediate one.
+    const tls = { ...certificates, allowPartialTrustChain: true };
+    const options = { ...tls, method, headers, agent: this.agent, signal };
     return new Promise((resolve) => {
       const fail = (error: Error): void => {
         this.error = error.message;

@@ -26,7 +26,7 @@ export function createCommand(): Command {
   return documentedCommand("validate", {
     summary: "check a stack file, without Pulumi and without the hosts",
     description:
-      "Checks stack files as `pulumi preview` does, and gives the same advice. It needs neither Pulumi nor its passphrase, so it only sees that secrets are there and encrypted. It does not know the running cluster: only `pulumi preview` refuses a change that the cluster cannot make.",
+      "Checks stack files as `pulumi preview` does, and gives the same advice. It needs neither Pulumi nor its passphrase, so it only sees that secrets are there and encrypted; the keys in `pki` are checked if Pulumi can decrypt them. It does not know the running cluster: only `pulumi preview` refuses a change that the cluster cannot make.",
     examples: [
       ["validate", "check the selected stack's file, or all if none is selected"],
       ["validate --no-local-files Pulumi.*.yaml", "in CI or a pre-commit hook"],
@@ -39,7 +39,7 @@ export function createCommand(): Command {
     .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
     .option(
       "--no-local-files",
-      "do not check what this machine must have: the SSH key or agent, known_hosts, and the files that settings name",
+      "do not check what this machine must have: the SSH key or agent, known_hosts, the files that settings name, and the passphrase for `pki`",
     )
     .action(run);
 }
@@ -87,7 +87,7 @@ function usualTargets(project: Project, stack = selectedStack(project)): readonl
 
 /** A file of no known stack is checked as that of a stack with a valid name. */
 function targetOf(project: Project, fileName: string, stack = "cluster"): Target {
-  return { project, fileName, defaultName: shortName(stack) };
+  return { project, fileName, stack, defaultName: shortName(stack) };
 }
 
 /** A stack may have an organization and a project in front of its name. */

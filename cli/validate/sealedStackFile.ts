@@ -44,8 +44,10 @@ export function sealedStackFile(
       { ...names, encryptedKeys: [...encrypted], text: parseStackText(text, project.name) },
       Object.fromEntries(texts),
     ),
-    // Each of the secret files is encrypted by itself, so their names are known.
-    unreadSecrets: secretKeys.filter((key) => isSecret(written.get(key))),
+    // Each of the secret files is encrypted by itself, so their names are known. Of `pki`, the contents count, too.
+    unreadSecrets: secretKeys.filter((key) =>
+      key === "pki" ? encrypted.has(key) : isSecret(written.get(key)),
+    ),
   };
 
   /** Go writes the keys of a map in sorted order. */

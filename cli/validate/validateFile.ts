@@ -1,15 +1,18 @@
 import path from "node:path";
 
 import { warningsOf } from "../../config/checks/warnings";
-import { secretKeys, type StackFile } from "../../config/sources/stackFile";
+import { secretKeys, type SecretKey, type StackFile } from "../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
 import type { Project } from "../project";
+import { withOpenedKeys } from "./openedKeys";
 import { sealedStackFile } from "./sealedStackFile";
 
 /** A stack file to check. Its name is its path from the current folder. */
 export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
   readonly project: Project;
+  /** The stack's name for Pulumi, which may have an organization. */
+  readonly stack: string;
 }
 
 /**
@@ -18,20 +21,23 @@ export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
  * @throws Failure with the file's problems.
  */
 export function validateFile(
-  { project, ...names }: Target,
+  { project, stack, ...names }: Target,
   { localFiles }: { readonly localFiles: boolean },
 ): "valid" | "not checked" {
   const { fileName } = names;
-  const file =
+  const sealed =
     project.readsStackFile === false
       ? undefined
       : sealedStackFile(project, path.resolve(fileName), names);
-  if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values)) {
+  if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
     process.stderr.write(
       `${fileName} was not checked: the program does not take its cluster from a stack file\n  fix: run \`pulumi preview\`, which checks the arguments of HighlyAvailableCluster\n`,
     );
     return "not checked";
   }
+  const file = localFiles ? withOpenedKeys(sealed, project, stack) : sealed;
+  const isChecked = (key: SecretKey): boolean =>
+    file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const here = process.cwd();
   process.chdir(project.programFolder);
@@ -47,7 +53,7 @@ export function validateFile(
     process.chdir(here);
   }
   const unchecked = [
-    ...secretKeys.filter((key) => file[key] !== undefined).map((key) => `the content of ${key}`),
+    ...secretKeys.filter((key) => !isChecked(key)).map((key) => `the content of ${key}`),
     ...(hasEnvironment ? ["what `environment` adds"] : []),
     ...(localFiles ? [] : ["the SSH key and local files"]),
     "the hosts",

@@ -74,7 +74,7 @@ function metricsServer(
     validityHours: caValidityHours,
   });
   return pulumi
-    .output({ ...leaf, caCertificate: ca.certificate.certPem })
+    .output({ ...leaf, caCertificate: ca.certificate })
     .apply((tls) => metricsServerManifest(nodes, tls));
 }
 

@@ -14,9 +14,9 @@ type Outputs = Readonly<Record<string, unknown>>;
 /** What the engine says of a stack's resources, by URN. */
 type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
-/** The URNs of a cluster's steps, settings, manifests and key for Secrets. Another resource may have the same logical name. */
+/** The URNs of a cluster's steps, settings, manifests, id, generated CAs, and keys for Secrets and service accounts. Another resource may have the same logical name. */
 const ownUrn =
-  /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:(Settings|Manifests))::/;
+  /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:(Settings|Manifests))::|:ClusterPki\$[^$]*:(RandomId::|SelfSignedCert::|PrivateKey::.*-service-account$)/;
 
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for

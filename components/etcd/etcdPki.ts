@@ -72,7 +72,7 @@ export class EtcdPki extends pulumi.ComponentResource {
   hostCertificates(name: string): HostCertificates<"certificates-etcd"> {
     const { server, peer } = this.of(name);
     return {
-      ETCD_CA_CERTIFICATE: this.authority.certificate.certPem,
+      ETCD_CA_CERTIFICATE: this.authority.certificate,
       SERVER_CERTIFICATE: server.certificate,
       SERVER_KEY: server.key,
       PEER_CERTIFICATE: peer.certificate,

@@ -24,7 +24,7 @@ export interface LoadBalancerArgs {
   readonly spec: Spec;
   readonly hosts: Hosts;
   /** Only API servers whose certificate the cluster's CA has issued are healthy. */
-  readonly pki: Pick<ClusterPki, "caCertificate">;
+  readonly pki: Pick<ClusterPki, "caCertificate" | "hasOwnCa">;
 }
 
 /**
@@ -110,6 +110,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
             ? haproxyConfig(balancer, controlPlanes, {
                 etcdTopology: etcd.topology,
                 metricsAddress,
+                hasOwnCa: pki.hasOwnCa,
               })
             : nginxConfig(balancer, controlPlanes),
         BALANCER_CHECK: loadBalancerCheck(balancer),

@@ -4,10 +4,12 @@ import * as tls from "@pulumi/tls";
 import { refuseReplacementHook } from "../engine/existingResources";
 import { hooked } from "../engine/mocks";
 
-/** A certificate authority of the stack. */
+/** A certificate authority of the stack. Its key and its certificate are PEM; the key is secret. */
 export interface Authority {
-  readonly key: tls.PrivateKey;
-  readonly certificate: tls.SelfSignedCert;
+  readonly key: pulumi.Output<string>;
+  readonly certificate: pulumi.Output<string>;
+  /** The last of the resources that generate it; none if it was given. */
+  readonly resource?: pulumi.Resource;
 }
 
 /** What a certificate says of its owner, and for how long. */
@@ -92,7 +94,7 @@ export class Certificates {
       },
       this.permanent(),
     );
-    return { key, certificate };
+    return { key: key.privateKeyPem, certificate: certificate.certPem, resource: certificate };
   }
 
   /** A key and a certificate that the authority issues for it. */
@@ -121,8 +123,8 @@ export class Certificates {
       this.named(name),
       {
         certRequestPem: request.certRequestPem,
-        caPrivateKeyPem: ca.key.privateKeyPem,
-        caCertPem: ca.certificate.certPem,
+        caPrivateKeyPem: ca.key,
+        caCertPem: ca.certificate,
         allowedUses: [
           "digital_signature",
           "key_encipherment",

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
-import type * as tls from "@pulumi/tls";
 
+import type { authorityNames } from "../../config/sources/ownKeys";
 import {
   caValidityHours,
   Certificates,
@@ -14,6 +14,7 @@ import { isInState } from "../engine/existingResources";
 import type { CertificatesStep } from "../steps/steps";
 import { joinGroup } from "../kubernetes/render/joinRbac";
 import type { ClientAccess } from "../outputs";
+import { generatedNames, type OwnIdentity } from "./identity";
 import { kubeconfig } from "./render/kubeconfig";
 
 /** The keys and certificates that a step installs on a host (secret). */
@@ -32,9 +33,16 @@ export interface ClusterPkiArgs {
   readonly isMonitored: boolean;
   /** The API servers need a key for Secrets. */
   readonly encryptsSecrets: boolean;
+  /** The keys that are given instead of generated. */
+  readonly own: OwnIdentity;
 }
 
-/** Client certificates are valid as long as their CA: a new one would change the input of every join. */
+/** The key that signs the tokens of service accounts. */
+interface SigningKey extends Pick<Authority, "key" | "resource"> {
+  readonly publicKey: pulumi.Input<string>;
+}
+
+/** Client certificates are valid as long as a generated CA: a new one would change the input of every join. */
 const clientValidityHours = caValidityHours;
 
 const administratorName = "kubernetes-admin";
@@ -42,7 +50,7 @@ const joinerName = "kubeadm-ha-joiner";
 
 /**
  * The cluster's identity and trust: its id, its CAs (Kubernetes, front proxy, etcd), the service-account key, and the
- * client certificates of the administrator and of joining hosts. All of it is encrypted in the stack's state, so no
+ * client certificates of the administrator and of joining hosts. All of it is encrypted in the stack's state or its secret `pki`, so no
  * node holds the only copy, and nothing has to be uploaded or fetched for a join.
  *
  * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident.
@@ -52,6 +60,8 @@ export class ClusterPki extends pulumi.ComponentResource {
   readonly clusterId: pulumi.Output<string>;
   /** The Kubernetes CA's certificate (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
+  /** That CA was given, so it may be an intermediate one. */
+  readonly hasOwnCa: boolean;
   /** An administrator's kubeconfig (secret). */
   readonly kubeconfig: pulumi.Output<string>;
   /**
@@ -68,22 +78,27 @@ export class ClusterPki extends pulumi.ComponentResource {
 
   private readonly ca: Authority;
   private readonly frontProxyCa: Authority;
-  private readonly serviceAccount: tls.PrivateKey;
+  private readonly serviceAccount: SigningKey;
   private readonly certificates: Certificates;
 
   /** @param name what the logical names of all resources begin with. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
-    const { clusterName, endpoint, isMonitored, encryptsSecrets } = args;
+    const { clusterName, endpoint, isMonitored, encryptsSecrets, own } = args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
-    this.certificates = certificates;
 
     const permanent = certificates.permanent();
-    this.ca = certificates.authority("ca", "kubernetes");
-    this.frontProxyCa = certificates.authority("front-proxy-ca", "front-proxy-ca");
-    this.etcdAuthority = certificates.authority("etcd-ca", "etcd-ca");
-    // As kubeadm's default: some identity services of clouds only accept tokens that are signed with RS256.
-    this.serviceAccount = certificates.rsaKey("service-account");
+    const authority = (which: (typeof authorityNames)[number], commonName: string): Authority => {
+      const given = own.keys.get(which);
+      return given === undefined
+        ? certificates.authority(generatedNames[which], commonName)
+        : { key: given.privateKey, certificate: pulumi.output(given.publicPart) };
+    };
+    this.ca = authority("ca", "kubernetes");
+    this.hasOwnCa = own.keys.has("ca");
+    this.frontProxyCa = authority("front-proxy-ca", "front-proxy-ca");
+    this.etcdAuthority = authority("etcd/ca", "etcd-ca");
+    this.serviceAccount = signingKey(certificates, own);
     const keyName = `${name}-encryption-key`;
     // Not RandomBytes, whose id may be its value, and no id is secret.
     const encryptionKey =
@@ -93,13 +108,18 @@ export class ClusterPki extends pulumi.ComponentResource {
     this.encryptsSecrets = encryptsSecrets;
     this.encryptionKey = encryptionKey?.result;
     // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
-    const authorities = [this.ca, this.frontProxyCa, this.etcdAuthority];
-    const identity = [...authorities.map(({ certificate }) => certificate), this.serviceAccount];
-    this.clusterId = new random.RandomId(
+    const keys = [this.ca, this.frontProxyCa, this.etcdAuthority, this.serviceAccount];
+    const identity = keys.flatMap(({ resource }) => resource ?? []);
+    const hasOwnKeys = own.keys.size > 0;
+    const id = new random.RandomId(
       `${name}-id`,
-      { byteLength: 8 },
+      { byteLength: 8, ...(hasOwnKeys && { keepers: own.digests }) },
       { ...permanent, dependsOn: encryptionKey ? [...identity, encryptionKey] : identity },
-    ).hex;
+    );
+    this.clusterId = id.hex;
+    // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
+    const after = hasOwnKeys ? [id] : [];
+    this.certificates = new Certificates({ parent: this, prefix: name, after });
 
     const administrator = this.client("administrator", this.ca, {
       commonName: administratorName,
@@ -111,7 +131,7 @@ export class ClusterPki extends pulumi.ComponentResource {
       organization: joinGroup,
     });
 
-    this.caCertificate = this.ca.certificate.certPem;
+    this.caCertificate = this.ca.certificate;
     const kubeconfigOf = (userName: string, client: Leaf): pulumi.Output<string> =>
       this.accessWith(client).apply((access) =>
         kubeconfig({ clusterName, userName, endpoint, ...access }),
@@ -143,15 +163,15 @@ export class ClusterPki extends pulumi.ComponentResource {
     const { ca, frontProxyCa, etcdAuthority, serviceAccount } = this;
     return {
       ...this.workerCertificates,
-      CA_KEY: ca.key.privateKeyPem,
-      FRONT_PROXY_CA_CERTIFICATE: frontProxyCa.certificate.certPem,
-      FRONT_PROXY_CA_KEY: frontProxyCa.key.privateKeyPem,
-      ETCD_CA_CERTIFICATE: etcdAuthority.certificate.certPem,
-      ETCD_CA_KEY: externalEtcdClient === undefined ? etcdAuthority.key.privateKeyPem : "",
+      CA_KEY: ca.key,
+      FRONT_PROXY_CA_CERTIFICATE: frontProxyCa.certificate,
+      FRONT_PROXY_CA_KEY: frontProxyCa.key,
+      ETCD_CA_CERTIFICATE: etcdAuthority.certificate,
+      ETCD_CA_KEY: externalEtcdClient === undefined ? etcdAuthority.key : "",
       ETCD_CLIENT_CERTIFICATE: etcdClient.certificate,
       ETCD_CLIENT_KEY: etcdClient.key,
-      SERVICE_ACCOUNT_KEY: serviceAccount.privateKeyPem,
-      SERVICE_ACCOUNT_PUBLIC_KEY: serviceAccount.publicKeyPem,
+      SERVICE_ACCOUNT_KEY: serviceAccount.key,
+      SERVICE_ACCOUNT_PUBLIC_KEY: serviceAccount.publicKey,
       ADMIN_KUBECONFIG: this.kubeconfig,
     };
   }
@@ -176,4 +196,12 @@ export class ClusterPki extends pulumi.ComponentResource {
     const validityHours = clientValidityHours;
     return this.certificates.leaf(name, ca, { ...subject, use: "client", validityHours });
   }
+}
+
+function signingKey(certificates: Certificates, own: OwnIdentity): SigningKey {
+  const given = own.keys.get("sa");
+  if (given !== undefined) return { key: given.privateKey, publicKey: given.publicPart };
+  // As kubeadm's default: some identity services of clouds only accept tokens that are signed with RS256.
+  const resource = certificates.rsaKey(generatedNames.sa);
+  return { key: resource.privateKeyPem, publicKey: resource.publicKeyPem, resource };
 }

@@ -1,6 +1,7 @@
 import { weakenedControls } from "../profile/weakenedControls";
 import type { NamedSpec } from "../schema/spec";
 import { parseSecretFiles } from "../sources/controlPlaneFiles";
+import { ownKeysWarnings } from "../sources/ownKeys";
 import type { StackFile } from "../sources/stackFile";
 import { adviceOf } from "./advice";
 import { layoutWarnings } from "./layoutProblems";
@@ -11,5 +12,11 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const ofLayout = file.text === undefined ? [] : layoutWarnings(file.text);
   const isUnread = file.unreadSecrets?.includes("secretFiles") === true;
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
-  return [...ofLayout, ...sizeWarnings(file), ...adviceOf(spec), ...weakened];
+  return [
+    ...ofLayout,
+    ...sizeWarnings(file),
+    ...adviceOf(spec),
+    ...weakened,
+    ...ownKeysWarnings(file),
+  ];
 }

@@ -95,7 +95,7 @@ const externalEtcd = z.strictObject({
     })
     .prefault({})
     .describe(
-      "Certificates of the members and of etcd's clients. The CA itself is valid for ten years.",
+      "Certificates of the members and of etcd's clients. A generated CA is valid for ten years.",
     ),
 });
 

@@ -6,6 +6,7 @@ export const secretKeys = [
   "backupCredentials",
   "secretFiles",
   "registryPasswords",
+  "pki",
 ] as const;
 
 /** One of {@link secretKeys}. */
@@ -27,6 +28,8 @@ export interface StackFile {
   readonly secretFiles: string | undefined;
   /** The secret `registryPasswords`, decrypted. */
   readonly registryPasswords?: string | undefined;
+  /** The secret `pki`, decrypted. */
+  readonly pki?: string | undefined;
   /** Secrets that are there, but whose values are not known. Their contents are not checked. */
   readonly unreadSecrets?: readonly SecretKey[];
   /** The keys with an encrypted value, or with one somewhere in it. */
@@ -46,7 +49,8 @@ export function stackFileOf(
   file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
-  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, ...settings } = texts;
+  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki, ...settings } =
+    texts;
   const values = Object.fromEntries(
     Object.entries(settings).map(([key, text]) => [key, parseValue(text)]),
   );
@@ -58,6 +62,7 @@ export function stackFileOf(
     backupCredentials,
     secretFiles,
     registryPasswords,
+    pki,
     bytes,
   };
 }

@@ -1,5 +1,6 @@
 import { backupCredentialsProblems } from "./backupCredentials";
 import { controlPlaneFilesProblems } from "./controlPlaneFiles";
+import { ownKeysProblems } from "./ownKeys";
 import { registryPasswordsProblems } from "./registryPasswords";
 import { secrecyProblems } from "../checks/secrecyProblems";
 import { localFileProblems } from "../checks/localFileProblems";
@@ -68,6 +69,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...(registries && isRead("registryPasswords")
       ? registryPasswordsProblems(registries, file.registryPasswords)
       : []),
+    ...ownKeysProblems(file),
   ];
   if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);
   const { spec } = validation;

@@ -28,6 +28,7 @@ it.each([
     kubernetes: { version: "1.37.2" },
     ssh: { user: "root", trustOnFirstUse: true },
     sshPrivateKey: "a mocked key",
+    pki: { "ca.crt": "a mocked certificate", "ca.key": "a mocked key" },
     loadBalancer: { kind: "haproxy", hosts: hosts("lb", 1), virtualIp: "10.0.0.9" },
     etcd: {
       topology: "external",

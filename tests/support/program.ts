@@ -39,6 +39,8 @@ interface Run {
   readonly trusted?: SettingsRecord;
   /** Further resources in the state. */
   readonly inState?: readonly string[];
+  /** The outputs of some of them. */
+  readonly outputsInState?: Readonly<Record<string, object>>;
   /** What the program does with its cluster. */
   readonly then?: (cluster: HighlyAvailableCluster) => void;
 }
@@ -54,7 +56,7 @@ const outcome: Outcome = (registration) => {
 /** Runs a user's program with one cluster, which is called `cluster`. */
 export async function runProgram(
   args: () => any,
-  { before, trusted, inState = [], then, ...options }: Run = {},
+  { before, trusted, inState = [], outputsInState, then, ...options }: Run = {},
 ): Promise<readonly Registration[]> {
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const program = async () => {
@@ -70,6 +72,7 @@ export async function runProgram(
       ...(trusted ? ["cluster-trusted-keys"] : []),
     ],
     outputsInState: {
+      ...outputsInState,
       "cluster-settings": { settings: JSON.stringify(before) },
       "cluster-trusted-keys": { settings: JSON.stringify(trusted) },
     },

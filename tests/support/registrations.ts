@@ -185,8 +185,15 @@ export async function registrations<T>(
   }
 }
 
+/** By the last word of a name. All others are Commands. */
+const typesInState: Readonly<Record<string, string>> = {
+  settings: "kubeadm-ha:index:Settings",
+  id: "kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId",
+  ca: "kubeadm-ha:index:ClusterPki$tls:index/selfSignedCert:SelfSignedCert",
+};
+
 function urnInState(name: string): string {
-  const type = name.endsWith("-settings") ? "kubeadm-ha:index:Settings" : "command:remote:Command";
+  const type = typesInState[name.split("-").at(-1) ?? ""] ?? "command:remote:Command";
   return `urn:pulumi:test::project::kubeadm-ha:index:HighlyAvailableCluster$${type}::${name}`;
 }
 

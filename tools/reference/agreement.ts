@@ -18,7 +18,7 @@ type Bare<T> =
 
 type Settings = Omit<
   HighlyAvailableClusterArgs,
-  "sshPrivateKey" | "backupCredentials" | "secretFiles" | "registryPasswords"
+  "sshPrivateKey" | "backupCredentials" | "secretFiles" | "registryPasswords" | "pki"
 >;
 
 type Fits<Given extends Wanted, Wanted> = Given;

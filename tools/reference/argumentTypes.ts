@@ -78,6 +78,12 @@ const secrets: readonly Property[] = [
     type: { kind: "map", of: lateText, isLate: true } as const,
     description: "The password of each entry of `registries` that has a `username`, by its `host`.",
   },
+  {
+    key: "pki",
+    type: { kind: "map", of: lateText, isLate: true } as const,
+    description:
+      "Your own CAs and service account key for a new cluster, in PEM, by the names of kubeadm's files: `ca.crt`, `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They cannot change later: see kubeadm-ha/docs/certificates.md. Default: generated ones.",
+  },
 ].map((secret) => ({ ...secret, isRequired: false, isSecret: true }));
 
 /**

@@ -1,6 +1,7 @@
 import { z } from "zod";
 
 import { specSchema } from "../../config/schema/spec";
+import { filesOf, ownKeyNames } from "../../config/sources/ownKeys";
 
 /** The keywords of JSON Schema that the stack file's schema uses. */
 export interface JsonSchema {
@@ -87,6 +88,15 @@ export function stackFileJsonSchema(): JsonSchema {
         "The passwords of `registries` by host, encrypted. `pulumi config set --secret --path 'registryPasswords[\"HOST\"]'` writes one.",
       type: "object",
       additionalProperties: secret("The password or the access token."),
+    },
+    pki: {
+      description:
+        "Your own CAs and service account key for a new cluster, encrypted. `pulumi config set --secret --path 'pki[\"ca.key\"]' < FILE` writes one file.",
+      type: "object",
+      properties: Object.fromEntries(
+        ownKeyNames.flatMap(filesOf).map((file) => [file, secret("The file's text, in PEM.")]),
+      ),
+      additionalProperties: false,
     },
   };
   const prefixed = Object.keys(own).map((key) => [

@@ -94,7 +94,7 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
           },
         },
       }),
-      // Like the cluster's CAs. v1beta3 does not have this setting.
+      // Like the generated CAs; an own CA with RSA signs such keys, too. v1beta3 does not have this setting.
       ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
       ...(certificateValidityHours !== kubeadmValidityHours && {
         certificateValidityPeriod: `${certificateValidityHours}h0m0s`,

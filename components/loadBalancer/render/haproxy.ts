@@ -5,6 +5,9 @@ import { header } from "../../text/header";
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
+/** The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root. */
+export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";
+
 /** The path of HAProxy's statistics socket. */
 export const haproxySocket = "/run/haproxy.sock";
 
@@ -32,10 +35,13 @@ export function haproxyConfig(
     readonly etcdTopology: "stacked" | "external";
     /** The host's own address, if its metrics are served there, too. */
     readonly metricsAddress?: string | undefined;
+    /** The cluster's CA was given, so it may be an intermediate one. Default: false. */
+    readonly hasOwnCa?: boolean;
   },
 ): string {
   const { intervalMs, fall, rise } = settings.check;
   const check = healthChecks[options.etcdTopology];
+  const caFile = options.hasOwnCa === true ? haproxyTrustedCaFile : haproxyCaFile;
   const servers = backends.map(
     ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
   );
@@ -81,7 +87,7 @@ backend ${haproxyBackend}
   http-check connect ssl alpn http/1.1
   http-check send meth GET uri ${check.path} ver HTTP/1.1 hdr Host kubernetes
   http-check expect status 200
-  default-server inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise} verify required ca-file ${haproxyCaFile} on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
+  default-server inter ${intervalMs}ms fastinter ${Math.ceil(intervalMs / 2)}ms fall ${fall} rise ${rise} verify required ca-file ${caFile} on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
 ${servers.join("\n")}
   # If all servers are down, for example because etcd is slow, use all of them anyway: some may still answer.
   option allbackups

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -53,6 +53,20 @@ it("accepts the only stack file, with advice, and without loading Pulumi's libra
     stdout:
       "Pulumi.prod.yaml is valid\n  not checked: the hosts, changes to a running cluster\n[]\n",
     stderr: expect.stringMatching(/^warning: Pulumi ignores the key notes .*\n {2}fix: /),
+  });
+});
+
+it("checks the keys of pki only if Pulumi decrypts them", () => {
+  write("Pulumi.prod.yaml", `${valid}  pki: { sa.key: { secure: "v1:a:b" } }\n`);
+  expect(validate()).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining("not checked: the content of pki"),
+  });
+  write("bin/pulumi", `#!/bin/sh\necho '{"sa.key":"none"}'\n`);
+  chmodSync(join(folder, "bin/pulumi"), 0o755);
+  expect(validate([], { env: { PATH: join(folder, "bin") } })).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('pki["sa.key"]: is no private key'),
   });
 });
 

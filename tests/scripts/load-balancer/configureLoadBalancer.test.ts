@@ -1,4 +1,6 @@
+import { haproxyTrustedCaFile } from "../../../components/loadBalancer/render/haproxy";
 import type { StepParameters } from "../../../components/steps/steps";
+import { issue, openssl } from "../../support/companyPki";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;
@@ -80,6 +82,17 @@ it("starts the load balancer with its configuration, and keeps the package's", (
     /^Restart=always$/m,
   );
   expect(machine.calls().some((call) => call.includes("keepalived"))).toBe(false);
+});
+
+it("marks a copy of an intermediate CA as trusted if the configuration names it", () => {
+  const { certificate } = issue("/CN=cluster", { by: issue("/CN=root") });
+  const BALANCER_CONFIG = ours(`ca-file ${haproxyTrustedCaFile}\n`);
+  expect(configure({ CA_CERTIFICATE: certificate, BALANCER_CONFIG })).toEqual(succeeded);
+  expect(openssl("x509 -noout -text", machine.read(haproxyTrustedCaFile))).toMatch(
+    /Trusted Uses:\s+TLS Web Server Authentication/,
+  );
+  // A control plane on the same host gives this file to kubeadm.
+  expect(machine.read("/var/lib/kubeadm-ha/pki/ca.crt")).toBe(certificate);
 });
 
 it("reloads a running load balancer, which keeps its connections", () => {

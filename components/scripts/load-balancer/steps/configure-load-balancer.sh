@@ -4,6 +4,7 @@
 : "${BALANCER_CHECK:?}" "${VIRTUAL_IP?}" "${VRRP_HOSTS?}" "${TAKEOVER_SECONDS?}" "${KEEPALIVED_CONFIG?}"
 
 CHECK=$LIBRARY/check-load-balancer
+TRUSTED_CA=$PKI/trusted-ca.pem
 KEEPALIVED=/etc/keepalived/keepalived.conf
 VRRP_RULES=/etc/keepalived/kubeadm-ha.nft
 # These notes are kept in memory, because after a boot the services use the current files anyway.
@@ -21,6 +22,7 @@ configure_balancer() {
   local config=${CONFIGS[$KIND]}
   if ! contains "$PKI/ca.crt" "$CA_CERTIFICATE" || ! contains "$config" "$BALANCER_CONFIG"; then need_reload "$KIND"; fi
   write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"
+  if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
   write_if_changed "$config.new" 0644 "$BALANCER_CONFIG"
   case $KIND in
     haproxy) run_logged haproxy -c -f "$config.new" ;;
@@ -36,6 +38,14 @@ configure_balancer() {
   write_if_changed "$CHECK" 0755 "$BALANCER_CHECK"
   wait_until 20 "$KIND" answers ||
     die "$KIND does not answer on port $PORT" "journalctl -u $KIND"
+}
+
+# trust_ca: lets HAProxy end a chain at an intermediate CA. With the root instead, it would accept every server of the company.
+trust_ca() {
+  local trusted
+  trusted=$(openssl x509 -in "$PKI/ca.crt" -addtrust serverAuth)
+  contains "$TRUSTED_CA" "$trusted" || need_reload haproxy
+  write_if_changed "$TRUSTED_CA" 0644 "$trusted"
 }
 
 answers() {

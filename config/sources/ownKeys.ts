@@ -1,0 +1,211 @@
+import { createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
+
+import { z } from "zod";
+
+import type { Problem } from "../checks/problem";
+import { certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
+import type { StackFile } from "./stackFile";
+import { settingOf } from "./stackText";
+
+/** The CAs, by the names of their files in /etc/kubernetes/pki without `.crt` and `.key`. */
+export const authorityNames = ["ca", "front-proxy-ca", "etcd/ca"] as const;
+
+/** What the secret `pki` can give: the CAs, and the key of the service accounts. */
+export const ownKeyNames = [...authorityNames, "sa"] as const;
+
+/** One of {@link ownKeyNames}. */
+export type OwnKeyName = (typeof ownKeyNames)[number];
+
+/** A key of the secret `pki`. Its texts are in PEM, and do not depend on the form in which it was given. */
+export interface OwnKey {
+  readonly privateKey: string;
+  /**
+   * A CA's certificate, or the public key of the service accounts. It never has a CA's chain: API servers and etcd would accept the
+   * clients of every CA in it.
+   */
+  readonly publicPart: string;
+}
+
+/** The entries of the secret that belong to a key. */
+export function filesOf(name: OwnKeyName): readonly string[] {
+  return name === "sa" ? ["sa.key"] : [`${name}.crt`, `${name}.key`];
+}
+
+/** Where an entry of the secret is, for messages and for `pulumi config --path`. */
+export function pathOf(file: string): string {
+  return `pki["${file}"]`;
+}
+
+/** Reads the secret `pki`, and leaves out what has mistakes. */
+export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, OwnKey> {
+  return new Map(
+    read(filesIn(text) ?? {}).pairs.map(({ name, key, certificate }) => {
+      const publicPart =
+        certificate ?? createPublicKey(key).export({ type: "spki", format: "pem" });
+      return [name, { privateKey: privateKeyText(key), publicPart: publicPart.toString() }];
+    }),
+  );
+}
+
+/** Reports keys with which a cluster would not work, or not be safe. Of an unread secret only the names count. No message contains a key. */
+export function ownKeysProblems(file: StackFile): Problem[] {
+  const isUnread = file.unreadSecrets?.includes("pki") === true;
+  const files = filesIn(file.pki);
+  if (files === undefined) {
+    // A secret that is encrypted as a whole does not show its names.
+    if (isUnread && file.pki?.startsWith("{") !== true) return [];
+    const message = `must have a text for each file name; remove it with \`pulumi config rm pki\`, and add each file with ${setting("ca.crt")}`;
+    return [{ path: "pki", message }];
+  }
+  const ofEntries = [...nameProblems(Object.keys(files)), ...plainKeyProblems(file)];
+  if (isUnread) return ofEntries;
+  const { pairs, problems } = read(files);
+  const authorities = pairs.filter(isAuthority);
+  const unfit = authorities.flatMap((one, i) => {
+    const message = mistakeOf(one) ?? overlapOf(one, authorities.slice(0, i));
+    return message === undefined ? [] : [{ path: pathOf(`${one.name}.crt`), message }];
+  });
+  return [...ofEntries, ...problems, ...unfit];
+}
+
+/** Warnings of CAs in their last year. Moving to a new cluster takes longer than the notice that `status` and the alerts give. */
+export function ownKeysWarnings(file: StackFile): string[] {
+  const inAYear = Date.now() + 365 * 24 * 3_600_000;
+  return read(filesIn(file.pki) ?? {})
+    .pairs.filter(isAuthority)
+    .filter(({ certificate }) => Date.parse(certificate.validTo) < inAYear)
+    .map(
+      ({ name, certificate }) =>
+        `${pathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued, and its CAs cannot be renewed.\n  fix: move to a new cluster before, with a CA that is valid for longer`,
+    );
+}
+
+type Files = Readonly<Record<string, string>>;
+
+interface Pair {
+  readonly name: OwnKeyName;
+  readonly key: KeyObject;
+  readonly certificate?: X509Certificate;
+}
+
+function isAuthority(pair: Pair): pair is Required<Pair> {
+  return pair.certificate !== undefined;
+}
+
+function filesIn(text = "{}"): Files | undefined {
+  try {
+    return z.record(z.string(), z.string()).safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
+}
+
+function setting(file: string): string {
+  return `\`pulumi config set --secret --path '${pathOf(file)}' < FILE\``;
+}
+
+function nameProblems(given: readonly string[]): Problem[] {
+  const known = ownKeyNames.flatMap(filesOf);
+  const unknown = given
+    .filter((file) => !known.includes(file))
+    .map((file) => ({
+      // A name that is no file's may be a key in the wrong place.
+      path: /^[\w./-]{1,40}$/.test(file) ? pathOf(file) : "pki",
+      message: `unknown file; remove it with \`pulumi config rm --path\`: pki only takes ${known.join(", ")}`,
+    }));
+  const missing = authorityNames
+    .map(filesOf)
+    .filter((pair) => pair.some((file) => given.includes(file)))
+    .flatMap((pair) => pair.filter((file) => !given.includes(file)))
+    .map((file) => ({
+      path: pathOf(file),
+      message: `is missing: a CA needs its certificate and its key; run ${setting(file)}`,
+    }));
+  return [...unknown, ...missing];
+}
+
+/** Pulumi calls the whole secret encrypted if one entry is, so only the file's text shows a plain key among them. */
+function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
+  if (text === undefined || !encryptedKeys.includes("pki")) return [];
+  const written = Object.entries(text.config).find(
+    ([key]) => settingOf(key, text.project) === "pki",
+  )?.[1];
+  const entries = z.record(z.string(), z.unknown()).safeParse(written).data ?? {};
+  return ownKeyNames.flatMap(filesOf).flatMap((file) => {
+    const value = entries[file];
+    if (typeof value !== "string" || !value.includes("PRIVATE KEY")) return [];
+    return [{ path: pathOf(file), message: `must be encrypted; run ${setting(file)}` }];
+  });
+}
+
+function read(files: Files): { readonly pairs: Pair[]; readonly problems: Problem[] } {
+  const pairs: Pair[] = [];
+  const problems: Problem[] = [];
+  for (const name of ownKeyNames) {
+    const [keyFile, certificateFile] = [`${name}.key`, `${name}.crt`];
+    if (filesOf(name).some((file) => files[file] === undefined)) continue;
+    const key = privateKeyIn(files[keyFile] ?? "");
+    if ("mistake" in key) problems.push({ path: pathOf(keyFile), message: key.mistake });
+    if (name === "sa") {
+      if ("value" in key) pairs.push({ name, key: key.value });
+      continue;
+    }
+    const path = pathOf(certificateFile);
+    const chain = certificatesIn(files[certificateFile] ?? "");
+    if ("mistake" in chain) problems.push({ path, message: chain.mistake });
+    if ("mistake" in key || "mistake" in chain) continue;
+    const own = certificateOf(key.value, chain.value, keyFile);
+    if ("mistake" in own) problems.push({ path, message: own.mistake });
+    else pairs.push({ name, key: key.value, certificate: own.value });
+  }
+  return { pairs, problems };
+}
+
+/** A file may have the chain in any order. */
+function certificateOf(
+  key: KeyObject,
+  chain: readonly X509Certificate[],
+  keyFile: string,
+): Parsed<X509Certificate> {
+  const value = chain.find((one) => one.checkPrivateKey(key));
+  if (value === undefined) return { mistake: `is not the certificate of ${keyFile}; set a pair` };
+  // The root's key in place of the intermediate CA's would go to every control plane.
+  const isHigherUp = chain.some((one) => !one.checkPrivateKey(key) && one.verify(value.publicKey));
+  const mistake = `is a chain, and ${keyFile} belongs to a CA higher up in it; set the key of the lowest one`;
+  return isHigherUp ? { mistake } : { value };
+}
+
+/** The extended key usages that matter here. */
+const usages = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
+
+function mistakeOf({ name, certificate }: Required<Pair>): string | undefined {
+  const { ca, validFrom, validTo } = certificate;
+  // OpenSSL takes both extensions into account for this flag.
+  if (!ca) {
+    return "may not sign certificates; use one with the basic constraint CA:TRUE, and with keyCertSign among its key usages";
+  }
+  // These are the extended ones, which also limit all that a CA issues. Node's types do not say that there may be none.
+  const allowed = certificate.keyUsage as readonly string[] | undefined;
+  const needed = name === "front-proxy-ca" ? [usages.client] : [usages.server, usages.client];
+  if (allowed && !allowed.includes(usages.any) && !needed.every((one) => allowed.includes(one))) {
+    return "has an extended key usage that excludes the cluster's certificates; use one without that extension, or with serverAuth and clientAuth";
+  }
+  if (Date.parse(validTo) < Date.now()) {
+    return `has expired on ${validTo}; create the cluster with a valid one (that of an existing cluster cannot be renewed)`;
+  }
+  if (Date.parse(validFrom) > Date.now()) {
+    return `is not valid before ${validFrom}; wait until then, or correct this machine's clock`;
+  }
+  return undefined;
+}
+
+/** With one CA for two purposes, every kubelet could read etcd, for example. */
+function overlapOf(own: Required<Pair>, others: readonly Required<Pair>[]): string | undefined {
+  const vouches = (one: Required<Pair>, { certificate }: Required<Pair>): boolean =>
+    certificate.checkPrivateKey(one.key) || certificate.verify(one.certificate.publicKey);
+  const other = others.find((one) => vouches(one, own) || vouches(own, one));
+  return (
+    other &&
+    `has the same key as ${other.name}.crt, or one has issued the other, so the clients of one would pass for those of the other; use separate CAs, which may have the same root`
+  );
+}

@@ -1,0 +1,55 @@
+import { createPrivateKey, X509Certificate, type KeyObject } from "node:crypto";
+
+/** What a text in PEM has, or what is wrong with it. A mistake never quotes the text. */
+export type Parsed<T> = { readonly value: T } | { readonly mistake: string };
+
+const fewestRsaBits = 2048;
+/** P-256, P-384 and P-521: Kubernetes signs with no others. */
+const curves = ["prime256v1", "secp384r1", "secp521r1"];
+
+/** The only private key of a text, in PKCS #1, SEC 1 or PKCS #8, if Kubernetes can use it. */
+export function privateKeyIn(text: string): Parsed<KeyObject> {
+  if (/BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: *4, *ENCRYPTED/.test(text)) {
+    return { mistake: "has a passphrase; set what `openssl pkey -in FILE` prints" };
+  }
+  const blocks = blocksIn(text, "(?:RSA |EC )?PRIVATE KEY");
+  if (blocks.length > 1) return { mistake: "has several private keys; set only one" };
+  let key: KeyObject;
+  try {
+    key = createPrivateKey(blocks[0] ?? "");
+  } catch {
+    return { mistake: "is no private key in PEM, or a damaged one; set the whole file" };
+  }
+  const { modulusLength = 0, namedCurve = "" } = key.asymmetricKeyDetails ?? {};
+  if (key.asymmetricKeyType === "rsa") {
+    if (modulusLength >= fewestRsaBits) return { value: key };
+    return { mistake: `is too weak, with ${modulusLength} bits; use at least ${fewestRsaBits}` };
+  }
+  if (!curves.includes(namedCurve)) {
+    const kind = namedCurve || key.asymmetricKeyType;
+    return { mistake: `is of the kind ${kind}; use RSA, or ECDSA with P-256, P-384 or P-521` };
+  }
+  // A file may spell its curve out, or compress its point. Go reads neither, and the key would seem to be another one.
+  return { value: createPrivateKey({ key: key.export({ format: "jwk" }), format: "jwk" }) };
+}
+
+/** A key as kubeadm writes it, whatever form it had. */
+export function privateKeyText(key: KeyObject): string {
+  const type = key.asymmetricKeyType === "rsa" ? "pkcs1" : "sec1";
+  return key.export({ type, format: "pem" }).toString();
+}
+
+/** The certificates of a text: at least one. */
+export function certificatesIn(text: string): Parsed<readonly X509Certificate[]> {
+  const mistake = "is no certificate in PEM, or a damaged one; set the whole file";
+  try {
+    const value = blocksIn(text, "CERTIFICATE").map((block) => new X509Certificate(block));
+    return value.length > 0 ? { value } : { mistake };
+  } catch {
+    return { mistake };
+  }
+}
+
+function blocksIn(text: string, label: string): readonly string[] {
+  return text.match(new RegExp(`-----BEGIN (${label})-----[^-]*-----END \\1-----`, "g")) ?? [];
+}
