@@ -21,6 +21,7 @@ export const commandNames: readonly string[] = [
   "maintenance",
   "drill",
   "monitoring",
+  "release",
   "completion",
 ];
 

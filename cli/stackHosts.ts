@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { inspectionProgram } from "../components/steps/bundle";
+import { handOverProgram, inspectionProgram } from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
@@ -86,6 +86,14 @@ export class StackHosts {
   ): Promise<number> {
     const { command, input } = this.inspection(host, step, parameters);
     return attachSsh([...this.arguments(host), command], input);
+  }
+
+  /** Runs the step of a release, which brings its own program, too. */
+  handOver(parameters: StepParameters["hand-over"]): Promise<string> {
+    const { HOST_NAME: host, ROLE: role } = parameters;
+    const command = `${asRoot("hand-over", this.loginOf(host).user)} bash -s`;
+    const input = inputOf(parameters) + handOverProgram(role);
+    return this.capture(host, "hand-over", command, input, undefined);
   }
 
   /**

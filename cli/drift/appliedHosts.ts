@@ -51,6 +51,6 @@ export function appliedHosts({ component, resources }: ClusterState): Map<string
 }
 
 /** A parameter that is a single word; empty if the step did not have it. */
-function parameter(stdin: string, name: string): string {
+export function parameter(stdin: string, name: string): string {
   return new RegExp(`^${name}='([^']*)'$`, "m").exec(stdin)?.[1] ?? "";
 }

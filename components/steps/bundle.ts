@@ -68,6 +68,12 @@ export function inspectionProgram(step: InspectionStep): string {
   return `${["sections", "log-files", step].map(script).join("")}main; exit\n`;
 }
 
+/** The program of a release. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */
+export function handOverProgram(role: Role): string {
+  const own = ["hand-over-files", "hand-over-records", "hand-over"];
+  return `${[...scriptsOf([role]).shared, ...own].map(script).join("")}run_step hand-over\n`;
+}
+
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
 export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
   const end = "END_OF_SCRIPT";

@@ -2,7 +2,7 @@ import type { EtcdTopology } from "../../config/schema/spec";
 import type { Role } from "../../config/facts/topology";
 import type { EtcdMemberParameters } from "./etcdSteps";
 
-/** The operation of a running cluster: backups and restores, status, drills, and the maintenance of hosts. */
+/** The operation of a running cluster: backups and restores, status, drills, the maintenance of hosts, and its release. */
 export interface OperationSteps {
   "schedule-backups": {
     HOST_NAME: string;
@@ -129,6 +129,17 @@ export interface OperationSteps {
   };
   "verify-host": MaintenanceParameters;
   "end-maintenance": { HOST_NAME: string; ROLE: Role };
+  "hand-over": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    ROLE: Role;
+    CLUSTER_ID: string;
+    ACTION:
+      "check" | "check-cluster" | "hold" | "mark" | "clean-cluster" | "clean-etcd" | "clean-host";
+    /** These two are as in `prepare-node`. */
+    APT_SOURCE: string;
+    KUBERNETES_REPOSITORY: string;
+  };
 }
 
 /** Where etcd's members are. */

@@ -113,7 +113,10 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 };
 
 /** The others bring their own program. */
-type InstalledStep = Exclude<Step, "preflight" | "claim" | RegistryStep | InspectionStep>;
+type InstalledStep = Exclude<
+  Step,
+  "preflight" | "claim" | "hand-over" | RegistryStep | InspectionStep
+>;
 
 /** The steps that are installed, with the roles that may have to run each. */
 const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {

@@ -1,4 +1,4 @@
-# What the steps of `kubeadm-ha maintenance` share: the files that say how far a host's maintenance has come.
+# What is under way on this host: how far its `kubeadm-ha maintenance` has come, and whether a step runs.
 
 RUN_MAINTENANCE_AGAIN="run \`kubeadm-ha maintenance\` again"
 
@@ -12,4 +12,13 @@ REBOOTING=/run/kubeadm-ha/rebooting
 # going_down: prints `rebooting` if this host is about to reboot, and fails otherwise.
 going_down() {
   [[ -e $REBOOTING ]] && printf 'rebooting\n'
+}
+
+# step_runs: succeeds if a step holds one of the locks.
+step_runs() {
+  local file
+  for file in /run/kubeadm-ha/*lock; do
+    [[ ! -e $file ]] || flock --nonblock --shared "$file" true || return 0
+  done
+  return 1
 }

@@ -83,6 +83,21 @@ record_containerd_source() {
   fi
 }
 
+# publish_repositories: adds the sources of Kubernetes and containerd to the host's own, for upgrades without kubeadm-ha. One that the host
+# has already is left out, because apt refuses two entries of one repository with different keys.
+publish_repositories() {
+  local list=/etc/apt/sources.list.d/kubeadm-ha.list entry url wanted=$APT_SOURCE text=''
+  [[ ! -f $list ]] || return 0
+  [[ -z $KUBERNETES_REPOSITORY || ! -f $KEYRINGS/kubeadm-ha.asc ]] || wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
+  [[ ! -f $CONTAINERD_SOURCE ]] || wanted+=$'\n'$(<"$CONTAINERD_SOURCE")
+  while read -r entry; do
+    read -r _ _ url _ <<<"$entry"
+    [[ -z $entry || $text == *"$entry"* ]] || grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}} || text+=$entry$'\n'
+  done <<<"$wanted"
+  [[ -z $text ]] || write_if_changed "$list" 0644 "# Written by kubeadm-ha when it released this host.
+$text"
+}
+
 remove_repository_keys() {
   rm -f "$KEYRINGS"/kubeadm-ha{,-docker}.asc
 }

@@ -1,6 +1,10 @@
 import { execFileSync } from "node:child_process";
 
-import { preflightProgram, registryProgram } from "../../../components/steps/bundle";
+import {
+  handOverProgram,
+  preflightProgram,
+  registryProgram,
+} from "../../../components/steps/bundle";
 import { scriptsOf } from "../../../components/steps/roleScripts";
 import type { Role } from "../../../config/facts/topology";
 import { scriptNames, scriptText } from "../../support/stepContracts";
@@ -109,6 +113,11 @@ it.each([
 ] as const)("%s brings every function that it calls", (step, unused) => {
   const { defines, calls } = parse(registryProgram(step));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
+});
+
+it("a release brings a control plane every function that it calls", () => {
+  const { defines, calls } = parse(handOverProgram("control-plane"));
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
 it("only os/debian.sh runs apt or dpkg", () => {

@@ -39,6 +39,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
   "describe-host": ["log-files"],
+  "hand-over": ["hand-over-files", "hand-over-records"],
 };
 
 /** A step's whole contract: the preparation of every host begins with prepare-base.sh. */
@@ -84,6 +85,9 @@ it("every step has a script, and every script is installed on the hosts of some 
       "check-registries",
       "configure-registries",
       "former-network",
+      "hand-over",
+      "hand-over-files",
+      "hand-over-records",
       "peers",
       "preflight",
       "preflight-warnings",

@@ -44,7 +44,7 @@ export async function cutPower(suite: Suite, host: string): Promise<void> {
 }
 
 /** kubeadm itself finds the cluster in order, so that somebody could go on with it alone. */
-async function expectKubeadmContent(suite: Suite, version: string): Promise<void> {
+export async function expectKubeadmContent(suite: Suite, version: string): Promise<void> {
   const plan = await suite.outputOf(
     "cp1",
     `kubeadm upgrade plan v${version} --allow-experimental-upgrades 2>&1 || true`,

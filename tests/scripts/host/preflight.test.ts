@@ -142,6 +142,13 @@ describe("the owner of the host", () => {
     expect(host.preflight()).toMatchObject({ code: 0, stderr: "" });
   });
 
+  it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
+    host.mark(`released-${cluster}`, "cp1", "control-plane");
+    expect(host.findings()).toEqual([
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md), or reinstall the machine for a new cluster",
+    ]);
+  });
+
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([

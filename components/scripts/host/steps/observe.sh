@@ -26,15 +26,6 @@ changes() {
   fi
 }
 
-# step_runs: succeeds if a step holds one of the locks.
-step_runs() {
-  local file
-  for file in /run/kubeadm-ha/*lock; do
-    [[ ! -e $file ]] || flock --nonblock --shared "$file" true || return 0
-  done
-  return 1
-}
-
 # part NAME COMMAND: runs the command if this host has that part.
 part() {
   [[ " $PARTS " != *" $1 "* ]] || "$2"

@@ -124,7 +124,9 @@ check_owner() {
     return
   fi
   read -r cluster name role <<<"$(owner)"
-  if [[ $cluster != "$CLUSTER_ID" ]]; then
+  if [[ $cluster == released-* ]]; then
+    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md), or reinstall the machine for a new cluster"
+  elif [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack, or restore the state if this is the same stack"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
     finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, \"Replacing a host\")"

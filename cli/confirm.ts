@@ -1,0 +1,19 @@
+import { createInterface } from "node:readline";
+import type { Readable, Writable } from "node:stream";
+
+/** Where the user reads and types. */
+export interface Terminal {
+  readonly input: Readable & { readonly isTTY?: boolean };
+  readonly output: Writable;
+}
+
+/** Asks a question. Any other answer than yes, and the end of the input, mean no. */
+export async function isConfirmed(question: string, { input, output }: Terminal): Promise<boolean> {
+  output.write(`${question} [y/N] `);
+  const lines = createInterface({ input, terminal: false });
+  const answer = await new Promise<string>((resolve) => {
+    lines.once("line", resolve).once("close", () => resolve(""));
+  });
+  lines.close();
+  return /^y(es)?$/i.test(answer.trim());
+}

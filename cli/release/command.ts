@@ -1,0 +1,66 @@
+import type { Command } from "commander";
+
+import { stackCommand } from "../commandLine";
+import { isConfirmed } from "../confirm";
+import { Failure } from "../failure";
+import { withProgress } from "../progress";
+import { readStack, type StackOptions } from "../stack";
+import { StackHosts } from "../stackHosts";
+import { hostsToRelease, refuseRunUnderWay } from "./hosts";
+import { Release } from "./release";
+import { releasePlan, stackAdvice, unfinished } from "./texts";
+
+/** `kubeadm-ha release`. */
+export function createCommand(): Command {
+  return stackCommand("release", {
+    summary: "hand the running cluster over to plain kubeadm",
+    description: `Removes kubeadm-ha's timers, scripts and records from the hosts and the cluster, and restarts nothing. Afterwards Pulumi no longer changes the hosts. This cannot be undone.
+
+It first says what goes, what stays and what becomes your job, and asks. If it is interrupted, run it again. It does not change Pulumi's state.`,
+    examples: [
+      ["release --stack prod", "show what would happen, and ask"],
+      ["release --yes", "in a script"],
+    ],
+  })
+    .option("-y, --yes", "do not ask; needed without a terminal")
+    .action(run);
+}
+
+async function run(options: StackOptions & { readonly yes?: true }): Promise<void> {
+  const stack = await readStack(options);
+  const { spec } = stack.settings;
+  const state = await stack.state();
+  const print = (line: string): void => void process.stdout.write(`${line}\n`);
+  const release = new Release(
+    spec,
+    hostsToRelease(stack.settings, state),
+    new StackHosts(stack),
+    print,
+  );
+  const check = async (): Promise<void> => {
+    refuseRunUnderWay(await stack.exportState());
+    await withProgress("checking the hosts", release.check());
+  };
+
+  print(releasePlan(spec));
+  await check();
+  if (options.yes !== true) {
+    await confirm();
+    // The answer may have taken long.
+    await check();
+  }
+  // This also covers a signal, which ends the process at once.
+  const warn = (): void => void process.stderr.write(`${unfinished}\n`);
+  process.once("exit", warn);
+  await withProgress("releasing the cluster", release.run());
+  process.off("exit", warn);
+  process.stdout.write(`\n${stackAdvice(spec, stack.name, state.component)}`);
+}
+
+async function confirm(): Promise<void> {
+  const { stdin: input, stderr: output } = process;
+  if (!input.isTTY)
+    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
+  if (!(await isConfirmed("Release this cluster?", { input, output })))
+    throw new Failure("not confirmed; nothing was changed");
+}

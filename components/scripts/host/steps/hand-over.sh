@@ -1,0 +1,76 @@
+# Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. It brings its own program, because it removes
+# the installed ones. Each ACTION has ended on all hosts that get it before the next begins (docs/design.md#releasing-a-cluster):
+# - `check` and `check-cluster` change nothing;
+# - `hold` makes `pulumi destroy` fail;
+# - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
+# - `clean-cluster`, `clean-etcd` and `clean-host` remove what is ours.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}"
+
+RUN_AGAIN="run \`kubeadm-ha release\` again"
+[[ $ACTION != check* ]] || export WITHOUT_LOCK=yes
+
+main() {
+  is_released || [[ $(owner) == "$CLUSTER_ID $HOST_NAME $ROLE" ]] ||
+    die "this machine is not the $ROLE that the stack has prepared; its owner is: $(owner | grep . || echo nobody)" \
+      "check its address; if the machine was lost, set \`gone: true\` and run \`pulumi up\`"
+  case $ACTION in
+    check) is_released || refuse_work_under_way ;;
+    check-cluster) check_own_cluster ;;
+    hold) is_released || hold_claim ;;
+    mark) mark_released ;;
+    clean-*)
+      is_released || die "this host is not marked as released" "$RUN_AGAIN"
+      ;;&
+    clean-cluster) remove_cluster_records ;;
+    clean-etcd) remove_etcd_records ;;
+    clean-host) leave_host ;;
+  esac
+}
+
+is_released() {
+  [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
+}
+
+# refuse_work_under_way: also refuses what a run has left half done, because only our files say how to finish it.
+refuse_work_under_way() {
+  local file
+  ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
+  [[ ! -e $IN_MAINTENANCE ]] || die "its maintenance has not ended" "$RUN_MAINTENANCE_AGAIN, then $RUN_AGAIN"
+  ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
+  for file in "$STATE"/{cordoned,containerd-restart,renewing-certificates,etcd-image,former-manifests,former-kubelet} \
+    "$STATE"/stopped-manifests/*.yaml /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf; do
+    [[ ! -e $file ]] || die "a run has not finished its work here ($file)" \
+      "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md), then $RUN_AGAIN"
+  done
+}
+
+# hold_claim: the deletion of the claim's resource cannot remove a folder (launch/claim.sh), and no teardown runs after it has failed.
+hold_claim() {
+  [[ -d $STATE/claim ]] || rm -f "$STATE/claim"
+  mkdir -p "$STATE/claim"
+  sync "$STATE"
+}
+
+# mark_released: the marker must stay. Without one, a teardown would remove the files of `registries`, and a preparation would take the host.
+mark_released() {
+  local step
+  write_if_changed "$SCRIPTS/run" 0755 "$(refusing_runner)"
+  write_if_changed "$MARKER" 0600 "cluster=released-$CLUSTER_ID
+name=$HOST_NAME
+role=$ROLE"
+  sync "$SCRIPTS" "$STATE"
+  for step in backup renew-certificates approve-kubelets write-metrics; do unschedule "$step"; done
+}
+
+# refusing_runner: prints what takes the place of launch/run.sh. The steps that Pulumi runs for a deletion succeed.
+refusing_runner() {
+  cat <<RUNNER
+#!/usr/bin/env bash
+# Written by kubeadm-ha. It answers for all steps since this host was released.
+[[ -t 0 ]] || cat >/dev/null
+case \$1 in teardown | remove-monitoring) exit 0 ;; esac
+echo "$HOST_NAME: \$1: this host was released to plain kubeadm; nothing was changed" >&2
+echo "  fix: manage the cluster with kubeadm, and give up this stack (kubeadm-ha/docs/deleting.md)" >&2
+exit 1
+RUNNER
+}

@@ -1,0 +1,53 @@
+# What a release removes from the cluster and from etcd.
+
+# It uses kubeadm's own credential, which is still there when a release runs again.
+ADMIN_CONF=/etc/kubernetes/admin.conf
+
+# check_own_cluster: ends the step unless the API answers for this stack's cluster. Only a release removes the record.
+check_own_cluster() {
+  local id
+  id=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}') ||
+    die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
+  [[ $id == "$CLUSTER_ID" ]] || { [[ -z $id ]] && is_released; } ||
+    die "another cluster answers for $ADMIN_CONF (id ${id:-none})" "see that the endpoint leads to this stack's load balancer"
+}
+
+# remove_cluster_records: the record goes last, because it lists the objects that have our annotation.
+remove_cluster_records() {
+  local record
+  check_own_cluster
+  remove_our_roles
+  run_logged kube -n kube-system delete daemonsets,services -l "app=$PROBE" --wait=false
+  run_logged kube annotate nodes --all kubeadm-ha/{labels,taints,control-plane}-
+  record=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o json)
+  jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
+  run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
+}
+
+# remove_our_roles: without its bindings, the join credential has no rights.
+remove_our_roles() {
+  local all ours
+  all=$(kube -n kube-system get rolebindings,clusterrolebindings,roles,clusterroles -o name)
+  mapfile -t ours < <(grep -E '/kubeadm-ha:(joiners:.*|drain|probe)$' <<<"$all" || true)
+  ((${#ours[@]} == 0)) || run_logged kube -n kube-system delete --ignore-not-found "${ours[@]}"
+}
+
+# disown_objects < LINES: takes lines of the layout `object`. The annotation does no harm, so a webhook that refuses the change does not
+# stop the release.
+disown_objects() {
+  local kind group namespace name said
+  while read -r kind group namespace name; do
+    [[ -n $kind ]] || continue
+    [[ $group == - ]] || kind+=.$group
+    said=$(kube -n "$namespace" annotate "$kind/$name" "$OWNER_ANNOTATION-" 2>&1 </dev/null) ||
+      [[ $said =~ NotFound|"doesn't have a resource type" ]] ||
+      printf 'warning: %s keeps the annotation %s: %s\n' "$kind/$name" "$OWNER_ANNOTATION" "${said##*$'\n'}"
+  done
+}
+
+# remove_etcd_records: a host without etcdctl is already cleaned, which comes after this.
+remove_etcd_records() {
+  [[ -x $LIBRARY/etcdctl ]] || return 0
+  run_or_die "etcd does not delete the keys of kubeadm-ha" "see that the member on this host runs and has a majority, then $RUN_AGAIN" \
+    etcdctl_at "$ADDRESS" del kubeadm-ha/ --prefix
+}
