@@ -42,8 +42,7 @@ export function releasePlan(spec: NamedSpec): string {
       "renewing the control planes' certificates: kubeadm certs check-expiration",
       requestsServingCertificates(spec) &&
         "approving the kubelets' serving certificates, or `kubectl logs` fails one day: kubectl get csr",
-      isExternal &&
-        "renewing the certificates of etcd and its clients; only Pulumi's state has their CA's key",
+      isExternal && "renewing the certificates of etcd and its clients; no host has their CA's key",
       managedLoadBalancerOf(spec) !== undefined && "the load balancer's list of control planes",
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
       isHardened && "the mode 0600 of the files in /etc/cni/net.d",
@@ -55,7 +54,7 @@ export function releasePlan(spec: NamedSpec): string {
 export function stackAdvice(spec: NamedSpec, stack: string, component: string): string {
   return list(`The cluster is released. To give up the stack ${stack}:`, [
     spec.etcd.topology === "external" &&
-      `FIRST save the key of etcd's CA, which no host has: ${component}-etcd-ca in \`pulumi stack export --show-secrets\``,
+      `FIRST save the key of etcd's CA, unless it is your own: ${component}-etcd-ca in \`pulumi stack export --show-secrets\``,
     spec.backup.repository !== undefined && "save the password of the backup repository",
     spec.protect && "lift the protection: pulumi state unprotect --all",
     "run `pulumi destroy`, which leaves these hosts alone. But if your program also creates the machines, it would delete them: take only the cluster out of the program then, and run `pulumi up`",

@@ -49,7 +49,9 @@ remove_our_node_units() {
 remove_our_state() {
   local path kept=("$MARKER" "$STATE"/{snapshots,replaced-etcd-data}) except=()
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi
-  if grep -qsF "$PKI/ca.crt" /etc/haproxy/haproxy.cfg; then kept+=("$PKI/ca.crt"); fi
+  for path in "$PKI"/*; do
+    if grep -qsF "ca-file $path" /etc/haproxy/haproxy.cfg; then kept+=("$path"); fi
+  done
   # The user needs a client's certificate for backups, and no host can issue one.
   [[ $ROLE != etcd ]] || kept+=("$PKI"/etcd/{ca.crt,client.crt,client.key})
   for path in "${kept[@]}"; do except+=(! -path "$path" ! -path "$path/*"); done

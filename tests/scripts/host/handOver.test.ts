@@ -1,3 +1,7 @@
+import {
+  haproxyCaFile,
+  haproxyTrustedCaFile,
+} from "../../../components/loadBalancer/render/haproxy";
 import { assignments } from "../../../components/steps/assignments";
 import {
   handOverProgram,
@@ -159,19 +163,23 @@ describe("a released control plane", () => {
     ).toEqual([]);
   });
 
-  it("keeps what its load balancer and containerd's proxy need", () => {
-    host.write("/etc/haproxy/haproxy.cfg", `ca-file ${state}/pki/ca.crt\n`);
-    host.write(`${library}/check-load-balancer`, "");
-    host.write(`${state}/proxy.env`, "");
-    host.write(
-      `${units}/containerd.service.d/kubeadm-ha.conf`,
-      `EnvironmentFile=${state}/proxy.env`,
-    );
-    perform("mark", "clean-host");
-    expect(host.list(state)).toEqual(["marker", "pki", "proxy.env", "snapshots"]);
-    expect(host.list(`${state}/pki`)).toEqual(["ca.crt"]);
-    expect(host.list(library)).toEqual(["check-load-balancer", "scripts"]);
-  });
+  it.each([haproxyCaFile, haproxyTrustedCaFile])(
+    "keeps what HAProxy with %s and a proxy need",
+    (ca) => {
+      host.write(ca, "");
+      host.write("/etc/haproxy/haproxy.cfg", `ca-file ${ca}\n`);
+      host.write(`${library}/check-load-balancer`, "");
+      host.write(`${state}/proxy.env`, "");
+      host.write(
+        `${units}/containerd.service.d/kubeadm-ha.conf`,
+        `EnvironmentFile=${state}/proxy.env`,
+      );
+      perform("mark", "clean-host");
+      expect(host.list(state)).toEqual(["marker", "pki", "proxy.env", "snapshots"]);
+      expect(filesIn(`${state}/pki`)).toEqual([ca]);
+      expect(host.list(library)).toEqual(["check-load-balancer", "scripts"]);
+    },
+  );
 
   it("waits for its disks and has inotify's limits without our scripts", () => {
     const dropIn = `${units}/kubelet.service.d/kubeadm-ha.conf`;
