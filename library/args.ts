@@ -38,6 +38,11 @@ export interface HighlyAvailableClusterArgs {
    */
   readonly restore?: RestoreArgs;
   /**
+   * Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see
+   * kubeadm-ha/docs/adopting.md. You can remove it after a `pulumi up` that has succeeded.
+   */
+  readonly adopt?: AdoptArgs;
+  /**
    * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
    * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
    */
@@ -488,6 +493,20 @@ export interface RestoreArgs {
   readonly reason: string;
   /** Restore although etcd works. All changes since the snapshot are undone. Default: `false`. */
   readonly evenIfHealthy?: boolean;
+}
+
+/**
+ * Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see
+ * kubeadm-ha/docs/adopting.md. You can remove it after a `pulumi up` that has succeeded.
+ */
+export interface AdoptArgs {
+  /** The cluster's id. A cluster that kubeadm-ha has created keeps its own. */
+  readonly clusterId: string;
+  /**
+   * The hosts to take over, each with a digest of the settings that were read from it. A host whose settings have
+   * changed since then is refused.
+   */
+  readonly hosts?: Readonly<Record<string, string>>;
 }
 
 /**

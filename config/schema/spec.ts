@@ -1,6 +1,7 @@
 import { z } from "zod";
 
 import { addons, addonsMayDelete } from "./addons";
+import { adopt } from "./adopt";
 import { backup, restore } from "./backup";
 import { etcd } from "./etcd";
 import { controlPlane, type host, node } from "./hosts";
@@ -57,6 +58,12 @@ export const specSchema = z.strictObject({
       "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. You can remove this section afterwards.",
     )
     .meta({ examples: [{ from: "latest", reason: "2027-03-01 all control planes lost" }] }),
+  adopt: adopt
+    .optional()
+    .describe(
+      "Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see kubeadm-ha/docs/adopting.md. You can remove it after a `pulumi up` that has succeeded.",
+    )
+    .meta({ examples: [{ clusterId: "5f0c3a9be1d27c46", hosts: { cp1: "9d41c07be2a85f13" } }] }),
   monitoring: monitoring
     .optional()
     .describe(

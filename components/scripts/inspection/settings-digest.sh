@@ -1,0 +1,13 @@
+# What `kubeadm-ha adopt` writes into the stack file for each host, and the preflight compares. It needs no other script.
+
+# settings_digest: prints a digest of the files whose settings a takeover replaces with those of the stack file.
+settings_digest() {
+  local sum
+  sum=$(
+    export LC_ALL=C
+    sha256sum /etc/kubernetes/manifests/{kube-apiserver,kube-controller-manager,kube-scheduler,etcd}.yaml \
+      /var/lib/kubelet/{config.yaml,kubeadm-flags.env} /etc/default/kubelet /etc/containerd/config.toml 2>/dev/null || true
+  )
+  sum=$(sha256sum <<<"$sum")
+  printf '%s\n' "${sum:0:16}"
+}
