@@ -28,8 +28,11 @@ export interface HighlyAvailableClusterArgs {
   readonly ssh: SshArgs;
   /** The load balancer in front of the API servers. */
   readonly loadBalancer: HaproxyLoadBalancerArgs | NginxLoadBalancerArgs | ExistingLoadBalancerArgs;
-  /** Where etcd runs: on the control planes or on dedicated hosts. Default: `{"topology":"stacked"}`. */
-  readonly etcd?: StackedEtcdArgs | ExternalEtcdArgs;
+  /**
+   * Where etcd runs: on the control planes, on dedicated hosts, or outside of the stack. Default:
+   * `{"topology":"stacked"}`.
+   */
+  readonly etcd?: StackedEtcdArgs | ExternalEtcdArgs | ExistingEtcdArgs;
   /** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */
   readonly backup?: BackupArgs;
   /**
@@ -47,10 +50,7 @@ export interface HighlyAvailableClusterArgs {
    * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
    */
   readonly monitoring?: MonitoringArgs;
-  /**
-   * The control planes: 1, 3, 5 or 7 with stacked etcd, 1 to 7 with external etcd. `kubeadm init` runs on the first
-   * one.
-   */
+  /** The control planes: 1, 3, 5 or 7 with stacked etcd, otherwise 1 to 7. `kubeadm init` runs on the first one. */
   readonly controlPlanes: readonly ControlPlaneArgs[];
   /** The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned. */
   readonly workers?: readonly WorkerArgs[];
@@ -390,8 +390,8 @@ export interface ExistingLoadBalancerArgs {
 /** `etcd` with `topology: stacked`. */
 export interface StackedEtcdArgs {
   /**
-   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. It cannot change in a running
-   * cluster.
+   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. `existing`: an etcd that you
+   * run yourself. It cannot change in a running cluster.
    */
   readonly topology: "stacked";
 }
@@ -399,8 +399,8 @@ export interface StackedEtcdArgs {
 /** `etcd` with `topology: external`. */
 export interface ExternalEtcdArgs {
   /**
-   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. It cannot change in a running
-   * cluster.
+   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. `existing`: an etcd that you
+   * run yourself. It cannot change in a running cluster.
    */
   readonly topology: "external";
   /** Dedicated etcd hosts: 3, 5 or 7. */
@@ -446,6 +446,20 @@ export interface EtcdCertificatesArgs {
    * `8760`.
    */
   readonly earlyRenewalHours?: number;
+}
+
+/** `etcd` with `topology: existing`. */
+export interface ExistingEtcdArgs {
+  /**
+   * `stacked`: one member on each control plane. `external`: members on dedicated hosts. `existing`: an etcd that you
+   * run yourself. It cannot change in a running cluster.
+   */
+  readonly topology: "existing";
+  /**
+   * The client URLs of your etcd. The API servers log in with `etcd/ca.crt`, `apiserver-etcd-client.crt` and
+   * `apiserver-etcd-client.key` of the secret `pki`. After a change they restart in turn.
+   */
+  readonly endpoints: readonly string[];
 }
 
 /** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */

@@ -25,7 +25,7 @@ export function addressesOf({ spec }: ClusterConfig): Addresses {
   return {
     endpoint: `https://${endpointText(spec)}`,
     nodes: nodesOf(spec).map(({ name, address }) => ({ name, address })),
-    etcdEndpoints: spec.etcd.topology === "external" ? [...etcdEndpointsOf(spec.etcd)] : [],
+    etcdEndpoints: spec.etcd.topology === "stacked" ? [] : [...etcdEndpointsOf(spec.etcd)],
   };
 }
 

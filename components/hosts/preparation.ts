@@ -55,8 +55,8 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
 
 function etcdParameters({ spec, etcdChecksums }: ClusterConfig) {
   const { etcd, mirror } = spec;
-  if (etcd.topology === "stacked")
-    throw new Error("a host is for an external etcd, but the stack has stacked etcd");
+  if (etcd.topology !== "external")
+    throw new Error(`a host is for an external etcd, but the stack has ${etcd.topology} etcd`);
   return {
     ETCD_VERSION: etcdVersionOf(spec, etcd),
     ETCD_SOURCE: mirror.files === undefined ? etcdReleases : `${mirror.files}/etcd`,

@@ -29,7 +29,7 @@ function zoneAdvice(spec: Spec): readonly string[] {
   return [
     ...concentrated("etcd members", members, majorityOf(members.length), "three"),
     // With stacked etcd, control planes are etcd's members.
-    ...(spec.etcd.topology === "external"
+    ...(spec.etcd.topology !== "stacked"
       ? concentrated("control planes", spec.controlPlanes, 1, "two")
       : []),
     ...concentrated("load balancers", dedicatedLoadBalancersOf(spec), 1, "two"),
@@ -56,7 +56,7 @@ function zonesOf(hosts: readonly HostSpec[]): readonly string[] {
 
 function sizeAdvice(spec: Spec): readonly string[] {
   const nodes = nodesOf(spec).length;
-  if (spec.etcd.topology === "external" || nodes < manyNodes) return [];
+  if (spec.etcd.topology !== "stacked" || nodes < manyNodes) return [];
   return [
     `The cluster has ${nodes} nodes. From about ${manyNodes} nodes on, etcd should not share its disks and CPUs with the API servers.\n  fix: set \`etcd.topology: external\` before you create the cluster; in a running cluster, give the control planes fast local disks`,
   ];

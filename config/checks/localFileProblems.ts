@@ -36,7 +36,7 @@ export function localFileProblems(
 
 /** SHA-256 of an external etcd's release archives, by architecture. */
 export function etcdChecksumsOf(spec: Spec): Partial<Record<Architecture, string>> {
-  if (spec.etcd.topology === "stacked") return {};
+  if (spec.etcd.topology !== "external") return {};
   const { checksumsFile = "" } = spec.etcd;
   return parseChecksums(readLocalFile(checksumsFile) ?? "", etcdVersionOf(spec, spec.etcd));
 }
@@ -96,7 +96,7 @@ function privateKeyFileProblems(file: string): Problem[] {
 }
 
 function checksumProblems({ etcd, kubernetes }: Settings<"etcd" | "kubernetes">): Problem[] {
-  if (etcd.topology === "stacked") return [];
+  if (etcd.topology !== "external") return [];
   const path = "etcd.checksumsFile";
   const version = etcdVersionOf({ kubernetes }, etcd);
   const { checksumsFile: file } = etcd;

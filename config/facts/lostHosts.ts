@@ -13,7 +13,7 @@ export function separateLostHosts<S extends Spec>(
         loadBalancer.kind === "existing"
           ? loadBalancer
           : { ...loadBalancer, hosts: loadBalancer.hosts.filter(isKept) },
-      etcd: etcd.topology === "stacked" ? etcd : { ...etcd, hosts: etcd.hosts.filter(isKept) },
+      etcd: etcd.topology === "external" ? { ...etcd, hosts: etcd.hosts.filter(isKept) } : etcd,
       controlPlanes: controlPlanes.filter(isKept),
       workers: workers.filter(isKept),
     },

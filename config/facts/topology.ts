@@ -1,6 +1,7 @@
 import { defaultEtcdVersion } from "./etcdReleases";
 import { etcdPorts } from "./ports";
 import type {
+  ExistingEtcdSpec,
   ExternalEtcdSpec,
   HostSpec,
   ManagedLoadBalancerSpec,
@@ -75,14 +76,14 @@ export function dedicatedLoadBalancersOf(spec: Pick<Spec, "loadBalancer">): read
   return managedLoadBalancerOf(spec)?.hosts ?? [];
 }
 
-/** The dedicated etcd hosts; none with stacked etcd. */
+/** The dedicated etcd hosts; none with stacked or existing etcd. */
 export function etcdHostsOf({ etcd }: Pick<Spec, "etcd">): readonly HostSpec[] {
   return etcd.topology === "external" ? etcd.hosts : [];
 }
 
-/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. */
+/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. An existing etcd has none in the stack. */
 export function etcdMembersOf(spec: Pick<Spec, "etcd" | "controlPlanes">): readonly HostSpec[] {
-  return spec.etcd.topology === "external" ? spec.etcd.hosts : spec.controlPlanes;
+  return spec.etcd.topology === "stacked" ? spec.controlPlanes : etcdHostsOf(spec);
 }
 
 /** Whether hosts of a role are nodes of Kubernetes. */
@@ -92,7 +93,7 @@ export function isKubernetesNode(role: Role): boolean {
 
 /** Whether hosts of a role have an etcd member. */
 export function hasEtcd(role: Role, { etcd }: Pick<Spec, "etcd">): boolean {
-  return role === (etcd.topology === "external" ? "etcd" : "control-plane");
+  return role === (etcd.topology === "stacked" ? "control-plane" : "etcd");
 }
 
 /** How many of an etcd's members must work. */
@@ -100,12 +101,13 @@ export function majorityOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 
-/** The client URLs of an external etcd, sorted: API servers restart when the list changes, but not for another order in the stack file. */
-export function etcdEndpointsOf({ hosts }: Pick<ExternalEtcdSpec, "hosts">): readonly string[] {
-  return hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
+/** The client URLs of an etcd that is not stacked, sorted: API servers restart when the list changes, but not for another order in the stack file. */
+export function etcdEndpointsOf(etcd: ExternalEtcdSpec | ExistingEtcdSpec): readonly string[] {
+  if (etcd.topology === "existing") return etcd.endpoints.toSorted();
+  return etcd.hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
 }
 
-/** The files on control planes with which the API servers log in to an external etcd, by kubeadm's keys. */
+/** The files on control planes with which the API servers log in to an etcd that is not stacked, by kubeadm's keys. */
 export const externalEtcdFiles = {
   caFile: "/etc/kubernetes/pki/etcd/ca.crt",
   certFile: "/etc/kubernetes/pki/apiserver-etcd-client.crt",

@@ -1,14 +1,14 @@
 import { z } from "zod";
 
 import { host } from "./hosts";
-import { exactVersion, localPath } from "./values";
+import { exactVersion, httpsAddress, localPath } from "./values";
 
 /** The key that selects the kind. */
 function topology<T extends string>(name: T): z.ZodLiteral<T> {
   return z
     .literal(name)
     .describe(
-      "`stacked`: one member on each control plane. `external`: members on dedicated hosts. It cannot change in a running cluster.",
+      "`stacked`: one member on each control plane. `external`: members on dedicated hosts. `existing`: an etcd that you run yourself. It cannot change in a running cluster.",
     );
 }
 
@@ -99,9 +99,22 @@ const externalEtcd = z.strictObject({
     ),
 });
 
+const existingEtcd = z.strictObject({
+  topology: topology("existing"),
+  endpoints: z
+    .array(httpsAddress)
+    .min(1)
+    .max(20)
+    .describe(
+      "The client URLs of your etcd. The API servers log in with `etcd/ca.crt`, `apiserver-etcd-client.crt` and `apiserver-etcd-client.key` of the secret `pki`. After a change they restart in turn.",
+    )
+    .meta({ examples: [["https://etcd1.example.com:2379", "https://192.168.1.32:2379"]] }),
+});
+
 /** Where etcd runs, selected by `topology`. */
 export const etcd = z
-  .discriminatedUnion("topology", [stackedEtcd, externalEtcd], {
-    error: ({ code }) => (code === "invalid_union" ? "must be stacked or external" : undefined),
+  .discriminatedUnion("topology", [stackedEtcd, externalEtcd, existingEtcd], {
+    error: ({ code }) =>
+      code === "invalid_union" ? "must be stacked, external or existing" : undefined,
   })
   .default({ topology: "stacked" });

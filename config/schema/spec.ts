@@ -48,7 +48,9 @@ export const specSchema = z.strictObject({
     .meta({ examples: ["api.example.com"] }),
   ssh: ssh.describe("How Pulumi logs in to the hosts."),
   loadBalancer: loadBalancer.describe("The load balancer in front of the API servers."),
-  etcd: etcd.describe("Where etcd runs: on the control planes or on dedicated hosts."),
+  etcd: etcd.describe(
+    "Where etcd runs: on the control planes, on dedicated hosts, or outside of the stack.",
+  ),
   backup: backup.describe(
     "Snapshots of etcd. The rest of a backup is Pulumi's state and this file.",
   ),
@@ -75,7 +77,7 @@ export const specSchema = z.strictObject({
     .min(1)
     .max(7)
     .describe(
-      "The control planes: 1, 3, 5 or 7 with stacked etcd, 1 to 7 with external etcd. `kubeadm init` runs on the first one.",
+      "The control planes: 1, 3, 5 or 7 with stacked etcd, otherwise 1 to 7. `kubeadm init` runs on the first one.",
     )
     .meta({ examples: [[{ name: "cp1", address: "192.168.1.11" }]] }),
   workers: z
@@ -137,5 +139,7 @@ export type MirrorSpec = Spec["mirror"];
 export type ManagedLoadBalancerSpec = Extract<Spec["loadBalancer"], { readonly hosts: unknown }>;
 /** etcd on dedicated hosts. */
 export type ExternalEtcdSpec = Extract<Spec["etcd"], { readonly topology: "external" }>;
-/** Whether etcd runs on the control planes or on dedicated hosts. */
+/** An etcd that the user runs. */
+export type ExistingEtcdSpec = Extract<Spec["etcd"], { readonly topology: "existing" }>;
+/** Whether etcd runs on the control planes, on dedicated hosts, or outside of the stack. */
 export type EtcdTopology = Spec["etcd"]["topology"];

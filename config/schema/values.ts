@@ -86,6 +86,12 @@ export const httpUrl = z
   )
   .transform((text) => text.replace(/\/+$/, ""));
 
+/** An https URL that has only a host and a port. */
+export const httpsAddress = z.string().refine((text) => {
+  const [, host, number] = /^https:\/\/([^:]+):([1-9]\d*)$/.exec(text) ?? [];
+  return hostOrAddress.safeParse(host).success && port.safeParse(Number(number)).success;
+}, "must be https:// with an IPv4 address or a DNS name in lowercase, and a port, such as https://192.168.1.31:2379");
+
 /** A path on the machine that runs Pulumi: relative to the project's directory, absolute, or with a leading `~/`. */
 export const localPath = z
   .string()

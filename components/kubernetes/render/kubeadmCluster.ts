@@ -59,7 +59,7 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
     dnsDomain: network.dnsDomain,
     certificateNames: certificateNamesOf(spec),
     certificateValidityHours: kubernetes.certificates.validityHours,
-    ...(spec.etcd.topology === "external" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
+    ...(spec.etcd.topology !== "stacked" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
     isMonitored: spec.monitoring !== undefined,
     verifiesKubelets: requestsServingCertificates(spec),
     ignorePreflightErrors: kubernetes.ignorePreflightErrors,

@@ -1,5 +1,5 @@
 import { apiServerPort } from "../../../config/facts/ports";
-import type { HostAddress } from "../../../config/schema/spec";
+import type { EtcdTopology, HostAddress } from "../../../config/schema/spec";
 import { header } from "../../text/header";
 
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
@@ -32,7 +32,7 @@ export function haproxyConfig(
   settings: HaproxySettings,
   backends: readonly HostAddress[],
   options: {
-    readonly etcdTopology: "stacked" | "external";
+    readonly etcdTopology: EtcdTopology;
     /** The host's own address, if its metrics are served there, too. */
     readonly metricsAddress?: string | undefined;
     /** The cluster's CA was given, so it may be an intermediate one. Default: false. */
@@ -40,7 +40,7 @@ export function haproxyConfig(
   },
 ): string {
   const { intervalMs, fall, rise } = settings.check;
-  const check = healthChecks[options.etcdTopology];
+  const check = healthChecks[options.etcdTopology === "stacked" ? "stacked" : "external"];
   const caFile = options.hasOwnCa === true ? haproxyTrustedCaFile : haproxyCaFile;
   const servers = backends.map(
     ({ name, address }) => `  server ${name} ${address}:${apiServerPort} check`,
@@ -106,7 +106,7 @@ ${metricsBinds(settings.metrics, options.metricsAddress)}
 }
 
 /**
- * With external etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server. With stacked
+ * With external or existing etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server. With stacked
  * etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the election of a
  * new leader.
  */

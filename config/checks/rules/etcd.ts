@@ -11,7 +11,7 @@ export function stackedEtcdCountProblems(
   settings: Settings<"etcd" | "controlPlanes" | "hosts">,
 ): Problem[] {
   const { length: count } = settings.controlPlanes;
-  if (settings.etcd.topology === "external" || count % 2 === 1) return [];
+  if (settings.etcd.topology !== "stacked" || count % 2 === 1) return [];
   if (hasGoneHost(settings, "control-plane")) return [];
   const message = `${count} control planes with stacked etcd: an even number of etcd members tolerates no more failures than ${count - 1}; use 1, 3, 5 or 7`;
   return [{ path: "controlPlanes", message }];
@@ -21,7 +21,7 @@ export function stackedEtcdCountProblems(
 export function externalEtcdCountProblems(settings: Settings<"etcd" | "hosts">): Problem[] {
   const { etcd } = settings;
   const path = "etcd.hosts";
-  if (etcd.topology === "stacked" || hasGoneHost(settings, "etcd")) return [];
+  if (etcd.topology !== "external" || hasGoneHost(settings, "etcd")) return [];
   const { length: count } = etcd.hosts;
   if (count === 1 && !etcd.allowSingle) {
     const message =
@@ -38,7 +38,7 @@ export function etcdVersionProblems({
   etcd,
   kubernetes,
 }: Settings<"etcd" | "kubernetes">): Problem[] {
-  if (etcd.topology === "stacked") return [];
+  if (etcd.topology !== "external") return [];
   const version = etcdVersionOf({ kubernetes }, etcd);
   const lowest = lowestEtcdVersion(kubernetes.version);
   const path = "etcd.version";
@@ -54,7 +54,7 @@ export function etcdVersionProblems({
 
 /** etcd does not start with an election timeout of less than five heartbeats. */
 export function etcdTimingProblems({ etcd }: Settings<"etcd">): Problem[] {
-  if (etcd.topology === "stacked") return [];
+  if (etcd.topology !== "external") return [];
   const { heartbeatIntervalMs, electionTimeoutMs } = etcd;
   const lowest = 5 * heartbeatIntervalMs;
   if (electionTimeoutMs >= lowest) return [];
@@ -64,7 +64,7 @@ export function etcdTimingProblems({ etcd }: Settings<"etcd">): Problem[] {
 
 /** Certificates are not due for renewal as soon as they are issued. */
 export function etcdCertificateProblems({ etcd }: Settings<"etcd">): Problem[] {
-  if (etcd.topology === "stacked") return [];
+  if (etcd.topology !== "external") return [];
   const { validityHours, earlyRenewalHours } = etcd.certificates;
   if (earlyRenewalHours < validityHours) return [];
   const message = `${earlyRenewalHours} is too high; it must be less than etcd.certificates.validityHours, ${validityHours}`;

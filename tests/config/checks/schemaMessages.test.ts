@@ -118,7 +118,10 @@ describe("an invalid text is reported", () => {
       "loadBalancer.kind: must be haproxy, nginx or existing",
       { ...file, loadBalancer: { kind: "f5", hosts: [] } },
     ],
-    ["etcd.topology: must be stacked or external", { ...file, etcd: { topology: "managed" } }],
+    [
+      "etcd.topology: must be stacked, external or existing",
+      { ...file, etcd: { topology: "managed" } },
+    ],
     [
       "network.cni.plugin: must be flannel, cilium, manifest (with a file) or none",
       { ...file, network: { cni: { plugin: "calico" } } },
