@@ -5,21 +5,29 @@ import { Failure } from "./failure";
 /**
  * Runs Pulumi's command line without questions.
  *
+ * @param input its standard input.
  * @returns what it printed.
  * @throws Failure with its message.
  */
-export function runPulumi(args: readonly string[]): Promise<string> {
+export function runPulumi(args: readonly string[], input = ""): Promise<string> {
   const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" };
   const options = { maxBuffer: 1024 ** 3, env };
   return new Promise((resolve, reject) => {
-    execFile("pulumi", [...args, "--non-interactive"], options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else if (error.code === "ENOENT")
-        reject(new Failure("pulumi is not installed, or not in $PATH"));
-      else
-        reject(
-          new Failure(stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`),
-        );
-    });
+    const child = execFile(
+      "pulumi",
+      [...args, "--non-interactive"],
+      options,
+      (error, stdout, stderr) => {
+        if (error === null) resolve(stdout);
+        else if (error.code === "ENOENT")
+          reject(new Failure("pulumi is not installed, or not in $PATH"));
+        else
+          reject(
+            new Failure(stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`),
+          );
+      },
+    );
+    // A command that fails early does not read its input.
+    child.stdin?.on("error", () => undefined).end(input);
   });
 }

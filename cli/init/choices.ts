@@ -1,22 +1,18 @@
-import type { z } from "zod";
-
 import { kubernetes } from "../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../config/schema/values";
 import { Failure } from "../failure";
+import type { Overrides } from "../setup/overrides";
+import { checkOf, type Check, type Questions } from "../setup/questions";
+import { parseTarget, targetIn, type Target, type WantedHost } from "../setup/target";
 import { proposedVersion, type InitOptions } from "./options";
-import type { Overrides } from "./overrides";
-import type { Check, Questions } from "./questions";
-import { parseTarget, targetIn, type Target, type WantedHost } from "./target";
 
 /** Turns the options that stand for settings into these. */
 export function addOptions(options: InitOptions, overrides: Overrides): void {
-  const { kubernetesVersion, virtualIp, existingLoadBalancer, sshKey, sshAgent } = options;
+  const { kubernetesVersion, virtualIp, existingLoadBalancer } = options;
   if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
   if (options.podNetwork !== undefined) overrides.set("network.cni.plugin", options.podNetwork);
   if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
   if (existingLoadBalancer !== undefined) setExisting(existingLoadBalancer, overrides);
-  if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });
-  if (sshAgent === true) overrides.set("ssh.agent", true);
   // A mistyped value should not wait for the logins.
   overrides.get("kubernetes.version", kubernetes.shape.version);
   overrides.get("loadBalancer.virtualIp", machineAddress);
@@ -112,11 +108,6 @@ export async function chooseLoadBalancer(
     return [parseTarget((await questions.text({ message, flag: all }, isTarget)) ?? "")];
   }
   return given;
-}
-
-/** Accepts the answers that a schema accepts. */
-export function checkOf(schema: z.ZodType): Check {
-  return (answer) => schema.safeParse(answer).error?.issues[0]?.message;
 }
 
 function setVersion(version: string, overrides: Overrides): void {

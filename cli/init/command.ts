@@ -1,12 +1,13 @@
 import { InvalidArgumentError, Option, type Command } from "commander";
 
 import { documentedCommand } from "../commandLine";
+import { proposedStack, repeated, withSetupOptions } from "../setup/options";
 import { init } from "./init";
-import { proposedStack, proposedVersion, type InitOptions } from "./options";
+import { proposedVersion, type InitOptions } from "./options";
 
 /** `kubeadm-ha init`. */
 export function createCommand(): Command {
-  return documentedCommand("init", {
+  const command = documentedCommand("init", {
     summary: "write a project and a stack file for your hosts",
     description:
       "Prepares everything for `pulumi up`. It shows and pins the hosts' SSH keys, logs in to check the requirements, and writes a commented stack file, with a Pulumi project if this folder has none. It changes nothing on the hosts, and overwrites no file. In a terminal it asks for what the options leave open. If Pulumi is not logged in, it offers to keep the state on this machine. The stack's passphrase is taken from PULUMI_CONFIG_PASSPHRASE, or asked for.",
@@ -66,30 +67,14 @@ export function createCommand(): Command {
       "--load-balancer-host <host>",
       "a further host that only runs HAProxy, which otherwise runs on the control planes; can be repeated",
       repeated,
-    )
-    .option(
-      "--ssh-key <file>",
-      "the private key (default: the first that ssh finds and that works)",
-    )
-    .addOption(new Option("--ssh-agent", "use the keys of the SSH agent").conflicts("sshKey"))
-    .option("--jump <host>", "the jump host, as [USER@]ADDRESS[:PORT] (default: ssh's ProxyJump)")
-    .option("--settings <file>", "add the settings of a YAML file; can be repeated", repeated)
-    .option(
-      "--set <path=value>",
-      "add a setting with a YAML value, such as 'workers[0].zone=a'; can be repeated",
-      repeated,
-    )
-    .option("--secrets-provider <provider>", "as for `pulumi stack init`", "passphrase")
+    );
+  return withSetupOptions(command)
     .option(
       "--ignore-requirements",
       "write the files even if a host does not meet the requirements",
     )
     .option("-y, --yes", "accept all proposals, and host keys that known_hosts does not have")
     .action((hosts: string[], options: InitOptions) => init(hosts, options));
-}
-
-function repeated(value: string, earlier: readonly string[] = []): string[] {
-  return [...earlier, value];
 }
 
 function count(text: string): number {

@@ -1,6 +1,6 @@
 import type { Role } from "../../config/facts/topology";
 import { dnsLabel } from "../../config/schema/values";
-import type { FoundHost } from "./survey";
+import type { SurveyedHost } from "../setup/survey";
 
 const prefixes: Readonly<Record<Role, string>> = {
   "control-plane": "cp",
@@ -13,7 +13,7 @@ const prefixes: Readonly<Record<Role, string>> = {
  * The names of the hosts: the one in the imported file, or the host's own, without a domain. Hosts for which that is no name, or not
  * theirs alone, are numbered: cp1, w1.
  */
-export function namesOf(hosts: readonly FoundHost[]): string[] {
+export function namesOf(hosts: readonly SurveyedHost[]): string[] {
   const own = hosts.map(({ name, facts }) => labelOf(name ?? "") ?? labelOf(facts.hostname));
   const unique = own.map((name) =>
     own.indexOf(name) === own.lastIndexOf(name) ? name : undefined,
@@ -39,7 +39,7 @@ function labelOf(name: string): string | undefined {
  * The address that the other hosts use. Unless the imported file has it, it is the host's address in the network of the virtual IP,
  * else the one that SSH has reached, else that of its default route.
  */
-export function addressOf(host: FoundHost, virtualIp: string | undefined): string {
+export function addressOf(host: SurveyedHost, virtualIp: string | undefined): string {
   const { addresses, arrivedAt, defaultAddress } = host.facts;
   const all = addresses.filter(({ address }) => address !== virtualIp);
   const near = all.filter(({ network }) => virtualIp !== undefined && network.contains(virtualIp));

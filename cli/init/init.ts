@@ -1,24 +1,29 @@
 import path from "node:path";
 
 import { managedLoadBalancerOf } from "../../config/facts/topology";
-import type { StackSettings } from "../../config/sources/stackSettings";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
+import { Connections } from "../setup/connections";
+import { createStack, planStack, type NewStack } from "../setup/newStack";
+import { overridesOf } from "../setup/options";
+import type { Overrides } from "../setup/overrides";
+import { preflight } from "../setup/preflight";
+import { findProject, installedPackage, writeProject } from "../setup/project";
+import { Questions } from "../setup/questions";
+import { say } from "../setup/say";
+import { plannedStackFile, stackText } from "../setup/stackText";
+import { survey, type Context, type Survey } from "../setup/survey";
+import { parseTarget, type WantedHost } from "../setup/target";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
-import { Connections } from "./connections";
 import { importHosts } from "./from/importHosts";
-import { createStack, planStack } from "./newStack";
 import type { InitOptions } from "./options";
-import { Overrides } from "./overrides";
-import { preflight } from "./preflight";
-import { findProject, installedPackage, writeProject } from "./project";
-import { Questions } from "./questions";
 import { showPlan, showResult } from "./report";
-import { say } from "./say";
 import { settingsOf } from "./settings";
-import { stackText, validated } from "./stackText";
-import { survey, type Context, type Survey } from "./survey";
-import { parseTarget, type WantedHost } from "./target";
 
 /**
  * Takes a folder from the addresses of some hosts to `pulumi up`. It writes only at the end, when all questions have answers and the
@@ -27,7 +32,7 @@ import { parseTarget, type WantedHost } from "./target";
  * @throws Failure
  */
 export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
-  const overrides = new Overrides(options.settings, options.set);
+  const overrides = overridesOf(options);
   addOptions(options, overrides);
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
   const questions = new Questions(options.yes === true);
@@ -42,7 +47,7 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   const installed = installedPackage();
   const docs = path.join(installed ?? "node_modules/kubeadm-ha", "docs");
   const text = stackText(settingsOf(found, overrides), docs);
-  const settings = validated(text, stack.fileName, stack.name);
+  const settings = validated(text, stack);
   showPlan(settings, found);
   await checkRequirements(settings, found, context, options.ignoreRequirements === true);
 
@@ -76,6 +81,17 @@ function imported(file: string): readonly WantedHost[] {
   const { hosts, left } = importHosts(file);
   if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));
   return hosts;
+}
+
+function validated(text: string, stack: NewStack): StackSettings {
+  try {
+    return resolveSettings(plannedStackFile(text, stack));
+  } catch (error) {
+    if (!(error instanceof InvalidStackFile)) throw error;
+    throw new Failure(
+      `the new ${error.message}\n  fix: run init again with other options; --set PATH=VALUE changes any setting. Add settings that need a secret afterwards`,
+    );
+  }
 }
 
 async function checkRequirements(

@@ -9,13 +9,13 @@ import {
   managedLoadBalancerOf,
 } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
-import { keyText } from "./loginKeys";
-import type { NewStack } from "./newStack";
+import { keyText } from "../setup/loginKeys";
+import type { NewStack } from "../setup/newStack";
+import type { Project } from "../setup/project";
+import { say, table } from "../setup/say";
+import type { Survey } from "../setup/survey";
+import { targetText } from "../setup/target";
 import { unfitForCilium } from "./podNetwork";
-import type { Project } from "./project";
-import { say, table } from "./say";
-import type { Survey } from "./survey";
-import { targetText } from "./target";
 
 /** Shows the cluster that the new stack file describes, and what it could do better. */
 export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {

@@ -31,7 +31,14 @@ export interface StackSettings {
 }
 
 /** A stack file with problems. The message has each of them with its path. */
-export class InvalidStackFile extends Error {}
+export class InvalidStackFile extends Error {
+  constructor(
+    message: string,
+    readonly problems: readonly Problem[] = [],
+  ) {
+    super(message);
+  }
+}
 
 /**
  * Validates a stack file and the local files that it names.
@@ -91,7 +98,7 @@ function dependsOn(path: string, others: readonly Problem[]): boolean {
 }
 
 function invalid(fileName: string, problems: readonly Problem[]): InvalidStackFile {
-  return new InvalidStackFile(problemsText(fileName, problems));
+  return new InvalidStackFile(problemsText(fileName, problems), problems);
 }
 
 /** The message about the problems of a stack file, each with its path. */

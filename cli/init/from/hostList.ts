@@ -5,7 +5,7 @@ import { isTree, type Tree } from "../../../components/text/merge";
 import { machineAddress } from "../../../config/schema/values";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
-import { targetIn, type Target, type WantedHost } from "../target";
+import { targetIn, type Target, type WantedHost } from "../../setup/target";
 
 /** What another tool's file says. */
 export interface HostList {

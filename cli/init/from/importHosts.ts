@@ -1,6 +1,6 @@
 import { isTree } from "../../../components/text/merge";
 import { Failure } from "../../failure";
-import { parseYamlDocuments, readUsersFile } from "../usersFile";
+import { parseYamlDocuments, readUsersFile } from "../../setup/usersFile";
 import type { HostList } from "./hostList";
 import { iniInventory } from "./iniInventory";
 import { k0sctlHosts } from "./k0sctl";

@@ -1,5 +1,5 @@
 import { Failure } from "../../failure";
-import { wordsOf } from "../words";
+import { wordsOf } from "../../setup/words";
 import { Inventory } from "./inventory";
 
 /**

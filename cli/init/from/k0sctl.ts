@@ -1,5 +1,5 @@
 import { Failure } from "../../failure";
-import type { Target, WantedHost } from "../target";
+import type { Target, WantedHost } from "../../setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** The hosts of a k0sctl.yaml. */

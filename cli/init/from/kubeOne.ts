@@ -1,5 +1,5 @@
 import { Failure } from "../../failure";
-import type { WantedHost } from "../target";
+import type { WantedHost } from "../../setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** The hosts of a KubeOne manifest. */

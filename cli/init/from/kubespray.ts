@@ -4,8 +4,8 @@ import path from "node:path";
 import type { Tree } from "../../../components/text/merge";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
-import { jumpInArguments } from "../jumpOption";
-import type { Target, WantedHost } from "../target";
+import { jumpInArguments } from "../../setup/jumpOption";
+import type { Target, WantedHost } from "../../setup/target";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 import type { Inventory } from "./inventory";
 

@@ -431,7 +431,7 @@ describe("settings", () => {
     ["--set=workers[0].zone=a", /there is no workers\[0\]/],
     ["--set=ssh.user[0]=a", /there is no ssh.user\[0\]/],
     ["--set=network.podSubnet.size=16", /network.podSubnet: /],
-    ["--set=workers=[]", /init makes the lists of hosts itself/],
+    ["--set=workers=[]", /this command makes the lists of hosts itself/],
     ["--set=backupCredentials=hunter2", /is a secret(?![^]*hunter2)/],
     ["--settings=missing.yaml", /cannot read the file missing.yaml/],
     ["--kubernetes-version=1.37", /kubernetes.version: must be an exact version/],

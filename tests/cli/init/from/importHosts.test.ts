@@ -4,7 +4,7 @@ import path from "node:path";
 
 import { Failure } from "../../../../cli/failure";
 import { importHosts } from "../../../../cli/init/from/importHosts";
-import { targetText } from "../../../../cli/init/target";
+import { targetText } from "../../../../cli/setup/target";
 
 const folder = mkdtempSync(path.join(tmpdir(), "from-"));
 afterAll(() => rmSync(folder, { recursive: true }));

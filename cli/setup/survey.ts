@@ -4,29 +4,29 @@ import { linuxUser, localPath, machineAddress, port } from "../../config/schema/
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import type { SshResult } from "../sshClient";
-import { cannotConnect, type Access, type Connections } from "./connections";
-import { factsScript, parseFacts, type Facts } from "./facts";
-import { forAll } from "./forAll";
-import { trustedKeys } from "./hostKeys";
-import { keyText, loginKeys, type LoginKey } from "./loginKeys";
-import type { Overrides } from "./overrides";
-import type { Questions } from "./questions";
-import { resolveTarget, type Server } from "./sshConfig";
+import { cannotConnect, type Access, type Connections } from "../setup/connections";
+import { factsScript, parseFacts, type Facts } from "../setup/facts";
+import { forAll } from "../setup/forAll";
+import { trustedKeys } from "../setup/hostKeys";
+import { keyText, loginKeys, type LoginKey } from "../setup/loginKeys";
+import type { Overrides } from "../setup/overrides";
+import type { Questions } from "../setup/questions";
+import { resolveTarget, type Server } from "../setup/sshConfig";
 import { targetText, type Target, type WantedHost } from "./target";
 
 /** A host after the first login. */
-export interface FoundHost extends WantedHost {
+export interface SurveyedHost extends WantedHost {
   readonly login: SshLogin;
   readonly facts: Facts;
 }
 
 /** The hosts, and how to get to them. */
 export interface Survey {
-  readonly hosts: readonly FoundHost[];
+  readonly hosts: readonly SurveyedHost[];
   readonly access: Access;
 }
 
-/** What all steps of `init` work with. */
+/** What all steps of a setup work with. */
 export interface Context {
   readonly connections: Connections;
   readonly questions: Questions;
@@ -44,26 +44,50 @@ export async function survey(
   jump: Target | undefined,
   context: Context,
 ): Promise<Survey> {
-  const { connections, questions, overrides } = context;
+  const { overrides } = context;
+  const resolved = await resolveAll(wanted, overrides);
+  const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
+  const jumpServer = await jumpServerOf(jump, jumps, overrides);
+  const named = wanted.flatMap(({ keyFile }) => keyFile ?? []);
+  const ofSsh = resolved.flatMap(({ server }) => server.keyFiles);
+  const keys = loginKeys([...named, ...ofSsh], overrides);
+  const entry = jumpServer && (await enterJumpHost(jumpServer, keys, context));
+  return logIn(resolved, { keyFile: entry?.keyFile, bastion: entry?.bastion }, keys, context);
+}
+
+/** The same for further hosts, with the key and the jump host that have worked for others. */
+export async function surveyMore(
+  wanted: readonly WantedHost[],
+  access: Access,
+  context: Context,
+): Promise<Survey> {
+  return logIn(await resolveAll(wanted, context.overrides), access, [access.keyFile], context);
+}
+
+type ResolvedHost = WantedHost & { readonly server: Server };
+
+async function resolveAll(
+  wanted: readonly WantedHost[],
+  overrides: Overrides,
+): Promise<ResolvedHost[]> {
   const resolved = await forAll(wanted, async (host) => ({
     ...host,
     server: await resolve(host.target, overrides),
   }));
-  const servers = resolved.map(({ server }) => server);
-  requireDistinct(servers);
-  const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
-  const jumpServer = await jumpServerOf(jump, jumps, overrides);
-  const named = wanted.flatMap(({ keyFile }) => keyFile ?? []);
-  const keys = loginKeys([...named, ...servers.flatMap(({ keyFiles }) => keyFiles)], overrides);
+  requireDistinct(resolved.map(({ server }) => server));
+  return resolved;
+}
 
-  const entry = jumpServer && (await enterJumpHost(jumpServer, keys, context));
-  const bastion = entry?.bastion;
-  const hostKeys = await trustedKeys(
-    servers,
-    { keyFile: entry?.keyFile, bastion },
-    connections,
-    questions,
-  );
+/** @param entry how to get through the jump host. */
+async function logIn(
+  resolved: readonly ResolvedHost[],
+  entry: Access,
+  keys: readonly LoginKey[],
+  { connections, questions, overrides }: Context,
+): Promise<Survey> {
+  const { bastion } = entry;
+  const servers = resolved.map(({ server }) => server);
+  const hostKeys = await trustedKeys(servers, entry, connections, questions);
   const hosts = resolved.map(({ server, ...host }, i) => ({
     ...host,
     login: loginOf(server, hostKeys[i]),

@@ -1,17 +1,15 @@
 import { Document, isMap, isScalar } from "yaml";
 
 import type { Tree } from "../../components/text/merge";
-import { stackFileOf } from "../../config/sources/stackFile";
-import {
-  InvalidStackFile,
-  resolveSettings,
-  type StackSettings,
-} from "../../config/sources/stackSettings";
+import { stackFileOf, type StackFile } from "../../config/sources/stackFile";
 import { parseStackText } from "../../config/sources/stackText";
-import { Failure } from "../failure";
+import type { NewStack } from "./newStack";
+import type { Secrets } from "./secrets";
 
 /** What stands above a setting, by its path. */
-const comments: Readonly<Record<string, string>> = {
+type Comments = Readonly<Record<string, string>>;
+
+const usualComments: Comments = {
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
   "kubernetes.kubeletServingCertificates":
     "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
@@ -35,8 +33,10 @@ const comments: Readonly<Record<string, string>> = {
  * The text of a new stack file, with comments.
  *
  * @param docs the folder of kubeadm-ha's manual, relative to the project.
+ * @param ownComments further or other ones, by path.
  */
-export function stackText(settings: Tree, docs: string): string {
+export function stackText(settings: Tree, docs: string, ownComments: Comments = {}): string {
+  const comments = { ...usualComments, ...ownComments };
   // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does.
   const options = { compat: "yaml-1.1", aliasDuplicateObjects: false };
   const document = new Document({ config: settings }, options);
@@ -59,23 +59,16 @@ export function stackText(settings: Tree, docs: string): string {
   );
 }
 
-/**
- * Validates the text of a stack file as `pulumi up` will.
- *
- * @throws Failure with all problems.
- */
-export function validated(text: string, fileName: string, stack: string): StackSettings {
+/** A stack file that is not written yet, as `pulumi up` will get it. */
+export function plannedStackFile(
+  text: string,
+  { fileName, name }: Pick<NewStack, "fileName" | "name">,
+  secrets: Secrets = {},
+): StackFile {
   const parsed = parseStackText(text, "kubeadm-ha");
-  const texts = Object.entries(parsed?.config ?? {}).map(
+  const texts = Object.entries({ ...parsed?.config, ...secrets }).map(
     ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
   );
-  const file = { fileName, defaultName: stack, encryptedKeys: [], text: parsed };
-  try {
-    return resolveSettings(stackFileOf(file, Object.fromEntries(texts)));
-  } catch (error) {
-    if (!(error instanceof InvalidStackFile)) throw error;
-    throw new Failure(
-      `the new ${error.message}\n  fix: run init again with other options; --set PATH=VALUE changes any setting. Add settings that need a secret afterwards`,
-    );
-  }
+  const file = { fileName, defaultName: name, encryptedKeys: Object.keys(secrets), text: parsed };
+  return stackFileOf(file, Object.fromEntries(texts));
 }

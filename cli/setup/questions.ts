@@ -1,4 +1,5 @@
 import type * as clack from "@clack/prompts";
+import type { z } from "zod";
 
 import { Failure } from "../failure";
 
@@ -13,6 +14,11 @@ interface Question<T> {
 
 /** Says what is wrong with an answer; `undefined` accepts it. */
 export type Check = (answer: string) => string | undefined;
+
+/** Accepts the answers that a schema accepts. */
+export function checkOf(schema: z.ZodType): Check {
+  return (answer) => schema.safeParse(answer).error?.issues[0]?.message;
+}
 
 /**
  * Asks in a terminal. Without one a question never waits: it returns its proposal, or `undefined`, and {@link requireAnswers} names the

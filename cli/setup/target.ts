@@ -8,7 +8,7 @@ export interface Target {
   readonly port?: number | undefined;
 }
 
-/** A host of the new cluster, with what the user has said about it. */
+/** A host of the new stack, with what the user has said about it. */
 export interface WantedHost {
   readonly target: Target;
   readonly name?: string | undefined;

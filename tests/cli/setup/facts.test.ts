@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-import { factsScript, parseFacts } from "../../../cli/init/facts";
+import { factsScript, parseFacts } from "../../../cli/setup/facts";
 
 /** The host has no route to the virtual IP, so the script sends nothing. */
 const ip = `ip() {

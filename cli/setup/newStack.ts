@@ -6,13 +6,13 @@ import { isTree } from "../../components/text/merge";
 import { dnsLabel } from "../../config/schema/values";
 import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";
-import { checkOf } from "./choices";
-import { proposedStack, type InitOptions } from "./options";
+import { proposedStack, type SetupOptions } from "./options";
 import type { Project } from "./project";
-import type { Questions } from "./questions";
+import { checkOf, type Questions } from "./questions";
+import { withSecrets, type Secrets } from "./secrets";
 import { parseYaml } from "./usersFile";
 
-/** The Pulumi stack that `init` is going to create. */
+/** The Pulumi stack that is going to be created. */
 export interface NewStack {
   /** As Pulumi's commands take it, perhaps with an organization in front. */
   readonly reference: string;
@@ -34,7 +34,7 @@ export interface NewStack {
  */
 export async function planStack(
   project: Project,
-  { stack, secretsProvider }: InitOptions,
+  { stack, secretsProvider }: SetupOptions,
   questions: Questions,
 ): Promise<NewStack> {
   const needsLogin = !project.hasBackend && !isLoggedIn();
@@ -70,8 +70,15 @@ export async function planStack(
   };
 }
 
-/** Creates and selects the stack, and writes its file. The project must exist. */
-export async function createStack(stack: NewStack, text: string): Promise<void> {
+/**
+ * Creates and selects the stack, and writes its file. The project must exist. The file gets its settings last and at once, so another run
+ * can go on after a failure.
+ */
+export async function createStack(
+  stack: NewStack,
+  text: string,
+  secrets: Secrets = {},
+): Promise<void> {
   const { reference, fileName, secretsProvider, passphrase } = stack;
   if (hasSettings(fileName)) throw new Failure(fileExists(reference));
   if (stack.needsLogin) await runPulumi(["login", "--local"]);
@@ -83,7 +90,8 @@ export async function createStack(stack: NewStack, text: string): Promise<void> 
   const isEmpty = /^(\{\})?$/.test(encryption.trim());
   const heading =
     "\n# How Pulumi encrypts the stack's secrets. Keep it: the state cannot be read without it.\n";
-  writeFileSync(fileName, isEmpty ? text : text + heading + encryption.replace(/^---\n/m, ""));
+  const whole = isEmpty ? text : text + heading + encryption.replace(/^---\n/m, "");
+  writeFileSync(fileName, await withSecrets(whole, reference, secrets));
 }
 
 /** Whether Pulumi's commands find a passphrase without asking. */
@@ -106,7 +114,7 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
   const flag = "--yes, or run `pulumi login` first";
   if (await questions.confirm({ message, flag, proposal: true }, true)) return;
   throw new Failure(
-    "Pulumi needs a place for its state; nothing was written\n  fix: run `pulumi login` for Pulumi Cloud, or `pulumi login s3://BUCKET`, and then init again",
+    "Pulumi needs a place for its state; nothing was written\n  fix: run `pulumi login` for Pulumi Cloud, or `pulumi login s3://BUCKET`, and then this command again",
   );
 }
 

@@ -1,4 +1,4 @@
-/** Prints a paragraph of what `init` has found or done. */
+/** Prints a paragraph of what a command has found or done. */
 export function say(...lines: readonly string[]): void {
   process.stdout.write(`${lines.join("\n")}\n\n`);
 }

@@ -12,7 +12,7 @@ type Path = readonly (string | number)[];
 
 const hostLists = ["controlPlanes", "workers", "loadBalancer.hosts", "etcd.hosts"];
 
-/** The settings that the user has chosen. They go over what `init` proposes, the later over the earlier. */
+/** The settings that the user has chosen. They go over what the command proposes, the later over the earlier. */
 export class Overrides {
   private readonly entries: (readonly [Path, unknown])[] = [];
 
@@ -29,13 +29,13 @@ export class Overrides {
     const secret = secretKeys.find((key) => this.entries.some(([[first]]) => first === key));
     if (secret !== undefined) {
       throw new Failure(
-        `${secret} is a secret, which init would write in plain text\n  fix: leave it out, and afterwards run \`pulumi config set --secret ${secret}\``,
+        `${secret} is a secret, which would be written in plain text\n  fix: leave it out, and afterwards run \`pulumi config set --secret ${secret}\``,
       );
     }
     const list = hostLists.find((path) => this.has(path));
     if (list !== undefined) {
       throw new Failure(
-        `the settings have ${list}, but init makes the lists of hosts itself\n  fix: remove it, and give the hosts as arguments; --set '${list}[0].zone=a' changes an entry`,
+        `the settings have ${list}, but this command makes the lists of hosts itself\n  fix: remove it; --set '${list}[0].zone=a' changes an entry`,
       );
     }
   }

@@ -7,8 +7,8 @@ import { withSudo } from "../../components/steps/stepCommand";
 import { warningsIn } from "../../components/steps/warnings";
 import { hostEntriesOf } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
-import { cannotConnect, type Access, type Connections } from "./connections";
-import { forAll } from "./forAll";
+import { cannotConnect, type Access, type Connections } from "../setup/connections";
+import { forAll } from "../setup/forAll";
 
 /** What the preflights have said. Each text names its host. */
 export interface Findings {

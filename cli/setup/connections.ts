@@ -16,7 +16,7 @@ export interface Access {
   readonly bastion: SshLogin | undefined;
 }
 
-/** Milliseconds for one connection. Nothing that `init` runs on a host takes long. */
+/** Milliseconds for one connection. Nothing that runs on a host before the first `pulumi up` takes long. */
 const timeLimit = 120_000;
 
 /** SSH connections to hosts that are in no stack yet. */
