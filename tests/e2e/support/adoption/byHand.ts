@@ -1,0 +1,155 @@
+// Builds a cluster as the guides to kubeadm do, without the product. Its programs and images come from the lab's stand-in for the internet.
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
+import yaml from "js-yaml";
+import { minor } from "semver";
+
+import { kubeadmApi } from "../../../../config/facts/versions";
+import { checkout } from "../../../../lab/lab";
+import { readStack, type Role } from "../../../../lab/stack";
+import type { Suite } from "../suite/suite";
+
+/** How a cluster differs from the guide's. */
+export interface ByHand {
+  /** Further keys of the ClusterConfiguration, such as `etcd`. */
+  readonly cluster?: object;
+  /** Runs when the packages are installed, before `kubeadm init`. */
+  readonly beforeInit?: () => Promise<void>;
+}
+
+/** The names of a suite's hosts with this role. */
+export function namesOf(suite: Suite, role: Role): string[] {
+  return readStack(suite.lab).hosts.flatMap((host) => (host.role === role ? [host.name] : []));
+}
+
+/** Runs a script as root, for up to five minutes. @returns its output. @throws if one of its commands fails. */
+export async function runOn(suite: Suite, host: string, script: string): Promise<string> {
+  const input = `set -euo pipefail\nexport DEBIAN_FRONTEND=noninteractive\n{\n${script}\n} </dev/null`;
+  const { code, stdout, stderr } = await suite.onHost(host, "bash -s", { input, timeout: 300 });
+  if (code !== 0) throw new Error(`${host} ended with ${code}:\n${`${stdout}${stderr}`.slice(-4000)}`);
+  return stdout.trim();
+}
+
+/**
+ * Creates the cluster on the fresh hosts of a suite's stack file, with its version: HAProxy on the first load balancer, `kubeadm init`,
+ * flannel, and the joins with a token. It ends when all Nodes are Ready.
+ */
+export async function buildByHand(suite: Suite, how: ByHand = {}): Promise<void> {
+  const version = readStack(suite.lab).kubernetes ?? "";
+  const [balancer = ""] = namesOf(suite, "balancer");
+  const [first = "", ...others] = namesOf(suite, "controlPlane");
+  const workers = namesOf(suite, "worker");
+  const endpoint = suite.addressOf(balancer);
+  await Promise.all([
+    runOn(suite, balancer, haproxy(suite, [first, ...others])),
+    ...[first, ...others, ...workers].map((name) => runOn(suite, name, node(version))),
+  ]);
+  await how.beforeInit?.();
+
+  const flannel = readFileSync(path.join(checkout, "lab/bench/limit/flannel.yml"), "utf8");
+  const printed = await runOn(
+    suite,
+    first,
+    `cat >/root/kubeadm-config.yaml <<'END'\n${configuration(version, endpoint, how)}END
+    kubeadm init --config=/root/kubeadm-config.yaml --upload-certs ${ignored}
+    install -d -o admin -g admin /home/admin/.kube
+    install -m 0600 -o admin -g admin /etc/kubernetes/admin.conf /home/admin/.kube/config`,
+  );
+  const input = flannel.replace("value: ENDPOINT", `value: ${endpoint}`);
+  await suite.kubectl("apply -f -", { on: first, input });
+
+  const [asControlPlane, asWorker] = printed.replaceAll("\\\n", "").match(/kubeadm join .*/g) ?? [];
+  const joinControlPlanes = async (): Promise<void> => {
+    for (const name of others) await runOn(suite, name, `${asControlPlane} ${ignored}`);
+  };
+  await Promise.all([
+    joinControlPlanes(),
+    ...workers.map((name) => runOn(suite, name, `${asWorker} ${ignored}`)),
+  ]);
+  await runOn(
+    suite,
+    first,
+    `export KUBECONFIG=/etc/kubernetes/admin.conf
+    kubectl wait --for=condition=Ready nodes --all --timeout=200s
+    kubectl -n kube-system rollout status deployment/coredns --timeout=90s`,
+  );
+}
+
+/** The lab's machines may use cgroup v1. */
+const ignored = "--ignore-preflight-errors=SystemVerification";
+
+function haproxy(suite: Suite, controlPlanes: readonly string[]): string {
+  const servers = controlPlanes.map(
+    (name) => `  server ${name} ${suite.addressOf(name)}:6443 check fall 3 rise 2\n`,
+  );
+  return `apt-get -qq update
+apt-get -qq -y --no-install-recommends install haproxy
+cat >>/etc/haproxy/haproxy.cfg <<'END'
+frontend kubernetes-frontend
+  bind *:6443
+  mode tcp
+  option tcplog
+  default_backend kubernetes-backend
+backend kubernetes-backend
+  mode tcp
+  option tcp-check
+  balance roundrobin
+${servers.join("")}END
+systemctl restart haproxy
+systemctl enable haproxy`;
+}
+
+/** Containers load no kernel modules, and nobody in them may lower an oom_score_adj. */
+function node(version: string): string {
+  const repository = `https://pkgs.k8s.io/core:/stable:/v1.${minor(version)}/deb/`;
+  const key = "/etc/apt/keyrings/kubernetes-apt-keyring.asc";
+  const packages = ["kubelet", "kubeadm", "kubectl"].map((name) => `'${name}=${version}-*'`);
+  return `printf '%s\\n' overlay br_netfilter >/etc/modules-load.d/k8s.conf
+printf '%s = 1\\n' net.bridge.bridge-nf-call-ip{,6}tables net.ipv4.ip_forward >/etc/sysctl.d/k8s.conf
+sysctl -q -p /etc/sysctl.d/k8s.conf
+apt-get -qq update
+apt-get -qq -y --no-install-recommends install ca-certificates curl
+curl -fsSL --create-dirs -o ${key} ${repository}Release.key
+chmod 0755 /etc/apt/keyrings
+echo 'deb [signed-by=${key}] ${repository} /' >/etc/apt/sources.list.d/kubernetes.list
+apt-get -qq update
+apt-get -qq -y --no-install-recommends install containerd ${packages.join(" ")}
+apt-mark hold kubelet kubeadm kubectl
+pause=$(kubeadm config images list --kubernetes-version v${version} | grep /pause:)
+containerd config default | sed -E "s/(SystemdCgroup|restrict_oom_score_adj) = false/\\1 = true/
+  s|sandbox_image = .*|sandbox_image = \\"$pause\\"|" >/etc/containerd/config.toml
+systemctl restart containerd
+systemctl enable kubelet`;
+}
+
+function configuration(version: string, endpoint: string, { cluster }: ByHand): string {
+  const apiVersion = `kubeadm.k8s.io/${kubeadmApi(version)}`;
+  const documents = [
+    {
+      apiVersion,
+      kind: "ClusterConfiguration",
+      kubernetesVersion: `v${version}`,
+      controlPlaneEndpoint: `${endpoint}:6443`,
+      networking: { podSubnet: "10.244.0.0/16" },
+      ...cluster,
+    },
+    {
+      apiVersion,
+      kind: "InitConfiguration",
+      nodeRegistration: { criSocket: "unix:///var/run/containerd/containerd.sock" },
+    },
+    // These two are for the lab: its machines may use cgroup v1, and containers may not raise the kernel's limit of connections.
+    {
+      apiVersion: "kubelet.config.k8s.io/v1beta1",
+      kind: "KubeletConfiguration",
+      ...(minor(version) >= 35 && { failCgroupV1: false }),
+    },
+    {
+      apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+      kind: "KubeProxyConfiguration",
+      conntrack: { maxPerCore: 0 },
+    },
+  ];
+  return documents.map((one) => yaml.dump(one)).join("---\n");
+}
