@@ -19,10 +19,12 @@ import { parseHealth } from "./kubernetes/health";
 import { initializeCluster } from "./kubernetes/initialize";
 import { checkMembers, reconcileMembers } from "./kubernetes/members";
 import { restoreCluster } from "./kubernetes/restore";
+import { takeClusterOver } from "./kubernetes/takeOver";
 import { protectCluster, verifyCluster } from "./kubernetes/verify";
 import { addWorkers } from "./kubernetes/workerNode";
 import { LoadBalancer } from "./loadBalancer/loadBalancer";
 import type { ClientAccess, Health } from "./outputs";
+import { adoptedId } from "./pki/adoptedId";
 import { ClusterPki } from "./pki/clusterPki";
 import { ownIdentity } from "./pki/identity";
 import { Settings } from "./settings";
@@ -53,6 +55,7 @@ export async function createCluster(
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
+  const adopted = adoptedId(name, given.spec, given.pki);
   const own = ownIdentity(name, given.pki);
   const pinned = withFormerKeys(name, given);
   new Settings(name, "settings", pinned, opts);
@@ -71,10 +74,12 @@ export async function createCluster(
       isMonitored: spec.monitoring !== undefined,
       encryptsSecrets: encryptsSecrets(name, spec),
       own,
+      adoptedId: adopted,
     },
     opts,
   );
-  const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, ...opts });
+  const isAdopted = adopted !== undefined;
+  const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, isAdopted, ...opts });
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
   const etcd =
     spec.etcd.topology === "external"
@@ -83,9 +88,10 @@ export async function createCluster(
   const endpointReady = loadBalancer.configured;
   const cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
 
-  // The cluster is created or restored, and its control planes get the version and the settings of the stack file.
+  // The cluster is created, taken over or restored, and its control planes get the version and the settings of the stack file.
   const controlPlanes = new ControlPlanes(cluster, backupSettings, opts);
-  const initialized = initializeCluster(cluster, controlPlanes.first);
+  const takenOver = takeClusterOver(cluster, controlPlanes.first);
+  const initialized = initializeCluster(cluster, controlPlanes.first, takenOver);
   const restored = restoreCluster(cluster, controlPlanes.all, initialized);
   const checked = checkMembers(cluster, controlPlanes.first, [initialized, restored]);
   const updated = controlPlanes.update(checked);

@@ -13,7 +13,7 @@ import type { CertificatesStep, PrepareStep } from "../steps/steps";
 import { machineId } from "./conflicts";
 import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
-import { claimOf, monitoringOf, teardownOf } from "./removable";
+import { monitoringOf, type Claimed } from "./removable";
 
 /** A machine that the stack has claimed and prepared for its role. It is cleaned when its entry leaves the stack file. */
 export class Host {
@@ -30,12 +30,13 @@ export class Host {
   readonly prepared: remote.Command;
 
   /**
-   * @param hostsReady all machines have passed their checks.
+   * @param protection what must exist before anything is changed on the host.
    * @param after what else must have succeeded before the preparation.
    */
   constructor(
     private readonly machine: Machine,
-    hostsReady: pulumi.Resource,
+    { teardown, claim }: Claimed,
+    protection: readonly pulumi.Resource[],
     after: readonly pulumi.Resource[] = [],
   ) {
     const { resourceName: name, args, target } = machine;
@@ -46,16 +47,14 @@ export class Host {
     this.target = target;
 
     const parent = machine;
-    const teardown = teardownOf(name, args, { parent, dependsOn: [hostsReady] });
-    const claim = claimOf(name, args, { parent, dependsOn: [teardown] });
-    const registries = configureRegistries(machine, { parent, dependsOn: [claim] });
+    const registries = configureRegistries(machine, { parent, dependsOn: [claim, ...protection] });
     const { step, inputs: parameters } = machine.preparation;
     const { program, acceptsUpload } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,
       target,
       { step, parameters, program, acceptsUpload, claim },
-      { parent, dependsOn: registries === undefined ? after : [...after, registries] },
+      { parent, dependsOn: [...after, ...(registries === undefined ? protection : [registries])] },
     );
     this.prepared =
       monitoringOf(name, args, teardown, { parent, dependsOn: [prepared] }) ?? prepared;

@@ -10,17 +10,21 @@ import {
   type HostEntry,
 } from "../../config/facts/topology";
 import { inBatches } from "../engine/batches";
+import { protectAdopted } from "./adoption";
 import { suspectedConflicts } from "./conflicts";
 import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";
 import { LostHost } from "./lostHost";
 import { Machine } from "./machine";
 import { checkRegistries } from "./registries";
+import { claimMachine } from "./removable";
 
 /** What {@link Hosts} need. */
 export interface HostsArgs {
   readonly config: ClusterConfig;
   readonly clusterId: pulumi.Input<string>;
+  /** Whether the stack has taken the cluster over, or is about to. */
+  readonly isAdopted: boolean;
   /** The component whose children the hosts are. */
   readonly parent: pulumi.Resource;
 }
@@ -49,7 +53,8 @@ export class Hosts {
    *
    * @param name what the logical names of all resources begin with.
    */
-  static async create(name: string, { config, clusterId, parent }: HostsArgs): Promise<Hosts> {
+  static async create(name: string, args: HostsArgs): Promise<Hosts> {
+    const { config, clusterId, isAdopted, parent } = args;
     const { spec, lostHosts } = config;
     const argsOf = (entry: HostEntry): HostArgs => ({ ...entry, config, clusterId });
     const machines = await inBatches(
@@ -69,14 +74,21 @@ export class Hosts {
       { parent, dependsOn: results.apply(() => checks), ignoreChanges: ["*"] },
     );
 
+    // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
+    const claims = new Map(isAdopted ? machines.map((one) => [one, claimMachine(one, ready)]) : []);
+    const claimed = [...claims.values()].map(({ claim }) => claim);
+    const protection = isAdopted ? [protectAdopted(name, spec, claimed, parent)] : [];
+    const hostOn = (machine: Machine, after: readonly pulumi.Resource[] = []): Host =>
+      new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, after);
+
     // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
     const { name: firstName } = firstControlPlaneOf(spec);
     const first = machines.filter((one) => one.name === firstName && one.wasPrepared);
-    const tried = first.map((machine) => new Host(machine, ready));
+    const tried = first.map((machine) => hostOn(machine));
     const prepared = tried.map((host) => host.prepared);
     const others = await inBatches(
       machines.filter((machine) => !first.includes(machine)),
-      (machine) => new Host(machine, ready, isKubernetesNode(machine.role) ? prepared : []),
+      (machine) => hostOn(machine, isKubernetesNode(machine.role) ? prepared : []),
       (host) => host.prepared,
     );
     for (const args of lostHosts.map(argsOf)) {

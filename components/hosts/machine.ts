@@ -6,6 +6,7 @@ import type { StepTarget } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { runPreflight } from "../engine/hostCommands";
 import { preparationOf, type Program } from "../steps/bundle";
+import { adoptParameter } from "./adoption";
 import { targetOf, type HostArgs } from "./hostArgs";
 import { prepareParameters, type PrepareParameters } from "./preparation";
 import { preflightParameters } from "./requirements";
@@ -87,6 +88,7 @@ export class Machine extends pulumi.ComponentResource {
         ROLE: role,
         CLUSTER_ID: clusterId,
         ...parameters,
+        ...adoptParameter(config.spec, host.name),
         SUSPECTED: parameters.SUSPECTED + suspected,
       },
       {

@@ -19,6 +19,7 @@ import { hostsEntries } from "./render/hostsEntries";
 import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
+import { adoptParameter } from "./adoption";
 import type { HostArgs } from "./hostArgs";
 import { etcdReleases, packagesOf } from "./packages";
 
@@ -91,7 +92,9 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
 
 function baseParameters({ host, role, config, clusterId }: HostArgs) {
   const { spec, aptKey } = config;
+  const adopt = adoptParameter(spec, host.name);
   return {
+    ...("ADOPT" in adopt && { ...adopt, ADDRESS: host.address }),
     HOST_NAME: host.name,
     ROLE: role,
     CLUSTER_ID: clusterId,

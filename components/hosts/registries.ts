@@ -7,6 +7,7 @@ import { isKubernetesNode } from "../../config/facts/topology";
 import type { StepOptions } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { runRegistryStep } from "../engine/hostCommands";
+import { adoptParameter } from "./adoption";
 import type { HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 import { proxyExceptions } from "./preparation";
@@ -45,7 +46,12 @@ export function configureRegistries(
     `${resourceName}-registries`,
     "configure-registries",
     target,
-    { ROLE: args.role, CLUSTER_ID: args.clusterId, FILES: files },
+    {
+      ROLE: args.role,
+      CLUSTER_ID: args.clusterId,
+      FILES: files,
+      ...adoptParameter(args.config.spec, args.host.name),
+    },
     options,
   );
 }

@@ -1,10 +1,12 @@
 // The resources of a host whose deletion runs something on it.
 import type { remote } from "@pulumi/command";
+import type * as pulumi from "@pulumi/pulumi";
 
 import type { StepOptions } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { registerClaim, registerMonitoring, registerTeardown } from "../engine/hostCommands";
 import { targetOf, type HostArgs } from "./hostArgs";
+import type { Machine } from "./machine";
 import { monitoringParameters } from "./monitoring";
 import { hasRegistries } from "./registries";
 
@@ -40,6 +42,19 @@ export function claimOf(
 ): remote.Command {
   const target = targetOf(args, retriesWithoutHooks);
   return registerClaim(`${resourceName}-claim`, target, { CLUSTER_ID: args.clusterId }, options);
+}
+
+/** What a host has before anything is changed on it. */
+export interface Claimed {
+  readonly teardown: remote.Command;
+  readonly claim: remote.Command;
+}
+
+/** Registers a machine's teardown and the claim on it. @param hostsReady all machines have passed their checks. */
+export function claimMachine(parent: Machine, hostsReady: pulumi.Resource): Claimed {
+  const { resourceName: name, args } = parent;
+  const teardown = teardownOf(name, args, { parent, dependsOn: [hostsReady] });
+  return { teardown, claim: claimOf(name, args, { parent, dependsOn: [teardown] }) };
 }
 
 /**

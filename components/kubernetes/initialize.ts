@@ -8,10 +8,15 @@ import { fixedSettings } from "./render/fixedSettings";
 import { joinRbac } from "./render/joinRbac";
 import { initConfiguration } from "./render/kubeadm";
 
-/** Runs `kubeadm init` on the first control plane, by a resource that never changes again. */
+/**
+ * Runs `kubeadm init` on the first control plane, by a resource that never changes again.
+ *
+ * @param takenOver see `takeClusterOver`. After it, the step finds a member and does nothing.
+ */
 export function initializeCluster(
   { name, spec, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
   { host, secretsInstalled }: HostWithSecrets,
+  takenOver: remote.Command | undefined,
 ): remote.Command {
   return runStep(
     `${name}-init`,
@@ -25,12 +30,12 @@ export function initializeCluster(
       KUBEADM_CONFIG: initConfiguration(kubeadm, host),
       JOIN_RBAC: joinRbac(),
       BALANCER: spec.loadBalancer.kind === "existing" ? "existing" : "built",
-      EXISTS: isInState(`${name}-init`) ? "yes" : "",
+      EXISTS: isInState(`${name}-init`) || takenOver ? "yes" : "",
       ETCD_TOPOLOGY: spec.etcd.topology,
     },
     {
       parent: beforeJoins,
-      dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
+      dependsOn: [secretsInstalled, takenOver, ...endpointReady, ...(etcd?.joined ?? [])],
       // A cluster is initialized once, whatever changes later.
       options: { ignoreChanges: ["*"] },
     },

@@ -35,6 +35,8 @@ export interface ClusterPkiArgs {
   readonly encryptsSecrets: boolean;
   /** The keys that are given instead of generated. */
   readonly own: OwnIdentity;
+  /** See `adoptedId`. */
+  readonly adoptedId?: string | undefined;
 }
 
 /** The key that signs the tokens of service accounts. */
@@ -83,7 +85,7 @@ export class ClusterPki extends pulumi.ComponentResource {
 
   /** @param name what the logical names of all resources begin with. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
-    const { clusterName, endpoint, isMonitored, encryptsSecrets, own } = args;
+    const { clusterName, endpoint, isMonitored, encryptsSecrets, own, adoptedId } = args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
 
@@ -111,12 +113,13 @@ export class ClusterPki extends pulumi.ComponentResource {
     const keys = [this.ca, this.frontProxyCa, this.etcdAuthority, this.serviceAccount];
     const identity = keys.flatMap(({ resource }) => resource ?? []);
     const hasOwnKeys = own.keys.size > 0;
+    const keepers = { ...own.digests, ...(adoptedId !== undefined && { clusterId: adoptedId }) };
     const id = new random.RandomId(
       `${name}-id`,
-      { byteLength: 8, ...(hasOwnKeys && { keepers: own.digests }) },
+      { byteLength: 8, ...(hasOwnKeys && { keepers }) },
       { ...permanent, dependsOn: encryptionKey ? [...identity, encryptionKey] : identity },
     );
-    this.clusterId = id.hex;
+    this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
     const after = hasOwnKeys ? [id] : [];
     this.certificates = new Certificates({ parent: this, prefix: name, after });

@@ -54,7 +54,7 @@ const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {
   "check-registries": ["lib", "proxy", "registry-client"],
   "configure-registries": [
     ...["lib", "commands", "lock", "baseline", "files"],
-    ...["prepare-base", "registry-files"],
+    ...["settings-digest", "adoptee", "prepare-base", "registry-files"],
   ],
 };
 

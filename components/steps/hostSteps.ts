@@ -2,7 +2,7 @@ import type { Role } from "../../config/facts/topology";
 
 /** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
 export interface HostSteps {
-  preflight: {
+  preflight: AdoptParameter & {
     HOST_NAME: string;
     ADDRESS: string;
     ROLE: Role;
@@ -49,7 +49,7 @@ export interface HostSteps {
     SERVERS: string;
     PROXY_EXCEPTIONS: string;
   };
-  "configure-registries": {
+  "configure-registries": AdoptParameter & {
     HOST_NAME: string;
     ROLE: Role;
     CLUSTER_ID: string;
@@ -107,7 +107,15 @@ export interface HostSteps {
   "write-metrics": { HOST_NAME: string; ADDRESS: string };
 }
 
-interface PrepareBaseParameters {
+/** What the steps get that must recognize a host which the stack takes over. */
+export interface AdoptParameter {
+  /** The host's digest in `adopt.hosts`; only given if it has one. */
+  ADOPT?: string;
+}
+
+interface PrepareBaseParameters extends AdoptParameter {
+  /** Only given with `ADOPT`. */
+  ADDRESS?: string;
   HOST_NAME: string;
   ROLE: Role;
   CLUSTER_ID: string;

@@ -31,6 +31,10 @@ export interface KubernetesSteps {
     /** With the join credential. */
     JOIN_KUBECONFIG: string;
   };
+  "take-over": Pick<
+    KubernetesSteps["init"],
+    "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC" | "ETCD_TOPOLOGY"
+  >;
   init: {
     HOST_NAME: string;
     ADDRESS: string;

@@ -1,5 +1,14 @@
 /** The files of a preflight, in the order in which they are read. */
-const ownFiles = ["lib", "peers", "sftp", "preflight-warnings", "former-network", "preflight"];
+const ownFiles = [
+  "lib",
+  "peers",
+  "sftp",
+  "preflight-warnings",
+  "former-network",
+  "settings-digest",
+  "adoptee",
+  "preflight",
+];
 /** Files of which a preflight needs only some functions. */
 const libraries = ["versions", "debian"];
 

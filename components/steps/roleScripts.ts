@@ -35,7 +35,12 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   packages: everyHost,
   debian: everyHost,
 
+  // inspection/
+  "settings-digest": everyHost,
+
   // host/
+  adoptee: everyHost,
+  adoption: everyHost,
   "install-scripts": everyHost,
   "hosts-file": everyHost,
   "prepare-base": everyHost,
@@ -153,6 +158,7 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "certificates-control-plane": controlPlanes,
   "certificates-worker": workers,
   init: controlPlanes,
+  "take-over": controlPlanes,
   "check-members": controlPlanes,
   join: nodes,
   "update-control-plane": controlPlanes,

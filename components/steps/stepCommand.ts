@@ -14,7 +14,7 @@ const longSteps: readonly Step[] = [
   ...(["begin-maintenance", "verify-host"] as const),
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
   ...(["restore-etcd", "restore-control-plane", "stop-etcd"] as const),
-  ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests"] as const),
+  ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
 ];
 
 /**

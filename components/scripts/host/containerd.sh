@@ -38,7 +38,8 @@ configure_containerd() {
   if [[ $changed == yes ]]; then toml_keys <<<"$text" >>"$OUR_KEYS"; fi
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
   guard_containerd
-  if configure_containerd_service; then changed=yes; fi
+  # All hosts are prepared at once. One that is being taken over restarts containerd in its turn, with the new configuration.
+  if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
   unmask containerd.service
   run_logged systemctl enable containerd
   service_to_baseline containerd

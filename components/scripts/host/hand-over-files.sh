@@ -47,7 +47,7 @@ remove_our_node_units() {
 }
 
 remove_our_state() {
-  local path kept=("$MARKER" "$STATE"/{snapshots,replaced-etcd-data}) except=()
+  local path kept=("$MARKER" "$BEFORE_ADOPTION" "$STATE"/{snapshots,replaced-etcd-data}) except=()
   if grep -qsF "$STATE/proxy.env" /etc/systemd/system/containerd.service.d/kubeadm-ha.conf; then kept+=("$STATE/proxy.env"); fi
   for path in "$PKI"/*; do
     if grep -qsF "ca-file $path" /etc/haproxy/haproxy.cfg; then kept+=("$path"); fi

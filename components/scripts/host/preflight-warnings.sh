@@ -42,7 +42,7 @@ refuses_the_rest() {
 # change its networks.
 warn_of_networks() {
   local subnet route
-  [[ ! -f $MARKER ]] || return 0
+  ! has_its_role || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
     # A host without a default route may have one to all Services (docs/topologies.md).
     route=$(ip -4 route show root "$subnet" | awk -v services="$SERVICE_SUBNET" '$1 != services && !found++')
@@ -74,7 +74,7 @@ warn_of_clock() {
 # values may be passwords.
 warn_of_containerd() {
   local file=/etc/containerd/config.toml keys
-  [[ -n $CONTAINERD_PACKAGE && -f $file && ! -f $MARKER ]] || return 0
+  [[ -n $CONTAINERD_PACKAGE && -f $file ]] && ! has_its_role || return 0
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \

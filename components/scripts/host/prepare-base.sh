@@ -2,13 +2,14 @@
 
 prepare_base() {
   : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${HOSTS_ENTRIES?}" "${PROXY_EXCEPTIONS:?}"
-  : "${APT_SOURCE?}" "${APT_KEY?}"
+  : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}"
   refuse_another_owner
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
   install_scripts
   to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
+  if is_adoptee; then adopt_host; fi
   write_if_changed "$MARKER" 0600 "cluster=$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"
@@ -21,6 +22,8 @@ role=$ROLE"
 
 refuse_another_owner() {
   local owner
+  if is_adoptee; then return; fi
+  ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
   owner=$(owner)
   [[ -z $owner || $owner == "$CLUSTER_ID $HOST_NAME $ROLE" ]] || die "this machine already has an owner: $owner" \
     "remove that entry in one \`pulumi up\`, add this one in the next"

@@ -26,6 +26,15 @@ cluster_record() {
   kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
+# create_cluster_record RBAC-VERSION: creates it with CLUSTER_ID and SETTINGS, and without members.
+create_cluster_record() {
+  kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
+    --from-literal=clusterId="${CLUSTER_ID:?}" --from-literal=settings="${SETTINGS:?}" --from-literal=members= \
+    --from-literal=kubeadmRbac="$1" >"$STATE/record.yaml"
+  run_logged kube apply -f "$STATE/record.yaml"
+  rm -f "$STATE/record.yaml"
+}
+
 # write_cluster_record FIELD TEXT: sends the text through a file, because the members of a large cluster are too long for an argument.
 write_cluster_record() {
   local patch=$STATE/record-$1.json

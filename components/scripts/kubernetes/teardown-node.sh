@@ -52,6 +52,8 @@ remove_cni_configuration() {
     kept+=(! -name "${file%.cilium_bak}")
   done <"$originals"
   attempt find "$folder" -mindepth 1 -cnewer "$MARKER" "${kept[@]}" -delete
+  # On a node that was taken over, the pod network is older than the marker. Its files begin with a low number.
+  if was_adopted; then attempt find "$folder" -maxdepth 1 -regex '.*/[01].-.*' -delete; fi
 }
 
 remove_containerd() {

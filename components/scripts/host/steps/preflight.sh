@@ -5,7 +5,7 @@
 : "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
 # These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
-: "${KERNEL_NEEDS?}"
+: "${KERNEL_NEEDS?}" "${ADOPT:=}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -51,6 +51,12 @@ finding() {
   FINDINGS+=("$*")
 }
 
+# has_its_role: succeeds if the host is prepared, or a member of the cluster that is being taken over. What new hosts must not have is
+# then a part of its role.
+has_its_role() {
+  [[ -f $MARKER ]] || is_adoptee || has_changed_since_adopt
+}
+
 check_system() {
   local system architecture
   # Debian's next release has no VERSION_ID.
@@ -91,7 +97,7 @@ check_own_disk() {
 check_disk() {
   local disk
   # On a host that is ours the role already uses some of the space.
-  [[ ! -f $MARKER ]] || return 0
+  ! has_its_role || return 0
   disk=$(df --output=avail -B1M "$1" | tail -n 1)
   ((disk >= $2)) || finding "has $((disk)) MiB free in $1; its role, $ROLE, needs $2"
 }
@@ -112,9 +118,14 @@ check_address() {
 # A host that carries our marker is ours only with this very cluster, name and role.
 check_owner() {
   local cluster name role
+  if is_adoptee; then return; fi
+  if has_changed_since_adopt; then
+    finding "has other settings than \`kubeadm-ha adopt\` has read, and the takeover would drop them; $(advice_for_changed_host)"
+    return
+  fi
   if [[ ! -f $MARKER ]]; then
     if [[ -n $(find /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt 2>/dev/null) ]]; then
-      finding "already has a Kubernetes that kubeadm-ha did not install; remove it first: kubeadm reset --cleanup-tmp-dir"
+      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir"
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
     # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
@@ -125,7 +136,7 @@ check_owner() {
   fi
   read -r cluster name role <<<"$(owner)"
   if [[ $cluster == released-* ]]; then
-    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md), or reinstall the machine for a new cluster"
+    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine for a new cluster"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack, or restore the state if this is the same stack"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
@@ -148,7 +159,7 @@ check_control_plane() {
 # A port may be in use only on a host that is already ours.
 check_ports() {
   local port listening program
-  [[ ! -f $MARKER ]] || return 0
+  ! has_its_role || return 0
   for port in $PORTS; do
     listening=$(ss -Hltnp "sport = :$port")
     [[ -n $listening ]] || continue
@@ -216,7 +227,7 @@ check_kernel() {
 # Checks that a member's kubelet can change to the wanted version. A host that is not a member simply gets that version.
 check_kubelet() {
   local version
-  if [[ -z $KUBERNETES_VERSION || ! -f $MARKER || ! -e /etc/kubernetes/kubelet.conf ]]; then return; fi
+  [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
   version=$(kubelet --version 2>/dev/null) || return 0
   version=${version#*v}
   if (($(minor_of "$KUBERNETES_VERSION") < $(minor_of "$version"))); then

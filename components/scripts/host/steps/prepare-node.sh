@@ -1,11 +1,12 @@
 # Makes a host ready for kubeadm: kernel settings, container runtime, packages, images.
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${KUBERNETES_KEY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
-: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}"
+: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}" "${ADDRESS:=}"
 
 main() {
   refuse_moved_load_balancer
   prepare_base
+  fit_adopted_node
   refuse_lost_settings
   load_modules
   set_sysctls
@@ -35,6 +36,8 @@ refuse_moved_load_balancer() {
   local has=no
   if [[ -f $LIBRARY/check-load-balancer ]]; then has=yes; fi
   if [[ $has == "$HAS_LOAD_BALANCER" ]]; then return; fi
+  # On a host that was released and taken over again, our former load balancer has become the user's.
+  if [[ $has == yes ]] && { is_adoptee || was_adopted; }; then return; fi
   # A control plane that has not joined yet may still get one.
   if [[ $has == no ]] && ! joined_before; then return; fi
   die "loadBalancer.onControlPlanes cannot change while the cluster exists" \

@@ -120,10 +120,6 @@ complete_cluster() {
   run_logged kube apply -f - <<<"$JOIN_RBAC"
   run_logged systemctl enable kubelet
   # The record is written last, because it says that everything before it is done.
-  kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
-    --from-literal=clusterId="$CLUSTER_ID" --from-literal=settings="$SETTINGS" --from-literal=members= \
-    --from-literal=kubeadmRbac="$RBAC_VERSION" >"$STATE/record.yaml"
-  run_logged kube apply -f "$STATE/record.yaml"
-  rm -f "$STATE/record.yaml"
+  create_cluster_record "$RBAC_VERSION"
   write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
 }

@@ -139,10 +139,12 @@ function configuration(version: string, endpoint: string, { cluster }: ByHand): 
       kind: "InitConfiguration",
       nodeRegistration: { criSocket: "unix:///var/run/containerd/containerd.sock" },
     },
-    // These two are for the lab: its machines may use cgroup v1, and containers may not raise the kernel's limit of connections.
+    // These two are for the lab: its machines may use cgroup v1 and share a full disk, and may not raise the kernel's limit of connections.
     {
       apiVersion: "kubelet.config.k8s.io/v1beta1",
       kind: "KubeletConfiguration",
+      evictionHard: { "nodefs.available": "1Gi" },
+      imageGCHighThresholdPercent: 100,
       ...(minor(version) >= 35 && { failCgroupV1: false }),
     },
     {

@@ -1,0 +1,22 @@
+# Recognizes a host that the stack is to take over. ADOPT is the digest that the stack file has for it, and is empty for other hosts.
+
+# is_unowned: succeeds if no stack has this host.
+is_unowned() {
+  [[ $(owner) =~ ^(released-|$) ]]
+}
+
+# is_adoptee: succeeds if the host has yet to be taken over, and is as `kubeadm-ha adopt` has read it.
+is_adoptee() {
+  [[ -n ${ADOPT:-} ]] && is_unowned && [[ $(settings_digest) == "$ADOPT" ]]
+}
+
+# has_changed_since_adopt: succeeds for a node that is to be taken over, and has other settings now. A reinstalled one is a new host.
+has_changed_since_adopt() {
+  [[ -n ${ADOPT:-} && -e /etc/kubernetes/kubelet.conf ]] && is_unowned && ! is_adoptee
+}
+
+# advice_for_changed_host: prints what to do then.
+advice_for_changed_host() {
+  printf "undo that change; or put it into the stack file, and set adopt.hosts.%s to '%s' (kubeadm-ha/docs/adopting.md)" \
+    "$HOST_NAME" "$(settings_digest)"
+}

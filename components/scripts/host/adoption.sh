@@ -1,0 +1,51 @@
+# How the preparation takes over a host of a running cluster. It restarts nothing: that is left to the host's update, in its turn.
+
+# What the host had before. The folder exists on every host that was taken over.
+BEFORE_ADOPTION=$STATE/before-adoption
+
+# adopt_host: runs before the marker is written, so an interrupted run repeats it.
+adopt_host() {
+  note "taking this host over"
+  install -d -m 0700 "$BEFORE_ADOPTION"
+  case $ROLE in
+    control-plane | worker)
+      keep_former_configuration etc/{kubernetes,containerd,default/kubelet} var/lib/kubelet/{config.yaml,kubeadm-flags.env}
+      write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
+      ;;
+  esac
+  sync "$STATE"
+}
+
+# keep_former_configuration PATH...: saves those that exist in an archive. The paths have no leading slash.
+keep_former_configuration() {
+  local archive=$BEFORE_ADOPTION/configuration.tar
+  install -m 0600 /dev/null "$archive.new"
+  run_logged tar -C / -cf "$archive.new" --ignore-failed-read --exclude=etc/kubernetes/tmp "$@"
+  sync -d "$archive.new"
+  mv -f "$archive.new" "$archive"
+}
+
+was_adopted() {
+  [[ -d $BEFORE_ADOPTION ]]
+}
+
+# fit_adopted_node: gives a node that was taken over what our joins and preparations would have left on it.
+fit_adopted_node() {
+  [[ -n ${ADOPT:-} ]] && was_adopted && joined_before || return 0
+  # The stack file has taken the place of these settings, so they may be dropped. An empty file means the same as none.
+  if [[ ! -f $OUR_KEYS ]]; then
+    [[ -f $CONTAINERD_TOML ]] || install -D -m 0644 /dev/null "$CONTAINERD_TOML"
+    DRAFT='' write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
+  fi
+  # The user may have had these two in the file that gets kubernetes.kubeletArguments.
+  add_kubeadm_flag node-ip "$ADDRESS"
+  add_kubeadm_flag hostname-override "$HOST_NAME"
+}
+
+# add_kubeadm_flag NAME VALUE: unless the kubelet has it from kubeadm.
+add_kubeadm_flag() {
+  local text
+  text=$(<"$KUBEADM_FLAGS_FILE")
+  [[ $text != *"--$1="* ]] || return 0
+  DRAFT='' write_if_changed "$KUBEADM_FLAGS_FILE" 0644 "$(sed -E "s/^KUBELET_KUBEADM_ARGS=\"/&--$1=$2 /; s/ \"$/\"/" <<<"$text")"
+}

@@ -1,0 +1,45 @@
+# Makes a running cluster this stack's, once, in the place of `kubeadm init`. It runs on the first control plane, before any component is
+# restarted.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}"
+
+main() {
+  local id
+  is_set_up && joined_before || die "this host is no member of a cluster, so there is nothing to take over" \
+    "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
+  refuse_other_keys
+  wait_until 60 "the API" recorded_id ||
+    die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
+      "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
+  id=$(recorded_id)
+  [[ -z $id || $id == "$CLUSTER_ID" ]] || die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
+    "go on with that stack, or run \`kubeadm-ha release\` there first"
+  [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first
+  run_logged kube apply -f - <<<"$JOIN_RBAC"
+  # With the installed version in the record, kubeadm's roles stay as the user has them until the next upgrade.
+  [[ -n $id ]] || create_cluster_record "$(kubeadm version -o short)"
+}
+
+# recorded_id: prints the id in the cluster's record, or nothing if there is no record.
+recorded_id() {
+  kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
+}
+
+# refuse_other_keys: the updates copy the stack's keys over kubeadm's, which would break the cluster if they were others.
+refuse_other_keys() {
+  local ours used
+  while read -r ours used; do
+    [[ $used =~ (ca|sa)\.key$ ]] || continue
+    [[ $(openssl pkey -pubout -in "$ours") == "$(openssl pkey -pubout -in "$used" 2>>"$LOG")" ]] || [[ ! -f $used ]] ||
+      die "${ours#"$PKI"/} in the secret pki is not the key that the cluster uses, $used; the cluster was not changed" \
+        "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt\` again"
+  done < <(key_copies)
+}
+
+# snapshot_first: the link keeps the snapshot when newer ones have taken its place.
+snapshot_first() {
+  serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
+  # shellcheck disable=SC2034 # snapshot_before uses it
+  HEALTHY_MEMBER=$ADDRESS
+  snapshot_before "the takeover"
+  if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
+}
