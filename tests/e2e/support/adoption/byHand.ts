@@ -109,7 +109,7 @@ function node(version: string): string {
 printf '%s = 1\\n' net.bridge.bridge-nf-call-ip{,6}tables net.ipv4.ip_forward >/etc/sysctl.d/k8s.conf
 sysctl -q -p /etc/sysctl.d/k8s.conf
 apt-get -qq update
-apt-get -qq -y --no-install-recommends install ca-certificates curl
+apt-get -qq -y --no-install-recommends install ca-certificates curl conntrack iptables
 curl -fsSL --create-dirs -o ${key} ${repository}Release.key
 chmod 0755 /etc/apt/keyrings
 echo 'deb [signed-by=${key}] ${repository} /' >/etc/apt/sources.list.d/kubernetes.list
