@@ -27,7 +27,8 @@ export function namesOf(suite: Suite, role: Role): string[] {
 export async function runOn(suite: Suite, host: string, script: string): Promise<string> {
   const input = `set -euo pipefail\nexport DEBIAN_FRONTEND=noninteractive\n{\n${script}\n} </dev/null`;
   const { code, stdout, stderr } = await suite.onHost(host, "bash -s", { input, timeout: 300 });
-  if (code !== 0) throw new Error(`${host} ended with ${code}:\n${`${stdout}${stderr}`.slice(-4000)}`);
+  if (code !== 0)
+    throw new Error(`${host} ended with ${code}:\n${`${stdout}${stderr}`.slice(-4000)}`);
   return stdout.trim();
 }
 

@@ -50,6 +50,12 @@ export class Suite {
     this.lab = openLab(stack, path.join(".lab", stack, `Pulumi.${stack}.yaml`));
   }
 
+  /** The same hosts, with the program, the stack file and the state of a user's project. */
+  inProject(root: string): Suite {
+    const stackFile = path.join(root, `Pulumi.${this.lab.stack}.yaml`);
+    return Object.assign(new Suite(this.origin), { lab: { ...this.lab, root, stackFile } });
+  }
+
   /** Writes the stack file: the committed one in this stack's shape, with an edit. */
   writeStackFile(edit: Edit = () => undefined): void {
     const stack = committed(this.origin);

@@ -33,10 +33,13 @@ const limit = 120;
 export interface WriterOptions {
   /** The host, which must not be affected by the fault. */
   readonly on: string;
+  /** Default: the stack's output. */
+  readonly kubeconfig?: string;
 }
 
 /** Starts the writer. It writes ConfigMaps in a new namespace. */
-export async function startWriter(suite: Suite, { on }: WriterOptions): Promise<Writer> {
+export async function startWriter(suite: Suite, options: WriterOptions): Promise<Writer> {
+  const { on } = options;
   const program = await ensureWriter(lines());
   const namespace = `writes-${Date.now().toString(36)}`;
   const records = `${folder}/${namespace}`;
@@ -46,7 +49,8 @@ export async function startWriter(suite: Suite, { on }: WriterOptions): Promise<
     `systemctl stop kha-writer; systemctl reset-failed kha-writer; install -d -m 0700 ${folder}`,
   );
   await podman(["cp", program, `${containerName(suite.lab.stack, on)}:/usr/local/bin/kha-writer`]);
-  const kubeconfig = JSON.stringify(yaml.load(await suite.stackOutput<string>("kubeconfig")));
+  const text = options.kubeconfig ?? (await suite.stackOutput<string>("kubeconfig"));
+  const kubeconfig = JSON.stringify(yaml.load(text));
   const access = `${folder}/kubeconfig`;
   await suite.outputOf(on, `umask 077; cat > ${access}`, kubeconfig);
   // Retried, because an API server that has just recovered may fail once more.
