@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { nameIn } from "../urns";
+import { isOfFirstFormat, nameIn } from "../urns";
 import { isMocked } from "./isMocked";
 
 let existing: ReadonlySet<string> = new Set();
@@ -18,12 +18,19 @@ type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 const ownUrn =
   /:HighlyAvailableCluster\$(.*\$)?(command:remote:\w+|random:index\/randomPassword:RandomPassword|kubeadm-ha:index:(Settings|Manifests))::|:ClusterPki\$[^$]*:(RandomId::|SelfSignedCert::|PrivateKey::.*-service-account$)/;
 
+const firstFormatRefusal =
+  "The stack's state is that of kubeadm-ha's commit 07d14c2 or an earlier one; nothing was changed\n" +
+  '  fix: follow "From commit 07d14c2" in kubeadm-ha/docs/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
+
 /**
  * Reads which resources the stack has already. Before any is registered: a hook that waits for
  * the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
+ *
+ * @throws RunError for a state of format 1, whose teardowns this run would delete, and so run. Pulumi deletes nothing after a program has failed.
  */
 export async function readExistingResources(): Promise<void> {
   const state = isMocked() ? {} : await readState(stackName());
+  if (Object.keys(state).some(isOfFirstFormat)) throw new pulumi.RunError(firstFormatRefusal);
   existing = new Set(Object.keys(state));
   const own = Object.entries(state).filter(([urn]) => ownUrn.test(urn));
   byName = new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));

@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+
 import * as pulumi from "@pulumi/pulumi";
 
 import {
@@ -68,4 +70,18 @@ it("a host or a user's resource with the name of a step or of the settings is no
   expect(outputsInState("prod-settings")).toEqual({ settings: "recorded" });
   const names = ["prod-cp1-prepare", "prod-cp1-upload", "prod-cp1-host-key", "prod-init"];
   expect(names.filter(isInState)).toEqual(["prod-cp1-prepare", "prod-cp1-upload"]);
+});
+
+it.each([
+  "kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::prod-id",
+  "kubeadm-ha:index:Host$command:remote:Command::cp1-teardown",
+])("a state of format 1 is refused with the manual's section: %s", async (urn) => {
+  const call = () => ({ outputs: { [`urn:pulumi:prod::kubeadm-ha::${urn}`]: {} } });
+  const mocks = { call, newResource: () => ({ id: "", state: {} }) };
+  await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "prod", false, "organization");
+  const error = await readExistingResources().catch((thrown: unknown) => thrown);
+  expect(pulumi.RunError.isInstance(error)).toBe(true);
+  const [, heading] =
+    /nothing was changed\n.*follow "(.*)" in .*updating/.exec(String(error)) ?? [];
+  expect(readFileSync("docs/updating.md", "utf8")).toContain(`\n## ${heading}\n`);
 });
