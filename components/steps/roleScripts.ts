@@ -41,6 +41,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // host/
   adoptee: everyHost,
   adoption: everyHost,
+  "first-format": everyHost,
   "install-scripts": everyHost,
   "hosts-file": everyHost,
   "prepare-base": everyHost,

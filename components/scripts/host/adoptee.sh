@@ -2,7 +2,19 @@
 
 # is_unowned: succeeds if no stack has this host.
 is_unowned() {
-  [[ $(owner) =~ ^(released-|$) ]]
+  [[ $(owner) =~ ^(released-|$) ]] || has_first_format
+}
+
+# has_first_format: succeeds if this host of this cluster is as commit 07d14c2 has left it.
+has_first_format() {
+  local owner
+  owner=$(owner)
+  [[ ${owner#* } == "$HOST_NAME $ROLE" ]] && is_former_id "${owner%% *}"
+}
+
+# is_former_id ID: succeeds if the cluster had this id in format 1. With another id, no copy of the old state can clean its hosts.
+is_former_id() {
+  [[ $(sha256sum <<<"after format 1: $1" | cut -c 1-16) == "$CLUSTER_ID" ]]
 }
 
 # is_adoptee: succeeds if the host has yet to be taken over, and is as `kubeadm-ha adopt` has read it.

@@ -13,6 +13,7 @@ adopt_host() {
       write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
       ;;
   esac
+  if has_first_format; then convert_first_format; fi
   sync "$STATE"
 }
 

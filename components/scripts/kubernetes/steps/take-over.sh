@@ -11,6 +11,8 @@ main() {
     die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
   id=$(recorded_id)
+  # A record of format 1 has other columns and settings, and is replaced.
+  if is_former_id "$id"; then id=''; fi
   [[ -z $id || $id == "$CLUSTER_ID" ]] || die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
     "go on with that stack, or run \`kubeadm-ha release\` there first"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first

@@ -17,6 +17,7 @@ $(each_ready | sed 's/^/    /')" "check the routes and firewalls between them, a
   wait_until 30 "an answer through $KIND" ready 127.0.0.1 "$PORT" ||
     die "no API server answers through $KIND: $(ready 127.0.0.1 "$PORT" 2>&1)" "journalctl -u $KIND"
   [[ -z $VIRTUAL_IP ]] || verify_virtual_ip
+  remove_former_check
   warn_of_silent
 }
 

@@ -1,0 +1,53 @@
+# Converts what commit 07d14c2 has left on a host (format 1). The host then goes the way of any other that is taken over (adoption.sh).
+
+# keepalived runs this check until it has its new configuration.
+FORMER_CHECK=$LIBRARY/check-balancer
+
+# convert_first_format: runs before the marker is written, so an interrupted run repeats it.
+convert_first_format() {
+  note "converting the files of format 1"
+  case $ROLE in
+    control-plane | worker) convert_node_files ;;
+    etcd) rename_etcd_client ;;
+  esac
+  # Our installations have their own list of sources now, and the system's updates need not reach this one.
+  rm -f /etc/apt/sources.list.d/kubeadm-ha.list
+  rm -f "$STATE"/{apt-updated,balancer-port,generation,founded,initialised,record-error,kubeadm-settings.yaml,etcd-founded}
+  # The scripts were directly in this folder. `kubeadm-ha adopt` recognizes the format by `run`, which therefore goes last.
+  rm -f "$LIBRARY"/*.sh
+  rm -f "$LIBRARY/run"
+}
+
+convert_node_files() {
+  # The settings must be in one of the two files at every boot.
+  [[ ! -f /etc/sysctl.d/90-kubeadm-ha.conf ]] || mv -f /etc/sysctl.d/90-kubeadm-ha.conf "$SYSCTLS"
+  # Swap was commented out of /etc/fstab, which today's teardown would not undo.
+  if grep -qs '^#kubeadm-ha# ' /etc/fstab; then
+    DRAFT='' turn_swap_off
+    DRAFT='' write_if_changed /etc/fstab 0644 "$(sed 's/^#kubeadm-ha# //' /etc/fstab)"
+  fi
+  # With an empty list, settings that somebody has added to containerd's configuration are refused instead of dropped.
+  [[ -f $OUR_KEYS ]] || install -m 0600 /dev/null "$OUR_KEYS"
+  # The API server has its own copy.
+  rm -f "$PKI"/apiserver-etcd-client.{crt,key}
+}
+
+rename_etcd_client() {
+  local file
+  for file in {"$PKI/etcd","$ETCD_PKI"}/health.{key,crt}; do
+    [[ ! -f $file ]] || mv -f "$file" "${file%/*}/client.${file##*.}"
+  done
+}
+
+# convert_etcd_member: gives the record of this host's member the new id. Before etcd's own record has it, take-over-etcd must not find a
+# member here.
+convert_etcd_member() {
+  local cluster id
+  [[ -f $ETCD_MEMBER ]] || return 0
+  read -r cluster id <"$ETCD_MEMBER"
+  if is_former_id "$cluster"; then DRAFT='' write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"; fi
+}
+
+remove_former_check() {
+  grep -qsF "$FORMER_CHECK" /etc/keepalived/keepalived.conf || rm -f "$FORMER_CHECK"
+}
