@@ -1,13 +1,18 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join, relative } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
 import { stackFileOf } from "../../config/sources/stackFile";
 import { resolveSettings } from "../../config/sources/stackSettings";
 import { shortName } from "../../lab/resourceNames";
-import { lastReleaseFolder, settingsOf, type KeptState } from "../support/lastRelease";
+import {
+  firstFormatFolder,
+  lastReleaseFolder,
+  settingsOf,
+  type KeptState,
+} from "../support/lastRelease";
 import { plan, valueOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { committedStackFiles } from "../support/stackFiles";
@@ -21,8 +26,10 @@ process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
 /** What the kept states have in place of a key or a certificate. */
 const leftOut = "[left out]";
 
-it.each(committedStackFiles(lastReleaseFolder).map((file) => basename(file)))(
-  "the last release's %s is accepted",
+const stackFiles = [lastReleaseFolder, firstFormatFolder].flatMap(committedStackFiles);
+
+it.each(stackFiles.map((file) => relative(lastReleaseFolder, file)))(
+  "an earlier release's %s is accepted",
   (fileName) => {
     const settings = settingsOf(fileName, folder);
     const texts = Object.entries(settings).map(([key, one]) => [key, JSON.stringify(one)] as const);

@@ -12,6 +12,12 @@ export const lastRelease = "bec3011";
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
 
+/** The last commit whose state and hosts have format 1. */
+export const firstFormat = "07d14c2";
+
+/** The folder with that commit's stack files. */
+export const firstFormatFolder = join(lastReleaseFolder, firstFormat);
+
 /** What is kept of a stack's state. */
 export interface KeptState {
   /** How it was made, and what was left out. */
