@@ -2,7 +2,6 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from "
 import path from "node:path";
 
 import { checkout } from "../../../lab/lab";
-import { attempt, run } from "../../../lab/process";
 import { stateDirectory } from "../../../lab/state";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { copySources } from "../../support/package";
@@ -10,6 +9,7 @@ import { spreadCoredns } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
 import { driftOf, expectNoDrift } from "../support/hosts/drift";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
+import { unpackCommit } from "../support/suite/earlierCommit";
 import { Project } from "../support/suite/project";
 import { changesIn, succeed } from "../support/suite/pulumiRun";
 import { moved, save } from "../support/suite/stackFile";
@@ -45,18 +45,7 @@ function copyKeysTo({ folder }: Project): void {
 
 /** Unpacks the release's code. Through the links it has this checkout's packages, and the lab's state and keys. */
 async function unpackRelease(): Promise<void> {
-  mkdirSync(release, { recursive: true });
-  const archive = path.join(release, "release.tar");
-  const git = await attempt("git", ["archive", "--output", archive, lastRelease], {
-    cwd: checkout,
-  });
-  if (git.code !== 0) {
-    throw new Error(
-      `this scenario needs the commit ${lastRelease}, which this checkout does not have: ${git.tail}\n` +
-        "  fix: run it in a full clone, or run `git fetch --unshallow`",
-    );
-  }
-  await run("tar", ["-xf", archive, "-C", release]);
+  await unpackCommit(lastRelease, release);
   for (const name of ["node_modules", ".lab"]) {
     symlinkSync(path.join(checkout, name), path.join(release, name));
   }
