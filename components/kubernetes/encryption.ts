@@ -2,13 +2,13 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { ownArguments } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
 import { isInState, outputsInState } from "../engine/existingResources";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { encryptionArgument } from "./render/encryption";
-import { hasApiServerArgument } from "./render/kubeadmCluster";
 
 /**
  * Whether the API servers encrypt Secrets with the generated key. Once they have begun, they go on without the profile, because nothing
@@ -18,7 +18,7 @@ import { hasApiServerArgument } from "./render/kubeadmCluster";
  * @throws RunError if they are to begin while a control plane is in maintenance.
  */
 export function encryptsSecrets(name: string, spec: Spec): boolean {
-  if (hasApiServerArgument(spec.kubernetes.cluster, encryptionArgument)) return false;
+  if (ownArguments(spec, "apiServer").some(([one]) => one === encryptionArgument)) return false;
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => isInState(`${name}-${step}`))) return true;
   if (spec.profile !== "hardened") return false;

@@ -136,13 +136,6 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
   });
 }
 
-/** Whether the user's part of the ClusterConfiguration gives the API server this argument. */
-export function hasApiServerArgument({ apiServer }: Tree, name: string): boolean {
-  const own = isTree(apiServer) ? apiServer["extraArgs"] : undefined;
-  if (Array.isArray(own)) return own.some((one) => isTree(one) && one["name"] === name);
-  return isTree(own) && name in own;
-}
-
 /**
  * The components that serve their metrics on the loopback address by default, on all addresses. kubeadm has one configuration for all
  * control planes, which cannot contain a host's address.

@@ -62,6 +62,13 @@ it("gives way to the user's configuration, and keeps a key that exists", async (
   expect(summary(later)).toEqual({ hasKey: true, ...off });
 });
 
+it("gives way to an argument that is written with underscores", async () => {
+  const extraArgs = { encryption_provider_config: "/etc/kubernetes/pki/own.yaml" };
+  const own = { kubernetes: { version: "1.37.2", cluster: { apiServer: { extraArgs } } } };
+  const product = await cluster({ ...hardened, ...own });
+  expect(summary(product)).toEqual({ hasKey: false, usesKey: false, steps: 0 });
+});
+
 it("does not begin while a control plane is in maintenance, but goes on", async () => {
   const controlPlanes = stackFile(shape).controlPlanes.map((node, index) => ({
     ...node,
