@@ -113,6 +113,12 @@ export interface KubernetesArgs {
    */
   readonly cluster?: Readonly<Record<string, unknown>>;
   /**
+   * Strategic merge patches of the static pods `kube-apiserver`, `kube-controller-manager`, `kube-scheduler` and
+   * `etcd`, for what `kubernetes.cluster` cannot set, such as resources. A change restarts that component, one control
+   * plane after the other.
+   */
+  readonly patches?: Readonly<Record<string, unknown>>;
+  /**
    * Files that the settings in `kubernetes.cluster` need, such as an audit policy: text by file name. They are in
    * `/etc/kubernetes/files/` on all control planes, and the API servers, controller managers and schedulers whose
    * arguments name that folder can read them there. A change restarts these, one control plane after the other. Secret
@@ -574,12 +580,25 @@ export interface ControlPlaneArgs {
   readonly labels?: Readonly<Record<string, string>>;
   /** Taints of the Node, in addition to kubeadm's. */
   readonly taints?: readonly TaintArgs[];
+  /** Merged over `kubernetes.kubelet` on this node. */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
+  /** Merged over `kubernetes.kubeletArguments` on this node. */
+  readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
+  /** Merged over `containerd.settings` on this node. */
+  readonly containerdSettings?: Readonly<Record<string, unknown>>;
   /**
    * Only for control planes: run your pods on this one too. This removes the taint
    * `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers. Default:
    * `false`.
    */
   readonly schedulable?: boolean;
+  /**
+   * Only for control planes: merged over `kubernetes.cluster` on this one. It takes `extraArgs`, `extraVolumes` and
+   * `extraEnvs` of `apiServer`, `controllerManager`, `scheduler` and `etcd.local`, and merges each by name.
+   */
+  readonly cluster?: Readonly<Record<string, unknown>>;
+  /** Only for control planes: like `kubernetes.patches`, and applied after them on this one. */
+  readonly patches?: Readonly<Record<string, unknown>>;
 }
 
 /** A taint of a Node. */
@@ -631,6 +650,12 @@ export interface WorkerArgs {
   readonly labels?: Readonly<Record<string, string>>;
   /** Taints of the Node, in addition to kubeadm's. */
   readonly taints?: readonly TaintArgs[];
+  /** Merged over `kubernetes.kubelet` on this node. */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
+  /** Merged over `kubernetes.kubeletArguments` on this node. */
+  readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
+  /** Merged over `containerd.settings` on this node. */
+  readonly containerdSettings?: Readonly<Record<string, unknown>>;
 }
 
 /** The cluster's networks. */

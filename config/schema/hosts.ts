@@ -1,5 +1,6 @@
 import { z } from "zod";
 
+import { controlPlaneSettings, nodeSettings } from "./ownSettings";
 import {
   dnsLabel,
   hostOrAddress,
@@ -116,6 +117,7 @@ export const node = z.strictObject({
     .default([])
     .describe("Taints of the Node, in addition to kubeadm's.")
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
+  ...nodeSettings,
 });
 
 /** A control plane. */
@@ -128,4 +130,5 @@ export const controlPlane = z.strictObject({
       "Only for control planes: run your pods on this one too. This removes the taint `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers.",
     )
     .meta({ examples: [true] }),
+  ...controlPlaneSettings,
 });

@@ -19,6 +19,17 @@ const kubeletArgumentValue = z
   )
   .transform(String);
 
+/** Arguments of the kubelet, by name. */
+export const kubeletArguments = z.record(
+  z
+    .string()
+    .regex(
+      /^[a-z][a-z0-9-]*$/,
+      "must be the name of a kubelet argument, without dashes in front (put a value with a comma in quotes)",
+    ),
+  kubeletArgumentValue,
+);
+
 /** Paths in a section whose keys are passed on unchecked. */
 function unknownKeys(pattern: RegExp, example: string): z.ZodOptional<z.ZodArray<z.ZodString>> {
   return z
@@ -44,6 +55,16 @@ export const kubernetes = z.strictObject({
         { controllerManager: { extraArgs: [{ name: "bind-address", value: "0.0.0.0" }] } },
       ],
     }),
+  patches: fragment
+    .optional()
+    .describe(
+      "Strategic merge patches of the static pods `kube-apiserver`, `kube-controller-manager`, `kube-scheduler` and `etcd`, for what `kubernetes.cluster` cannot set, such as resources. A change restarts that component, one control plane after the other.",
+    )
+    .meta({
+      examples: [
+        { etcd: { spec: { containers: [{ name: "etcd", resources: { requests: { cpu: 1 } } }] } } },
+      ],
+    }),
   files: fileTexts
     .default({})
     .describe(
@@ -63,16 +84,7 @@ export const kubernetes = z.strictObject({
       "Merged into the KubeletConfiguration of all nodes. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",
     )
     .meta({ examples: [{ maxPods: 200 }] }),
-  kubeletArguments: z
-    .record(
-      z
-        .string()
-        .regex(
-          /^[a-z][a-z0-9-]*$/,
-          "must be the name of a kubelet argument, without dashes in front (put a value with a comma in quotes)",
-        ),
-      kubeletArgumentValue,
-    )
+  kubeletArguments: kubeletArguments
     .prefault({})
     .describe(
       "Arguments of the kubelet on all nodes that the KubeletConfiguration does not have. A change restarts the kubelets, those of workers `rollout.workersAtOnce` at a time; containers keep running.",

@@ -17,6 +17,7 @@ export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): s
       localAPIEndpoint: localApiEndpoint(node),
       nodeRegistration: nodeRegistration(cluster, node),
       bootstrapTokens: [],
+      ...patches(cluster),
       // kubeadm waits four minutes for a control plane, but only after its first request, which fails after one minute by default.
       ...(cluster.api !== "v1beta3" && { timeouts: { kubernetesAPICall: "4m0s" } }),
     },
@@ -37,7 +38,7 @@ export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluste
 }
 
 /**
- * The kubelets' configuration, which is the same on all nodes.
+ * The configuration that all kubelets share. A node's own settings are a patch of it.
  *
  * @param fragment the user's part of it.
  * @param isVerified whether API servers verify the kubelets, which then need serving certificates. Default: false.
@@ -108,8 +109,13 @@ export function joinConfiguration(
       ...(role === "control-plane" && {
         controlPlane: { localAPIEndpoint: localApiEndpoint(node) },
       }),
+      ...patches(cluster),
     },
   ]);
+}
+
+function patches({ patchesFolder }: KubeadmCluster): Tree {
+  return patchesFolder === undefined ? {} : { patches: { directory: patchesFolder } };
 }
 
 function localApiEndpoint(node: HostAddress): Record<string, unknown> {

@@ -38,6 +38,8 @@ export interface KubeadmCluster {
   readonly verifiesKubelets?: boolean;
   /** kubeadm preflight checks whose errors are shown as warnings. */
   readonly ignorePreflightErrors: readonly string[];
+  /** The folder on the host that has kubeadm's patches; `undefined` without patches. */
+  readonly patchesFolder?: string;
   /** The user's settings, merged over the generated ones. */
   readonly fragments: {
     readonly cluster: Tree;

@@ -36,6 +36,8 @@ import {
   subnetOverlapProblems,
   subnetSizeProblems,
 } from "./network";
+import { ownSettingProblems } from "./ownSettings";
+import { sharedPatchProblems } from "./patches";
 import { kubeProxyProblems, podAddressProblems } from "./podNetwork";
 import { duplicateRegistryProblems, plainLoginProblems } from "./registries";
 import { restoreHostProblems } from "./restore";
@@ -59,6 +61,8 @@ const rules: readonly Rule[] = [
   rule(["kubernetes", "network"], kubeProxyProblems),
   rule(["containerd"], containerdProblems),
   rule(["etcd", "kubernetes"], localEtcdProblems),
+  rule(["etcd", "kubernetes"], sharedPatchProblems),
+  rule(["kubernetes", "containerd", "etcd", "network", "hosts"], ownSettingProblems),
   rule(["ssh"], sshProblems),
   rule(["hosts"], duplicateHostProblems),
   rule(["hosts", "ssh"], duplicateLoginProblems),

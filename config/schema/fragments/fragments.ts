@@ -1,5 +1,6 @@
 import type { Spec } from "../spec";
 import type { Problem } from "../../checks/problem";
+import type { OwnSettings } from "../../facts/ownSettings";
 import { kubeadmApi } from "../../facts/versions";
 import type { Fragment } from "./keyTable";
 import { readFragment, withoutIndexes } from "./readFragment";
@@ -76,6 +77,21 @@ export function withReadFragments(spec: Spec): Spec {
     ...spec,
     kubernetes: { ...kubernetes, cluster: { ...kubernetes.cluster, ...proxy } },
     containerd: readContainerd(spec.containerd).settings,
+    controlPlanes: spec.controlPlanes.map((node) => withReadSettings(spec, node)),
+    workers: spec.workers.map((node) => withReadSettings(spec, node)),
+  };
+}
+
+/** A node's entry, with its own fragments as their programs read them. */
+function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
+  const { cluster, kubelet, containerdSettings: settings } = node;
+  return {
+    ...node,
+    ...(cluster && { cluster: readKubernetes({ ...kubernetes, cluster }).settings.cluster }),
+    ...(kubelet && { kubelet: readKubernetes({ ...kubernetes, kubelet }).settings.kubelet }),
+    ...(settings && {
+      containerdSettings: readContainerd({ ...containerd, settings }).settings.settings,
+    }),
   };
 }
 

@@ -1,0 +1,99 @@
+import { isDeepStrictEqual } from "node:util";
+
+import {
+  ownComponentKeys,
+  pathInEntry,
+  specOfHost,
+  staticPods,
+  type Entry,
+} from "../../facts/ownSettings";
+import { readKubernetes } from "../../schema/fragments/fragments";
+import { isTree, without, type Tree } from "../../schema/fragments/tree";
+import type { Problem } from "../problem";
+import { anonymousAccessProblems } from "./access";
+import { argumentNameProblems } from "./argumentNames";
+import { decidedSettingProblems } from "./decidedSettings";
+import { argumentsOf } from "./extraArgs";
+import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
+import { localEtcdProblems } from "./kubernetes";
+import { patchProblems } from "./patches";
+import { podAddressProblems } from "./podNetwork";
+import type { Settings } from "./rule";
+
+type Shared = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
+
+const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
+const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
+const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
+
+/** The paths that a control plane's `cluster` can have. */
+const ownClusterPaths = Object.values(staticPods).flatMap((component) =>
+  ownComponentKeys.map((key) => `${component}.${key}`),
+);
+
+/** The settings of one node meet the same rules as those of all nodes. */
+export function ownSettingProblems(settings: Shared & Settings<"hosts">): Problem[] {
+  return settings.hosts.flatMap(({ path, host }) => {
+    const entry: Entry = host;
+    return [
+      ...nodeProblems(settings, path, entry),
+      ...(entry.cluster ? clusterProblems(settings, path, entry.cluster) : []),
+      ...patchProblems(path, entry.patches, settings.etcd, settings.kubernetes.patches),
+    ];
+  });
+}
+
+function nodeProblems(shared: Shared, path: string, entry: Entry): Problem[] {
+  if (!(entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings)) return [];
+  return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
+}
+
+/** It is checked without the shared lists, so that a message has the index of the entry's own list. */
+function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
+  const foreign = foreignPaths(given, "");
+  const kubernetes = { ...shared.kubernetes, cluster: foreign.reduce(without, given) };
+  const encrypts = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
+    ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
+  );
+  const encryption = {
+    path: `${path}.cluster.apiServer.extraArgs.encryption-provider-config`,
+    message:
+      "the other API servers could not read what this one writes; set it in kubernetes.cluster instead",
+  };
+  return [
+    ...foreign.map((one) => ({
+      path: `${path}.cluster.${one}`,
+      message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
+    })),
+    ...(encrypts ? [encryption] : []),
+    ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path),
+  ];
+}
+
+/** The paths in a control plane's `cluster` that only `kubernetes.cluster` can have. */
+function foreignPaths(tree: Tree, parent: string): string[] {
+  return Object.entries(tree).flatMap(([key, value]) => {
+    const path = parent + key;
+    if (ownClusterPaths.includes(path)) return [];
+    if (!ownClusterPaths.some((one) => one.startsWith(`${path}.`))) return [path];
+    return isTree(value) ? foreignPaths(value, `${path}.`) : [];
+  });
+}
+
+/** What the rules find with a node's settings, and not without them, at the paths of its entry. */
+function addedProblems(
+  rules: readonly ((settings: Shared) => readonly Problem[])[],
+  shared: Shared,
+  own: Shared,
+  entryPath: string,
+): Problem[] {
+  const reported = rules.flatMap((find) => find(shared));
+  return rules
+    .flatMap((find) => find(own))
+    .filter((problem) => !reported.some((one) => isDeepStrictEqual(one, problem)))
+    .map(({ path, message }) => ({
+      path: pathInEntry(entryPath, path) ?? path,
+      // `allowUnknownKeys` has the shared paths, which hold for all nodes.
+      message: message.replace("add its path", () => `add ${path}`),
+    }));
+}

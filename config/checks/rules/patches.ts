@@ -1,0 +1,99 @@
+import { staticPods } from "../../facts/ownSettings";
+import { isTree, valueAt, type Tree } from "../../schema/fragments/tree";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+type Found = readonly [path: string, message: string];
+
+/** The patches of all control planes are ones that kubeadm can apply. */
+export function sharedPatchProblems({
+  kubernetes,
+  etcd,
+}: Settings<"kubernetes" | "etcd">): Problem[] {
+  return patchProblems("kubernetes", kubernetes.patches, etcd);
+}
+
+/**
+ * Patches name static pods that exist, and leave alone what other settings decide.
+ *
+ * @param parent the path of the section that has them.
+ * @param earlier the patches that are applied before these.
+ */
+export function patchProblems(
+  parent: string,
+  patches: Tree | undefined,
+  etcd: Settings["etcd"],
+  earlier: Tree = {},
+): Problem[] {
+  const problemsOf = (pod: string, patch: unknown): Found[] => {
+    const [, component] = Object.entries(staticPods).find(([name]) => name === pod) ?? [];
+    if (component === undefined)
+      return [["", `unknown key; known keys: ${Object.keys(staticPods).join(", ")}`]];
+    if (pod === "etcd" && etcd.topology !== "stacked")
+      return [["", "is only for stacked etcd; remove it"]];
+    if (!isTree(patch)) return [["", "must be a part of a Pod, with metadata or spec"]];
+    const known = containersOf(earlier[pod]).map((one) => valueAt(one, "name"));
+    const instead = `${parent}.cluster.${component}.extraArgs`;
+    return [...podProblems(pod, patch), ...containerProblems(pod, patch, known, instead)];
+  };
+  return Object.entries(patches ?? {}).flatMap(([pod, patch]) =>
+    problemsOf(pod, patch).map(([path, message]) => ({
+      path: `${parent}.patches.${pod}${path}`,
+      message,
+    })),
+  );
+}
+
+/** The steps find a static pod by its name, and reach it at the host's address. */
+function podProblems(pod: string, patch: Tree): Found[] {
+  const fixed = {
+    apiVersion: "v1",
+    kind: "Pod",
+    "metadata.name": pod,
+    "metadata.namespace": "kube-system",
+    "spec.hostNetwork": true,
+  };
+  return [
+    ...Object.entries(patch).flatMap(([key, value]): Found[] => {
+      if (key in fixed) return [];
+      if (key !== "metadata" && key !== "spec")
+        return [[`.${key}`, "unknown key; a patch is a part of a Pod, with metadata or spec"]];
+      return isTree(value) ? [] : [[`.${key}`, "must be a map"]];
+    }),
+    ...Object.entries(fixed)
+      .filter(([path, value]) => ![undefined, value].includes(valueAt(patch, path) as string))
+      .map(([path, value]): Found => [`.${path}`, `can only be ${value}; remove this setting`]),
+  ];
+}
+
+/** A patch of the image would outlast an upgrade, and one of the command would replace the arguments of all other settings. */
+function containerProblems(
+  pod: string,
+  patch: Tree,
+  known: readonly unknown[],
+  instead: string,
+): Found[] {
+  const list = valueAt(patch, "spec.containers");
+  if (list !== undefined && !Array.isArray(list)) return [[".spec.containers", "must be a list"]];
+  const refused = {
+    image: "would stay after an upgrade; set kubernetes.cluster.imageRepository instead",
+    command: `would replace all arguments; set ${instead} instead`,
+    args: `set ${instead} instead`,
+  };
+  return containersOf(patch).flatMap((container, i): Found[] => {
+    const [path, name] = [`.spec.containers[${i}]`, valueAt(container, "name")];
+    if (!name) return [[`${path}.name`, `is missing; the component's container is ${pod}`]];
+    if (name === pod) {
+      return Object.entries(refused)
+        .filter(([key]) => valueAt(container, key) !== undefined)
+        .map(([key, message]) => [`${path}.${key}`, message]);
+    }
+    if (known.includes(name) || valueAt(container, "image")) return [];
+    return [[`${path}.name`, `must be ${pod}, or the container needs an image of its own`]];
+  });
+}
+
+function containersOf(patch: unknown): readonly unknown[] {
+  const list = valueAt(patch, "spec.containers");
+  return Array.isArray(list) ? list : [];
+}

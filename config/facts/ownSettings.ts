@@ -1,0 +1,109 @@
+import { argumentsOf } from "../checks/rules/extraArgs";
+import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import type { HostAddress, Spec } from "../schema/spec";
+
+/** The settings in a node's entry that differ from those of all nodes. */
+export type OwnSettings = Pick<
+  Spec["controlPlanes"][number],
+  "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"
+>;
+
+/** The entry of any host. Only those of nodes have own settings. */
+export type Entry = HostAddress & OwnSettings;
+
+/** The static pods of a control plane, each with its path in kubeadm's ClusterConfiguration. */
+export const staticPods = {
+  "kube-apiserver": "apiServer",
+  "kube-controller-manager": "controllerManager",
+  "kube-scheduler": "scheduler",
+  etcd: "etcd.local",
+} as const;
+
+/** The keys of a component that a control plane's `cluster` can have. */
+export const ownComponentKeys = ["extraArgs", "extraVolumes", "extraEnvs"] as const;
+
+/** The settings that a node's own are merged over, by their keys in its entry. */
+export const sharedPaths = {
+  kubelet: "kubernetes.kubelet",
+  kubeletArguments: "kubernetes.kubeletArguments",
+  containerdSettings: "containerd.settings",
+  cluster: "kubernetes.cluster",
+} as const;
+
+/** Where an entry has what is at this path of the shared settings; `undefined` if no entry can have it. */
+export function pathInEntry(entryPath: string, path: string): string | undefined {
+  const [key, shared] =
+    Object.entries(sharedPaths).find(([, one]) => `${path}.`.startsWith(`${one}.`)) ?? [];
+  return shared && `${entryPath}.${key}${path.slice(shared.length)}`;
+}
+
+/** Whether a section is there, and not empty. */
+export function hasEntries(section: Tree | undefined): section is Tree {
+  return section !== undefined && Object.keys(section).length > 0;
+}
+
+/** The settings as they hold on one host: its own over the shared ones. Patches are not merged, because kubeadm applies one after the other. */
+export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
+  spec: S,
+  { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} }: Entry,
+): S {
+  const { kubernetes, containerd } = spec;
+  return {
+    ...spec,
+    kubernetes: {
+      ...kubernetes,
+      cluster: overlay(kubernetes.cluster, mergedComponents(kubernetes.cluster, cluster)),
+      kubelet: overlay(kubernetes.kubelet, kubelet),
+      kubeletArguments: { ...kubernetes.kubeletArguments, ...kubeletArguments },
+    },
+    containerd: { ...containerd, settings: overlay(containerd.settings, containerdSettings) },
+  };
+}
+
+/** Maps are merged key by key, and everything else is replaced. An empty value stays, because it also removes a generated key. */
+function overlay(shared: Tree, own: Tree): Tree {
+  const merged = Object.entries(own).map(([key, value]) => {
+    const below = shared[key];
+    return [key, isTree(below) && isTree(value) ? overlay(below, value) : value] as const;
+  });
+  return { ...shared, ...Object.fromEntries(merged) };
+}
+
+/** A control plane's `cluster`, in which each list also has the shared items of other names. */
+function mergedComponents(shared: Tree, own: Tree): Tree {
+  const components = Object.values(staticPods).flatMap((path): Tree[] => {
+    const lists = ownComponentKeys.flatMap((key) => {
+      const [ofAll, ofOne] = [shared, own].map((tree) => valueAt(tree, `${path}.${key}`));
+      return ofOne ? [[key, mergedByName(key, ofAll, ofOne)] as const] : [];
+    });
+    if (lists.length === 0) return [];
+    const component: Tree = Object.fromEntries(lists);
+    return [path.split(".").reduceRight((inner, key): Tree => ({ [key]: inner }), component)];
+  });
+  return components.reduce(overlay, {});
+}
+
+/** The order of the items is kept, because a variable can refer to an earlier one. */
+function mergedByName(key: string, shared: unknown, own: unknown): unknown {
+  // Kubernetes reads an underscore in an argument's name as a dash.
+  const plain = (name: unknown): string =>
+    key === "extraArgs" ? String(name).replaceAll("_", "-") : String(name);
+  // v1beta3 has the arguments in a map.
+  if (isTree(own)) {
+    const taken = Object.keys(own).map(plain);
+    const kept = argumentsOf({ extraArgs: shared }).filter(([one]) => !taken.includes(plain(one)));
+    return { ...Object.fromEntries(kept.map(([name, value]) => [String(name), value])), ...own };
+  }
+  const byName = new Map<string, readonly unknown[]>();
+  const nameOf = (item: unknown): string => plain(valueAt(item, "name"));
+  for (const list of [shared, own]) {
+    const items: readonly unknown[] = Array.isArray(list) ? list : [];
+    for (const name of items.map(nameOf)) {
+      byName.set(
+        name,
+        items.filter((item) => nameOf(item) === name),
+      );
+    }
+  }
+  return [...byName.values()].flat();
+}

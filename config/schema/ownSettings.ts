@@ -1,0 +1,34 @@
+import { kubeletArguments } from "./kubernetes";
+import { fragment } from "./values";
+
+/** The settings that a node's entry can have over those of all nodes. */
+export const nodeSettings = {
+  kubelet: fragment
+    .optional()
+    .describe("Merged over `kubernetes.kubelet` on this node.")
+    .meta({ examples: [{ maxPods: 50 }] }),
+  kubeletArguments: kubeletArguments
+    .optional()
+    .describe("Merged over `kubernetes.kubeletArguments` on this node.")
+    .meta({ examples: [{ v: 4 }] }),
+  containerdSettings: fragment
+    .optional()
+    .describe("Merged over `containerd.settings` on this node.")
+    .meta({ examples: [{ enable_cdi: true }] }),
+};
+
+/** The settings that a control plane's entry can have over those of all control planes. */
+export const controlPlaneSettings = {
+  cluster: fragment
+    .optional()
+    .describe(
+      "Only for control planes: merged over `kubernetes.cluster` on this one. It takes `extraArgs`, `extraVolumes` and `extraEnvs` of `apiServer`, `controllerManager`, `scheduler` and `etcd.local`, and merges each by name.",
+    )
+    .meta({ examples: [{ apiServer: { extraArgs: { "max-requests-inflight": 800 } } }] }),
+  patches: fragment
+    .optional()
+    .describe(
+      "Only for control planes: like `kubernetes.patches`, and applied after them on this one.",
+    )
+    .meta({ examples: [{ etcd: { metadata: { labels: { disk: "ssd" } } } }] }),
+};
