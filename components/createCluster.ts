@@ -109,8 +109,9 @@ export async function createCluster(
   };
 
   // The run proves that the cluster works, and that it has backups.
-  const kubelets = controlPlanes.verifyKubelets(reconciled.nodes);
-  const verified = verifyCluster(cluster, members, { ...reconciled, kubelets });
+  const settled = controlPlanes.applyOwnSettings(joined, reconciled.nodes);
+  const kubelets = controlPlanes.verifyKubelets(settled);
+  const verified = verifyCluster(cluster, members, { ...reconciled, nodes: settled, kubelets });
   const balancersVerified = loadBalancer.verify(joined, verified);
   const backups = new EtcdBackups(
     `${name}-backups`,

@@ -1,6 +1,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { specOfHost } from "../../config/facts/ownSettings";
 import type { Role } from "../../config/facts/topology";
 import type { StepTarget } from "../engine/command";
 import { isInState } from "../engine/existingResources";
@@ -78,7 +79,7 @@ export class Machine extends pulumi.ComponentResource {
 
   private check(suffix: string, suspected: string): remote.Command {
     const { host, role, config, clusterId } = this.args;
-    const parameters = preflightParameters(role, config.spec);
+    const parameters = preflightParameters(role, specOfHost(config.spec, host));
     return runPreflight(
       `${this.resourceName}-${suffix}`,
       this.target,

@@ -1,8 +1,9 @@
 import { isIPv4 } from "node:net";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
+import { specOfHost } from "../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../config/facts/servingCertificates";
-import type { Spec } from "../../config/schema/spec";
+import type { HostSpec, Spec } from "../../config/schema/spec";
 import {
   endpointOf,
   etcdVersionOf,
@@ -41,7 +42,7 @@ const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
 
 /** The parameters of a host's preparation: packages, runtime and images of its role. */
 export function prepareParameters(context: HostArgs): PrepareParameters {
-  const { role, config } = context;
+  const { role, host, config } = context;
   const base = baseParameters(context);
   switch (role) {
     case "load-balancer":
@@ -50,7 +51,7 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
       return { step: "prepare-etcd", inputs: { ...base, ...etcdParameters(config) } };
     case "control-plane":
     case "worker":
-      return { step: "prepare-node", inputs: { ...base, ...nodeParameters(role, config.spec) } };
+      return { step: "prepare-node", inputs: { ...base, ...nodeParameters(role, host, config.spec) } };
   }
 }
 
@@ -66,7 +67,8 @@ function etcdParameters({ spec, etcdChecksums }: ClusterConfig) {
   };
 }
 
-function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
+function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
+  const own = specOfHost(spec, host);
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
   return {
@@ -81,8 +83,8 @@ function nodeParameters(role: "control-plane" | "worker", spec: Spec) {
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
     IMAGES: podNetworkOf(spec).images.join("\n"),
-    CONTAINERD_CONFIG: containerdConfig(spec.containerd.settings),
-    KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
+    CONTAINERD_CONFIG: containerdConfig(own.containerd.settings),
+    KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
     ...(role === "control-plane" &&

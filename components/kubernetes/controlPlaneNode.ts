@@ -1,7 +1,8 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import type { NodeSpec } from "../../config/schema/spec";
+import { hasEntries, specOfHost } from "../../config/facts/ownSettings";
+import type { ControlPlaneSpec } from "../../config/schema/spec";
 import { runStep, type StepInputs } from "../engine/command";
 import { outputOf } from "../engine/printed";
 import type { Host } from "../hosts/host";
@@ -10,6 +11,7 @@ import { joinCluster, type JoinedNode } from "./join";
 import { containerdConfig } from "./render/containerd";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 import { apiServerNames } from "./render/kubeadmCluster";
+import { ownParameters } from "./render/ownSettings";
 
 /** What all control planes of a cluster have in common. */
 export interface ControlPlaneSettings {
@@ -32,7 +34,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
 
   constructor(
     private readonly cluster: Cluster,
-    readonly spec: NodeSpec,
+    readonly spec: ControlPlaneSpec,
     private readonly settings: ControlPlaneSettings,
     opts: pulumi.ComponentResourceOptions,
   ) {
@@ -64,7 +66,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
         parent: cluster.beforeJoins,
         runsAgainFor: {
           FILES: settings.shownFiles,
-          CONTAINERD_CONFIG: containerdConfig(spec.containerd.settings),
+          CONTAINERD_CONFIG: containerdConfig(specOfHost(spec, this.spec).containerd.settings),
           // Members that joined in a failed run change nothing else here if they have left the stack file again.
           REMOVED: etcd?.membersRemoved ?? "",
         },
@@ -73,6 +75,27 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       },
     );
     return this.updated;
+  }
+
+  /**
+   * Gives the static pods their own settings after a join, which only knows the shared ones. It is the update once more.
+   *
+   * @param uid see {@link JoinedNode.uid}.
+   * @returns `undefined` if they have none.
+   */
+  applyOwnSettings(uid: pulumi.Input<string>, after: remote.Command): remote.Command | undefined {
+    const { host, cluster, spec } = this;
+    if (!hasEntries(spec.cluster) && !hasEntries(spec.patches)) return undefined;
+    return runStep(
+      `${host.resourceName}-own-settings`,
+      "update-control-plane",
+      host.target,
+      {
+        ...this.updateParameters(),
+        ...(cluster.kubeadm.verifiesKubelets && { VERIFY_KUBELETS: "later" as const }),
+      },
+      { parent: cluster.afterJoins, runsAgainFor: { JOINED_AS: uid }, dependsOn: [after] },
+    );
   }
 
   /**
@@ -106,9 +129,10 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       CERTIFICATES_UNTIL: settings.certificatesUntil,
       KUBECONFIG_USER: host.kubeconfigUser,
       ETCD_TOPOLOGY: spec.etcd.topology,
-      KUBELET_ARGUMENTS: kubeletArguments(spec.kubernetes.kubeletArguments),
+      KUBELET_ARGUMENTS: kubeletArguments(specOfHost(spec, this.spec).kubernetes.kubeletArguments),
       DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
       ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
+      ...ownParameters(kubeadm, cluster.config.spec, this.spec),
     };
   }
 

@@ -52,6 +52,20 @@ export class ControlPlanes {
   }
 
   /**
+   * Gives one control plane after the other its own settings, if it has joined without them.
+   *
+   * @param joined what {@link join} has returned.
+   * @param after a Command that follows the joins and updates of all nodes.
+   * @returns the last Command, which is `after` if none has own settings.
+   */
+  applyOwnSettings(joined: readonly JoinedNode[], after: remote.Command): remote.Command {
+    return this.all.reduce(
+      (previous, node, i) => node.applyOwnSettings(joined[i]?.uid ?? "", previous) ?? previous,
+      after,
+    );
+  }
+
+  /**
    * Lets one API server after the other verify kubelets (docs/design.md#api-servers-verify-kubelets-last).
    *
    * @param after a Command that follows the updates of all nodes.

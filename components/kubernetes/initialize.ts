@@ -7,6 +7,7 @@ import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
 import { joinRbac } from "./render/joinRbac";
 import { initConfiguration } from "./render/kubeadm";
+import { firstPatches, patchesParameter, withPatches } from "./render/ownSettings";
 
 /**
  * Runs `kubeadm init` on the first control plane, by a resource that never changes again.
@@ -18,6 +19,7 @@ export function initializeCluster(
   { host, secretsInstalled }: HostWithSecrets,
   takenOver: remote.Command | undefined,
 ): remote.Command {
+  const patches = firstPatches(spec, host);
   return runStep(
     `${name}-init`,
     "init",
@@ -27,7 +29,8 @@ export function initializeCluster(
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
       SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
-      KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+      KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
+      ...patchesParameter(patches),
       JOIN_RBAC: joinRbac(),
       BALANCER: spec.loadBalancer.kind === "existing" ? "existing" : "built",
       EXISTS: isInState(`${name}-init`) || takenOver ? "yes" : "",

@@ -7,6 +7,7 @@ import { joinedAs } from "../engine/printed";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { joinConfiguration } from "./render/kubeadm";
+import { firstPatches, patchesParameter, withPatches } from "./render/ownSettings";
 
 /** A member of the cluster. */
 export interface JoinedNode {
@@ -34,6 +35,7 @@ export function joinCluster(
   { parent, after, credential = "" }: JoinOptions,
 ): JoinedNode {
   const role = host.role === "control-plane" ? "control-plane" : "worker";
+  const patches = firstPatches(cluster.spec, spec);
   const joined = runStep(
     `${host.resourceName}-join`,
     "join",
@@ -44,7 +46,8 @@ export function joinCluster(
       CLUSTER_ID: cluster.pki.clusterId,
       ENDPOINT: cluster.kubeadm.endpoint,
       KUBECONFIG_USER: host.kubeconfigUser,
-      KUBEADM_CONFIG: joinConfiguration(cluster.kubeadm, spec, role),
+      KUBEADM_CONFIG: joinConfiguration(withPatches(cluster.kubeadm, patches), spec, role),
+      ...patchesParameter(patches),
       ETCD_TOPOLOGY: cluster.spec.etcd.topology,
     },
     {

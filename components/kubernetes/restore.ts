@@ -6,6 +6,7 @@ import { firstAvailable, type HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { wantedMembers } from "./members";
 import { initConfiguration } from "./render/kubeadm";
+import { firstPatches, patchesParameter, withPatches } from "./render/ownSettings";
 
 /**
  * Brings one control plane back on restored data, if the stack file asks for a restore. The others join it afterwards.
@@ -25,6 +26,7 @@ export function restoreCluster(
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, initialized })
       : undefined;
   const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);
+  const patches = firstPatches(spec, host);
   return runStep(
     `${name}-restore`,
     "restore-control-plane",
@@ -32,7 +34,8 @@ export function restoreCluster(
     {
       ADDRESS: host.address,
       ENDPOINT: kubeadm.endpoint,
-      KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+      KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
+      ...patchesParameter(patches),
       ETCD_TOPOLOGY: spec.etcd.topology,
       MEMBERS: wantedMembers(cluster),
       FROM: spec.restore.from,

@@ -2,6 +2,8 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
+import { hasEntries, ownSettingsOf } from "../../config/facts/ownSettings";
+import { nodesOf } from "../../config/facts/topology";
 import { runStep } from "../engine/command";
 import { outputOf } from "../engine/printed";
 import { digestOf } from "../engine/standIns";
@@ -16,7 +18,7 @@ import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 
 /** What the verification waits for. */
 export interface Reconciled {
-  /** See `reconcileMembers`. */
+  /** See `reconcileMembers`, and `ControlPlanes.applyOwnSettings`, which follows it. */
   readonly nodes: remote.Command;
   /** The same for an external etcd; it prints its members' ids. */
   readonly etcd: remote.Command | undefined;
@@ -92,6 +94,11 @@ function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): s
     podNetworkOf(spec).manifest(config.cniManifest) ?? "",
     initConfiguration(kubeadm, first),
     kubeletArguments(spec.kubernetes.kubeletArguments),
+    ...(hasEntries(spec.kubernetes.patches) ? [JSON.stringify(spec.kubernetes.patches)] : []),
+    ...nodesOf(spec).flatMap((node) => {
+      const own = ownSettingsOf(node);
+      return hasEntries(own) ? [JSON.stringify([node.name, own])] : [];
+    }),
   ];
   return digestOf(texts.join(""));
 }

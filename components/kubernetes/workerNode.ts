@@ -1,6 +1,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { specOfHost } from "../../config/facts/ownSettings";
 import type { NodeSpec } from "../../config/schema/spec";
 import { inBatches } from "../engine/batches";
 import { runStep } from "../engine/command";
@@ -10,6 +11,7 @@ import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
 import { containerdConfig } from "./render/containerd";
 import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
+import { kubeletPatch, patchesParameter } from "./render/ownSettings";
 
 /** What the steps of a {@link WorkerNode} wait for. */
 export interface WorkerOrder {
@@ -52,7 +54,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
   }
 
   private update({ spec, kubeadm }: Cluster, after: readonly remote.Command[]): remote.Command {
-    const { kubernetes, containerd } = spec;
+    const { kubernetes, containerd } = specOfHost(spec, this.spec);
     return runStep(
       `${this.host.resourceName}-update`,
       "update-worker",
@@ -62,10 +64,11 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
         KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
         DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
         ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
+        ...patchesParameter(kubeletPatch(this.spec)),
       },
       {
         parent: this,
-        // The kubelet's settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
+        // The kubelets' shared settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
         runsAgainFor: {
           KUBELET_CONFIG: yamlDocument(
             kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),

@@ -49,6 +49,8 @@ export interface KubernetesSteps {
     /** Not empty if it is given again (`pulumi up --replace`): then the cluster must answer. */
     EXISTS: string;
     ETCD_TOPOLOGY: EtcdTopology;
+    /** See `patchesParameter`. */
+    PATCHES?: string;
   };
   addons: {
     HOST_NAME: string;
@@ -101,6 +103,8 @@ export interface KubernetesSteps {
     KUBECONFIG_USER: string;
     KUBEADM_CONFIG: string;
     ETCD_TOPOLOGY: EtcdTopology;
+    /** See `patchesParameter`. */
+    PATCHES?: string;
   };
   "update-control-plane": {
     HOST_NAME: string;
@@ -123,6 +127,10 @@ export interface KubernetesSteps {
     /** When an API server that does not verify kubelets begins with it. Only given if they request serving certificates. */
     VERIFY_KUBELETS?: "later" | "now";
     PROFILE?: "hardened";
+    /** See `patchesParameter`. */
+    PATCHES?: string;
+    /** The configuration for the manifests, if it is not the shared one: with own settings or patches. */
+    OWN_CONFIG?: string;
   };
   encrypt: { HOST_NAME: string; ADDRESS: string; ETCD_TOPOLOGY: EtcdTopology };
   "encrypt-secrets": { HOST_NAME: string };
@@ -133,6 +141,8 @@ export interface KubernetesSteps {
     KUBELET_ARGUMENTS: string;
     DRAIN_SECONDS: string;
     PROFILE?: "hardened";
+    /** See `patchesParameter`. */
+    PATCHES?: string;
   };
   "renew-certificates": { HOST_NAME: string };
   "approve-kubelets": { HOST_NAME: string };

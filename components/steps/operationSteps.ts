@@ -63,6 +63,8 @@ export interface OperationSteps {
     MEMBERS: string;
     FROM: string;
     RESTORE: string;
+    /** See `patchesParameter`. */
+    PATCHES?: string;
   };
   observe: {
     HOST_NAME: string;

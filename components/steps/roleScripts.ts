@@ -79,6 +79,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "network-routes": nodes,
   "network-firewall": nodes,
   kubelet: nodes,
+  patches: nodes,
   drain: nodes,
   "serving-requests": nodes,
   "serving-approval": controlPlanes,

@@ -1,10 +1,10 @@
 import { argumentsOf } from "../checks/rules/extraArgs";
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
-import type { HostAddress, Spec } from "../schema/spec";
+import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
 
 /** The settings in a node's entry that differ from those of all nodes. */
 export type OwnSettings = Pick<
-  Spec["controlPlanes"][number],
+  ControlPlaneSpec,
   "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"
 >;
 
@@ -40,6 +40,13 @@ export function pathInEntry(entryPath: string, path: string): string | undefined
 /** Whether a section is there, and not empty. */
 export function hasEntries(section: Tree | undefined): section is Tree {
   return section !== undefined && Object.keys(section).length > 0;
+}
+
+/** Those of an entry's own settings that are not empty. */
+export function ownSettingsOf(entry: Entry): OwnSettings {
+  const { kubelet, kubeletArguments, containerdSettings, cluster, patches } = entry;
+  const all = { kubelet, kubeletArguments, containerdSettings, cluster, patches };
+  return Object.fromEntries(Object.entries(all).filter(([, section]) => hasEntries(section)));
 }
 
 /** The settings as they hold on one host: its own over the shared ones. Patches are not merged, because kubeadm applies one after the other. */

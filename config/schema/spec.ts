@@ -131,6 +131,8 @@ export type HostSpec = z.output<typeof host>;
 export type HostAddress = Pick<HostSpec, "name" | "address">;
 /** A control plane or a worker. */
 export type NodeSpec = z.output<typeof node>;
+/** A control plane. */
+export type ControlPlaneSpec = z.output<typeof controlPlane>;
 /** The pod network. */
 export type CniSpec = Spec["network"]["cni"];
 /** Where packages and images come from, if not from upstream. */

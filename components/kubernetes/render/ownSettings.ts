@@ -1,7 +1,9 @@
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
+import { nodesOf } from "../../../config/facts/topology";
 import { withProfile } from "../../../config/profile/withProfile";
-import type { Spec } from "../../../config/schema/spec";
+import type { HostAddress, Spec } from "../../../config/schema/spec";
 import type { Tree } from "../../text/merge";
+import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 
 /** Where the steps put kubeadm's patches (components/scripts/kubernetes/patches.sh). */
@@ -35,11 +37,31 @@ export function podPatches(shared: Tree = {}, own: Tree = {}): Patches {
 }
 
 /**
- * The patches with which a control plane starts. Those of its own static pods follow in an update, which can take them back. A kubelet
- * has its own settings from the beginning, because some only count when it registers.
+ * The patches with which a node starts. A control plane's own settings of its static pods follow in an update, which can take them back.
+ * A kubelet has its own from the beginning, because some only count when it registers.
  */
-export function firstPatches({ kubernetes }: Spec, controlPlane: Entry): Patches {
-  return { ...podPatches(kubernetes.patches), ...kubeletPatch(controlPlane) };
+export function firstPatches(spec: Spec, { name }: HostAddress): Patches {
+  const isNamed = (node: Entry): boolean => node.name === name;
+  const entry = nodesOf(spec).find(isNamed);
+  return {
+    ...(spec.controlPlanes.some(isNamed) && podPatches(spec.kubernetes.patches)),
+    ...(entry && kubeletPatch(entry)),
+  };
+}
+
+/** The parameters with which a control plane's update renders its manifests and its kubelet's configuration. */
+export function ownParameters(
+  shared: KubeadmCluster,
+  spec: Spec,
+  node: Entry,
+): { readonly OWN_CONFIG?: string; readonly PATCHES?: string } {
+  const ofPods = podPatches(spec.kubernetes.patches, node.patches);
+  const own = withPatches(ownKubeadmCluster(shared, spec, node), ofPods);
+  const differs = hasEntries(node.cluster) || hasEntries(ofPods);
+  return {
+    ...(differs && { OWN_CONFIG: initConfiguration(own, node) }),
+    ...patchesParameter({ ...ofPods, ...kubeletPatch(node) }),
+  };
 }
 
 /** The kubeadm settings, with the folder of the patches if there are any. */
@@ -47,7 +69,7 @@ export function withPatches(cluster: KubeadmCluster, patches: Patches): KubeadmC
   return hasEntries(patches) ? { ...cluster, patchesFolder } : cluster;
 }
 
-/** The parameter of a step that fills this folder. */
+/** The parameter of a step that fills this folder: an object in JSON with the patch of each file. Without patches there is none. */
 export function patchesParameter(patches: Patches): { readonly PATCHES?: string } {
   return hasEntries(patches) ? { PATCHES: JSON.stringify(patches) } : {};
 }

@@ -91,7 +91,7 @@ join_etcd_again() {
   id=$(member_ids "$ADDRESS")
   # The image is set too, because during an upgrade the other members may already have the next version. The baseline's copy gets
   # it as well, or undo_manifest_edits could return to the older one.
-  image=${KUBERNETES_VERSION:+s|image: .*|image: $(kubeadm_images | grep /etcd:)|}
+  image=${KUBERNETES_VERSION:+s|image: .*etcd:.*|image: $(kubeadm_images | grep /etcd:)|}
   sed -i -e "s|\(--initial-cluster=\).*|\1$(initial_cluster)|" -e "$image" "$STOPPED_MANIFESTS/etcd.yaml"
   [[ -z $image || ! -f $copy ]] || sed -i "$image" "$copy"
   start_static_pods etcd

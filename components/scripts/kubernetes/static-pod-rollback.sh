@@ -23,8 +23,8 @@ return_to_former_manifests() {
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then keep_proved "$MANIFESTS/etcd.yaml"; fi
   rm -rf "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
-    "correct kubernetes in the stack file, then $RUN_AGAIN; this control plane has its former settings back,\
- and the next ones were not changed"
+    "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\
+ this control plane has its former settings back, and the next ones were not changed"
 }
 
 # replace_with_former_manifests FAILED: puts them back after this static pod has failed. etcd keeps its new manifest unless it is the one,

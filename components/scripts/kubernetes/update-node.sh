@@ -35,7 +35,8 @@ begin_upgrade() {
 
 # write_node_settings: also sets INTERRUPTED, which says whether the node may be running with the settings of an interrupted run.
 write_node_settings() {
-  local skipped=preflight,control-plane
+  local skipped=preflight,control-plane patches=()
+  if has_kubelet_patch; then patches=(--patches "$PATCHES_FOLDER"); fi
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
@@ -45,11 +46,11 @@ write_node_settings() {
     # Our own steps do the work of the skipped phases. kubeadm's preflight would create a Job, and newer releases have a phase that replaces
     # CoreDNS.
     if [[ $(kubeadm upgrade node --help) == *$'\naddon '* ]]; then skipped+=,addon; fi
-    run_logged kubeadm upgrade node --skip-phases="$skipped"
+    run_logged kubeadm upgrade node --skip-phases="$skipped" "${patches[@]}"
     remove_old_kubelet_flag
     run_installed_kubelet
   else
-    run_logged kubeadm upgrade node phase kubelet-config
+    run_logged kubeadm upgrade node phase kubelet-config "${patches[@]}"
   fi
   # kubeadm keeps a copy of the old configuration each time.
   rm -rf /etc/kubernetes/tmp/kubeadm-kubelet-*
@@ -81,7 +82,8 @@ change_node() {
   rm -rf "$FORMER_NODE_FILES"
   end_cordon
   die "the node does not work with $what: $why" \
-    "correct $advice in the stack file, then $RUN_AGAIN; this node has its former settings back, and the next ones were not changed"
+    "correct $advice in the stack file, or this node's own settings, then $RUN_AGAIN;\
+ this node has its former settings back, and the next ones were not changed"
 }
 
 # restart_node [without-checkpoints]: restarts the services, and succeeds if the node works afterwards.

@@ -1,7 +1,7 @@
 # Restores one control plane, which the others then join. With stacked etcd its member becomes a cluster of one, and its API server is
 # started. An external etcd was restored before, and then a control plane is only started if none is left.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
-: "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}"
+: "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}"
 
 KUBEADM_RUNS=$STATE/kubeadm-restore
 
@@ -47,6 +47,7 @@ start_control_plane() {
   # This is a new machine. Everything that kubeadm would create in the cluster is already in etcd's data.
   install_pki
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
+  write_patches
   : >"$KUBEADM_RUNS"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
   rm -f "$KUBEADM_RUNS"

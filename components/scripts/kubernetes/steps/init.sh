@@ -1,7 +1,7 @@
 # Initializes the cluster, once: `kubeadm init` on the first control plane. This must never create a second cluster: the CA and the
 # cluster id show whether what answers at the endpoint is ours.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
-: "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}"
+: "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}"
 
 # This file says that `kubeadm init` has ended. What follows it may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
@@ -75,6 +75,7 @@ initialize_cluster() {
     reset_kubeadm
   fi
   install_pki
+  write_patches
   [[ $ETCD_TOPOLOGY == external ]] || create_etcd_data
   # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
   # would come back with a second one.

@@ -1,6 +1,6 @@
 # Makes the host a member of the cluster, where it is not one already; prints the Node's UID.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}"
-: "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}"
+: "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}"
 
 main() {
   # This comes before the first request, because a control plane's kubelet asks its own API server, which needs its etcd member.
@@ -82,6 +82,7 @@ join_cluster() {
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
+  write_patches
   # After an interrupted `kubeadm init` it is disabled.
   run_logged systemctl enable kubelet
   note "kubeadm join"

@@ -2,10 +2,12 @@
 # the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
-: "${VERIFY_KUBELETS:=}" "${PROFILE:=}"
+: "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}"
 
 # kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
+# The same with this control plane's own settings and the patches. It is only for the manifests, and never goes into kubeadm's record.
+OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
 main() {
   local node version limit
@@ -35,6 +37,7 @@ main() {
   # Its static pods cannot restart without etcd.
   return_to_etcd
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
+  write_patches
   render_manifests
   update_kubeadm_rbac
   add_certificate_names "$SETTINGS_FILE"
@@ -55,7 +58,7 @@ main() {
   [[ $version == "$KUBERNETES_VERSION" ]] || wait_for_static_pods ||
     die "$(failing_static_pod) does not work with the new kubelet" "see /var/log/pods on this host, then $RUN_AGAIN"
   control_plane_to_baseline
-  rm -rf "$RENDERED" "$SETTINGS_FILE"
+  rm -rf "$RENDERED" "$SETTINGS_FILE" "$OWN_SETTINGS_FILE"
 }
 
 # leave_to_join WHY: the join will also write this step's baseline.
@@ -108,13 +111,18 @@ has_joined() {
 }
 
 render_manifests() {
+  local settings=$SETTINGS_FILE
+  if [[ -n $OWN_CONFIG ]]; then
+    settings=$OWN_SETTINGS_FILE
+    write_if_changed "$settings" 0600 "$OWN_CONFIG"
+  fi
   # The phases only warn of an unknown key.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN; nothing was changed" \
-    kubeadm config validate --config "$SETTINGS_FILE"
+    kubeadm config validate --config "$settings"
   rm -rf "$RENDERED"
   install -d -m 0700 "$RENDERED"
-  render control-plane all
-  [[ $ETCD_TOPOLOGY == external ]] || render etcd local
+  render "$settings" control-plane all
+  [[ $ETCD_TOPOLOGY == external ]] || render "$settings" etcd local
   # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
@@ -136,10 +144,11 @@ verifies_kubelets() {
   grep -qs -e '^ *- --kubelet-certificate-authority=.' "$1/kube-apiserver.yaml"
 }
 
+# render SETTINGS-FILE PHASE...
 render() {
   KUBEADM_INIT_DRYRUN_DIR=$RENDERED run_or_die "kubeadm rejects the settings" \
-    "correct kubernetes.cluster in the stack file, then $RUN_AGAIN; nothing was changed" \
-    kubeadm init phase "$@" --dry-run --config "$SETTINGS_FILE"
+    "correct kubernetes.cluster in the stack file, the patches, or this node's own settings, then $RUN_AGAIN; nothing was changed" \
+    kubeadm init phase "${@:2}" --dry-run --config "$1"
 }
 
 # keep_initial_cluster: copies etcd's list of members from the running manifest. kubeadm renders this host as the only member, and a change
