@@ -1,4 +1,5 @@
 // What `kubeadm-ha release` says before and after its work.
+import { hasEntries } from "../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../config/facts/servingCertificates";
 import { endpointText, hostsOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import type { NamedSpec } from "../../config/schema/spec";
@@ -45,9 +46,20 @@ export function releasePlan(spec: NamedSpec): string {
       isExternal && "renewing the certificates of etcd and its clients; no host has their CA's key",
       managedLoadBalancerOf(spec) !== undefined && "the load balancer's list of control planes",
       spec.monitoring !== undefined && "alerts for certificates and backups, whose metrics end",
+      hasUnrecordedSettings(spec) &&
+        "the patches, and the nodes' own kubelet and cluster: `kubeadm upgrade` drops them, unless you give it --patches",
       isHardened && "the mode 0600 of the files in /etc/cni/net.d",
     ]),
   ].join("\n");
+}
+
+/** Whether files that kubeadm writes have settings that its records lack. */
+function hasUnrecordedSettings({ kubernetes, controlPlanes, workers }: NamedSpec): boolean {
+  return [
+    kubernetes.patches,
+    ...controlPlanes.flatMap(({ kubelet, cluster, patches }) => [kubelet, cluster, patches]),
+    ...workers.map(({ kubelet }) => kubelet),
+  ].some(hasEntries);
 }
 
 /** What to do with the stack of a released cluster. @param component the name of the cluster's component. */

@@ -5,7 +5,8 @@ import { assignments } from "../../components/steps/assignments";
 import { preflightProgram } from "../../components/steps/bundle";
 import { withSudo } from "../../components/steps/stepCommand";
 import { warningsIn } from "../../components/steps/warnings";
-import { hostEntriesOf } from "../../config/facts/topology";
+import { specOfHost } from "../../config/facts/ownSettings";
+import { hostEntriesOf, hostsOf } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
 import { cannotConnect, type Access, type Connections } from "../setup/connections";
 import { forAll } from "../setup/forAll";
@@ -31,7 +32,8 @@ export async function preflight(
   const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
     const { name, address, role } = host;
     const login = loginOf(settings, name);
-    const ofRole = preflightParameters(role, settings.spec);
+    const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
+    const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
     const parameters = assignments({
       // The stack has no id yet, so a host of any cluster is one of another.
       ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: "new" },

@@ -1,4 +1,5 @@
 import { argumentValues, argumentsOf } from "../../config/checks/rules/extraArgs";
+import { specOfHost, staticPods } from "../../config/facts/ownSettings";
 import type { Spec } from "../../config/schema/spec";
 
 // What a cluster must have by its stack file: `kubeadm-ha status` and the alerts expect the same.
@@ -12,12 +13,15 @@ export function isEnabled({ kubernetes }: Spec, addon: "dns" | "proxy"): boolean
   return settings?.disabled !== true;
 }
 
-/** Whether a component elects its leader with the usual lease. Its arguments can switch that off, or name another lease. */
-export function usesLease({ kubernetes }: Spec, leader: Leader): boolean {
-  const component =
-    kubernetes.cluster[leader === "kube-scheduler" ? "scheduler" : "controllerManager"];
-  return (
-    !argumentValues(component, "leader-elect").some((value) => String(value) === "false") &&
-    !argumentsOf(component).some(([name]) => String(name).startsWith("leader-elect-resource-name"))
-  );
+/** Whether a component elects its leader with the usual lease, on any control plane. Its arguments can switch that off, or name another lease. */
+export function usesLease(spec: Spec, leader: Leader): boolean {
+  return spec.controlPlanes.some((node) => {
+    const component = specOfHost(spec, node).kubernetes.cluster[staticPods[leader]];
+    return (
+      !argumentValues(component, "leader-elect").some((value) => String(value) === "false") &&
+      !argumentsOf(component).some(([name]) =>
+        String(name).startsWith("leader-elect-resource-name"),
+      )
+    );
+  });
 }

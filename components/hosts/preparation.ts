@@ -51,7 +51,10 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
       return { step: "prepare-etcd", inputs: { ...base, ...etcdParameters(config) } };
     case "control-plane":
     case "worker":
-      return { step: "prepare-node", inputs: { ...base, ...nodeParameters(role, host, config.spec) } };
+      return {
+        step: "prepare-node",
+        inputs: { ...base, ...nodeParameters(role, host, config.spec) },
+      };
   }
 }
 

@@ -1,6 +1,16 @@
+import { isDeepStrictEqual } from "node:util";
+
 import { minor as minorOf } from "semver";
 
+import {
+  hasEntries,
+  ownSettingsOf,
+  pathInEntry,
+  specOfHost,
+  type Entry,
+} from "../facts/ownSettings";
 import { hasServingCertificates, requestsServingCertificates } from "../facts/servingCertificates";
+import { hostEntriesOf } from "../facts/topology";
 import { valueAt } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
@@ -17,6 +27,13 @@ import { authenticationConflict, ownArguments } from "./withProfile";
 /** The value that a control finds, and where the stack file has it. Without a value, there is nothing to judge. */
 type Found = readonly [control: Control, path: string, value: unknown];
 
+/** A control that is weakened. The cause is the path of a setting, or a few words. */
+interface Weakening {
+  readonly cause: string;
+  readonly id: string;
+  readonly fix: string;
+}
+
 /**
  * A warning for each control of the hardened profile that the user's settings weaken. No warning contains a value or a file's text.
  *
@@ -24,6 +41,21 @@ type Found = readonly [control: Control, path: string, value: unknown];
  */
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
+  const shared = weakeningsOf(spec, secretFiles);
+  const own = hostEntriesOf(spec)
+    .filter(({ host }) => hasEntries(ownSettingsOf(host)))
+    .flatMap(({ path, host }) =>
+      [...weakeningsOf(specOfHost(spec, host), secretFiles), ...removedRotation(host)]
+        .filter((one) => !shared.some((other) => isDeepStrictEqual(one, other)))
+        .map((one) => ({ ...one, cause: pathInEntry(path, one.cause) ?? `${path}: ${one.cause}` })),
+    );
+  return [...shared, ...own].map(({ cause, id, fix }) => {
+    const control = /^\d/.test(id) ? `CIS ${id}` : id;
+    return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/hardening.md`;
+  });
+}
+
+function weakeningsOf(spec: Spec, secretFiles: ControlPlaneFiles): Weakening[] {
   const files = { ...spec.kubernetes.files, ...secretFiles };
   const found = [
     ...foundInArguments(spec),
@@ -42,9 +74,8 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   ];
 }
 
-function warning(cause: string, id: string, fix: string): string {
-  const control = /^\d/.test(id) ? `CIS ${id}` : id;
-  return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/hardening.md`;
+function warning(cause: string, id: string, fix: string): Weakening {
+  return { cause, id, fix };
 }
 
 function itemsOf(value: unknown): readonly string[] {
@@ -81,8 +112,14 @@ function foundInKubelet({ kubernetes }: Spec): Found[] {
   });
 }
 
+/** In a node's entry an empty key also removes kubeadm's value, and this is the one control that the kubelet's default does not meet. */
+function removedRotation({ kubelet }: Entry): Weakening[] {
+  if (kubelet?.["rotateCertificates"] !== null) return [];
+  return [warning("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
+}
+
 /** About settings with which the profile cannot limit anonymous access. */
-function anonymousAccessWarnings(spec: Spec): string[] {
+function anonymousAccessWarnings(spec: Spec): Weakening[] {
   if (minorOf(spec.kubernetes.version) < limitsAnonymousFrom) {
     const fix = `upgrade to 1.${limitsAnonymousFrom}, which can limit anonymous access to ${healthPaths.join(", ")}`;
     return [warning("kubernetes.version", "1.2.1", fix)];
@@ -97,7 +134,7 @@ function anonymousAccessWarnings(spec: Spec): string[] {
 }
 
 /** Users who give the kubelets certificates of their own can name their CA. */
-function servingCertificateWarnings(spec: Spec): string[] {
+function servingCertificateWarnings(spec: Spec): Weakening[] {
   const hasOwnCa = ownArguments(spec, "apiServer").some(
     ([name]) => name === "kubelet-certificate-authority",
   );
@@ -110,7 +147,7 @@ function servingCertificateWarnings(spec: Spec): string[] {
 }
 
 /** `monitoring` makes these components listen on all addresses, unless the user has set one. */
-function monitoringWarnings(spec: Spec): string[] {
+function monitoringWarnings(spec: Spec): Weakening[] {
   if (spec.monitoring === undefined) return [];
   const isOpened = (component: Component): boolean =>
     !ownArguments(spec, component).some(([name]) => name === "bind-address");

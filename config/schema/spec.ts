@@ -82,7 +82,7 @@ export const specSchema = z.strictObject({
     .meta({ examples: [[{ name: "cp1", address: "192.168.1.11" }]] }),
   workers: z
     .array(node)
-    .default([])
+    .prefault([])
     .describe(
       "The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned.",
     )

@@ -1,3 +1,4 @@
+import type { Entry } from "../facts/ownSettings";
 import { fileTexts } from "../schema/values";
 import type { Spec } from "../schema/spec";
 import type { Problem } from "../checks/problem";
@@ -19,10 +20,13 @@ export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
 /**
  * Reports a secret that is not a set of files, and settings that name a file which does not exist. No message contains a value of the
  * secret.
+ *
+ * @param controlPlanes their own settings can name files too.
  */
 export function controlPlaneFilesProblems(
-  { files, cluster }: Pick<Spec["kubernetes"], "files" | "cluster">,
+  { files, cluster, patches }: Pick<Spec["kubernetes"], "files" | "cluster" | "patches">,
   text: string | undefined,
+  controlPlanes: readonly Entry[] = [],
 ): Problem[] {
   const add = `pulumi config set --secret --path 'secretFiles["NAME"]' < FILE`;
   const { data: secret } = fileTexts.safeParse(parseObject(text));
@@ -32,11 +36,16 @@ export function controlPlaneFilesProblems(
   }
   const known = new Set([...Object.keys(files), ...Object.keys(secret)]);
   const twice = Object.keys(secret).filter((name) => Object.hasOwn(files, name));
-  const used = JSON.stringify(cluster).matchAll(
-    new RegExp(`${controlPlaneFilesPath}/([\\w.-]+)`, "g"),
-  );
-  const missing = new Set(
-    [...used].map(([, name = ""]) => name).filter((name) => !known.has(name)),
+  const sections = [
+    ["kubernetes", { cluster, patches }] as const,
+    ...controlPlanes.map((entry, i) => [`controlPlanes[${i}]`, entry] as const),
+  ];
+  const missing = sections.flatMap(([parent, section]) =>
+    (["cluster", "patches"] as const).flatMap((key) =>
+      filesNamedIn(section[key])
+        .filter((name) => !known.has(name))
+        .map((name) => ({ path: `${parent}.${key}`, name })),
+    ),
   );
   const reserved = {
     path: Object.hasOwn(secret, encryptionFile) ? "secretFiles" : "kubernetes.files",
@@ -48,11 +57,16 @@ export function controlPlaneFilesProblems(
       path: `kubernetes.files.${name}`,
       message: `the secret secretFiles has a file with this name, too; remove one of them`,
     })),
-    ...[...missing].map((name) => ({
-      path: "kubernetes.cluster",
+    ...missing.map(({ path, name }) => ({
+      path,
       message: `there is no file ${name} for ${controlPlaneFilesPath}; add it to kubernetes.files, or with \`${add}\``,
     })),
   ];
+}
+
+function filesNamedIn(settings: object = {}): readonly string[] {
+  const pattern = new RegExp(`${controlPlaneFilesPath}/([\\w.-]+)`, "g");
+  return [...new Set([...JSON.stringify(settings).matchAll(pattern)].map(([, name = ""]) => name))];
 }
 
 function parseObject(text: string | undefined): unknown {

@@ -71,7 +71,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
       ? backupCredentialsProblems(backup, file.backupCredentials)
       : []),
     ...(kubernetes && isRead("secretFiles")
-      ? controlPlaneFilesProblems(kubernetes, file.secretFiles)
+      ? controlPlaneFilesProblems(kubernetes, file.secretFiles, settings.controlPlanes)
       : []),
     ...(registries && isRead("registryPasswords")
       ? registryPasswordsProblems(registries, file.registryPasswords)

@@ -64,3 +64,23 @@ export function hostKey(name: string): string {
 
 /** Logs in with the keys of an SSH agent: no file is read, and no input contains a key. */
 export const agent = { ssh: { user: "admin", agent: true } } satisfies Partial<SpecInput>;
+
+/** What is added to the entries of these nodes, and to `kubernetes`. */
+export interface OwnSettingsOf {
+  readonly shape?: Parameters<typeof stackFile>[0];
+  readonly kubernetes?: object;
+  readonly cp1?: object;
+  readonly cp2?: object;
+  readonly w1?: object;
+}
+
+/** A stack file with three control planes and two workers, of which some have settings of their own. */
+export function withOwnSettings({ shape, kubernetes, cp1, cp2, w1 }: OwnSettingsOf): SpecInput {
+  const file = stackFile({ controlPlanes: 3, workers: 2, ...shape });
+  return {
+    ...file,
+    kubernetes: { ...file.kubernetes, ...kubernetes },
+    controlPlanes: file.controlPlanes.map((entry, i) => ({ ...entry, ...[cp1, cp2][i] })),
+    workers: file.workers?.map((entry, i) => ({ ...entry, ...[w1][i] })),
+  };
+}

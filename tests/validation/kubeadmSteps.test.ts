@@ -1,14 +1,19 @@
+import yaml from "js-yaml";
 import { minor } from "semver";
 
 import { scriptsPath } from "../../components/steps/bundle";
 import { drainRbac } from "../../components/kubernetes/render/drainRbac";
 import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { ownParameters } from "../../components/kubernetes/render/ownSettings";
+import { assignments } from "../../components/steps/assignments";
 import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { kubeadmCluster } from "../support/kubeadmCluster";
 import { RunningControlPlane } from "../support/runningControlPlane";
 import { addressOf } from "../support/runningNode";
 import { Sandbox, succeeded } from "../support/sandbox";
+import { specOf } from "../support/spec";
+import { withOwnSettings } from "../support/stackFile";
 
 const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
 const versions = releases.map(({ version }) => version);
@@ -37,7 +42,7 @@ it.each(versions)("an update renders the manifests that kubeadm %s has installed
     version,
     `kubeadm init phase control-plane all --config /kubeadm.yaml
     kubeadm init phase etcd local --config /kubeadm.yaml
-    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
+    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS= OWN_CONFIG=')
     SETTINGS_FILE=/kubeadm.yaml render_manifests`,
   );
   const names = machine.list("/etc/kubernetes/manifests");
@@ -48,6 +53,54 @@ it.each(versions)("an update renders the manifests that kubeadm %s has installed
     );
   }
 });
+
+it.each(versions)(
+  "kubeadm %s applies own settings and patches, and changes nothing else",
+  (version) => {
+    const patch = (more: object) => ({
+      etcd: { spec: { containers: [{ name: "etcd", ...more }] } },
+    });
+    const requests = (amounts: object) => patch({ resources: { requests: amounts } });
+    const spec = specOf(
+      withOwnSettings({
+        kubernetes: { version, patches: requests({ cpu: 1, memory: "1Gi" }) },
+        cp1: {
+          cluster: { scheduler: { extraArgs: { v: 4 } } },
+          patches: requests({ cpu: 2 }),
+          kubelet: { maxPods: 50, clusterDNS: ["10.0.0.2"], logging: { verbosity: 3 } },
+        },
+      }),
+    );
+    const entry = { ...spec.controlPlanes[0], name: "cp1", address: addressOf("cp1") };
+    const parameters = ownParameters(kubeadmCluster({ kubernetesVersion: version }), spec, entry);
+    machine.write("/parameters", assignments(parameters));
+    machine.stub("systemctl");
+    withKubeadm(
+      version,
+      `kubeadm init phase control-plane all --config /kubeadm.yaml
+    source /parameters
+    source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
+    write_patches
+    render_manifests
+    kubeadm init phase kubelet-start --config "$OWN_SETTINGS_FILE"`,
+    );
+    const rendered = (name: string) =>
+      machine.read(`/var/lib/kubeadm-ha/rendered-manifests/${name}.yaml`) ?? "";
+    expect(rendered("kube-apiserver")).toBe(
+      machine.read("/etc/kubernetes/manifests/kube-apiserver.yaml"),
+    );
+    expect(rendered("kube-scheduler")).toContain("- --v=4\n");
+    expect(yaml.load(rendered("etcd"))).toMatchObject({
+      spec: { containers: [{ resources: { requests: { cpu: "2", memory: "1Gi" } } }] },
+    });
+    expect(yaml.load(machine.read("/var/lib/kubelet/config.yaml") ?? "")).toMatchObject({
+      maxPods: 50,
+      clusterDNS: ["10.0.0.2"],
+      logging: { verbosity: 3, flushFrequency: 0 },
+      cgroupDriver: "systemd",
+    });
+  },
+);
 
 it.each(versions)("kubeadm %s gives the objects of kube-proxy without a cluster", (version) => {
   const kinds = withKubeadm(

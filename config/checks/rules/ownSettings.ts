@@ -51,7 +51,7 @@ function nodeProblems(shared: Shared, path: string, entry: Entry): Problem[] {
 /** It is checked without the shared lists, so that a message has the index of the entry's own list. */
 function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
   const foreign = foreignPaths(given, "");
-  const kubernetes = { ...shared.kubernetes, cluster: foreign.reduce(without, given) };
+  const kubernetes = { ...shared.kubernetes, cluster: foreign.reduce<Tree>(without, given) };
   const encrypts = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
     ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
   );

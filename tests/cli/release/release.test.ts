@@ -8,7 +8,7 @@ import { separateLostHosts } from "../../../config/facts/lostHosts";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
-import { hosts, stackFile } from "../../support/stackFile";
+import { hosts, stackFile, withOwnSettings } from "../../support/stackFile";
 
 const small = specOf(stackFile({ controlPlanes: 1, workers: 1 }));
 const external = specOf(stackFile({ controlPlanes: 2, workers: 1, etcd: 3 }));
@@ -125,11 +125,16 @@ describe("the user is told", () => {
 
   it("only what concerns this cluster", () => {
     expect(texts(small)).toContain("hosts: lb1, cp1, w1\n");
-    expect(texts(small)).not.toMatch(/etcd's CA|serving|unprotect|exporter|false/);
+    expect(texts(small)).not.toMatch(/etcd's CA|serving|unprotect|exporter|patches|false/);
   });
 
   it("to save the key of an external etcd's CA before the state is emptied", () => {
     expect(texts(external)).toMatch(/save the key of etcd's CA.*cluster-etcd-ca[^]*pulumi destroy/);
+  });
+
+  it("that kubeadm's records lack a node's own settings", () => {
+    const spec = specOf(withOwnSettings({ w1: { kubelet: { maxPods: 50 } } }));
+    expect(texts(spec)).toContain("`kubeadm upgrade` drops them");
   });
 
   it("of serving certificates, and of the protection", () => {

@@ -75,6 +75,7 @@ const complete: SpecInput = {
       zone: "a",
       labels: { "example.com/disk": "ssd" },
       taints: [{ key: "dedicated", value: "db", effect: "NoSchedule" }],
+      kubeletArguments: { "cloud-provider": "external" },
     },
   ],
   network: {
@@ -250,7 +251,10 @@ it("covers every key of the schema", () => {
     { cni: { plugin: "manifest", file: "cni.yaml" } },
     { addons: [{ manifest: "any text" }] },
   ]);
-  const fragments = ["cluster", "kubelet", "kubeProxy", "settings", "allowUnknownKeys"];
+  const fragments = [
+    ...["cluster", "patches", "kubelet", "kubeProxy"],
+    ...["settings", "containerdSettings", "allowUnknownKeys"],
+  ];
   const schema = z.toJSONSchema(specSchema, { io: "input", unrepresentable: "any" });
   const missing = keysOf(schema).filter(
     (key) => !fragments.includes(key) && !all.includes(`"${key}":`),

@@ -7,7 +7,7 @@ import { withProfile } from "../../../config/profile/withProfile";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { stackFileOf } from "../../../config/sources/stackFile";
 import { specOf } from "../../support/spec";
-import { stackFile } from "../../support/stackFile";
+import { stackFile, withOwnSettings } from "../../support/stackFile";
 
 type Kubernetes = Partial<SpecInput["kubernetes"]>;
 
@@ -167,4 +167,19 @@ it("the manual lists every control that a warning can name", () => {
   ];
   const ids = controls.flatMap(({ id }) => id.match(/[\d.]+/g) ?? []);
   expect(ids.filter((id) => !listed.includes(id))).toEqual([]);
+});
+
+it("names the entry whose own settings weaken a control, and a shared setting only once", () => {
+  const file = withOwnSettings({
+    kubernetes: { kubelet: { readOnlyPort: 10255 } },
+    cp2: apiServer({ profiling: true }),
+    w1: { kubelet: { seccompDefault: false, rotateCertificates: null } },
+  });
+  const warnings = weakenedControls(specOf({ ...file, profile: "hardened" }), {});
+  expect(warnings.map((one) => one.split(" ")[0])).toEqual([
+    "kubernetes.kubelet.readOnlyPort",
+    "controlPlanes[1].cluster.apiServer.extraArgs.profiling",
+    "workers[0].kubelet.seccompDefault",
+    "workers[0].kubelet.rotateCertificates",
+  ]);
 });

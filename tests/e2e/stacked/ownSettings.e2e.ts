@@ -6,7 +6,7 @@ import { suite } from "../support/suite/suites";
 const pair = suite("pair");
 
 const files = {
-  "audit.yaml": "{ apiVersion: audit.k8s.io/v1, kind: Policy, rules: [level: None] }",
+  "audit.yaml": "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n",
 };
 const labeled = (labels: object) => ({ "kube-scheduler": { metadata: { labels } } });
 
@@ -39,7 +39,10 @@ const worker = {
 const maxPods = (): Promise<string> =>
   pair.kubectl("get nodes -o jsonpath='{.items[*].status.capacity.pods}'");
 const schedulerLabels = (): Promise<string> =>
-  pair.outputOf("cp1", "grep -E '^    (owner|tier):' /etc/kubernetes/manifests/kube-scheduler.yaml | xargs");
+  pair.outputOf(
+    "cp1",
+    "grep -E '^    (owner|tier):' /etc/kubernetes/manifests/kube-scheduler.yaml | xargs",
+  );
 const audits = (): Promise<boolean> =>
   runsWith(pair, "cp1", "kube-apiserver", "--audit-log-path=-");
 const containerdConfig = (node: string): Promise<string> =>
@@ -61,7 +64,9 @@ async function restartedBy(edit: Edit): Promise<string[]> {
   const before = await starts();
   pair.writeStackFile(edit);
   await pair.pulumiUp();
-  return [...(await starts())].filter(([name, at]) => before.get(name) !== at).map(([name]) => name);
+  return [...(await starts())]
+    .filter(([name, at]) => before.get(name) !== at)
+    .map(([name]) => name);
 }
 
 beforeAll(async () => {

@@ -32,7 +32,7 @@ describe("settings that a component does not work with", () => {
     expect(code).toBe(1);
     expect(stderr).toBe(
       "cp1: update-control-plane: kube-scheduler does not work with the new settings: Error: unknown flag: --colour\n" +
-        "  fix: correct kubernetes in the stack file, then run `pulumi up` again; " +
+        "  fix: correct kubernetes in the stack file, or this node's own settings, then run `pulumi up` again; " +
         "this control plane has its former settings back, and the next ones were not changed\n",
     );
     expect(host.manifest("kube-scheduler")).toBe(before);

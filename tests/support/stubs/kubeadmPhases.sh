@@ -136,6 +136,10 @@ case "$*" in
     ;;
   'upgrade node --help') printf 'kubelet-config  Upgrade it\naddon           Upgrade the default addons\n' ;;
   'upgrade node phase kubelet-config' | 'upgrade node --skip-phases=preflight,control-plane,addon') configure_kubelet ;;
+  'upgrade node phase kubelet-config --patches '* | 'upgrade node --skip-phases=preflight,control-plane,addon --patches '*)
+    configure_kubelet
+    jq -r 'to_entries[] | "\(.key): \(.value)"' "${!#}"/kubeletconfiguration* >>/var/lib/kubelet/config.yaml
+    ;;
   *) handled=no ;;
 esac
 [[ $handled == no ]] || exit 0
