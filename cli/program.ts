@@ -8,6 +8,7 @@ import { packageFolder, packageVersion } from "./packageFolder";
 /** All commands, in the order of the help. Each is a folder with a command.ts. */
 export const commandNames: readonly string[] = [
   "init",
+  "adopt",
   "validate",
   "kubeconfig",
   "status",

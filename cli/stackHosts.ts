@@ -16,9 +16,12 @@ import { Failure, Unreachable } from "./failure";
 import { attachSsh, runSsh, sshArguments } from "./sshClient";
 import type { Stack } from "./stack";
 
-/** Groups of hosts that can be asked at the same time: a jump host accepts about ten logins at once. */
+/** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
+export const loginsAtOnce = 8;
+
+/** Groups of hosts that can be asked at the same time. */
 export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
-  const size = 8;
+  const size = loginsAtOnce;
   return hosts.flatMap((_, i) => (i % size === 0 ? [hosts.slice(i, i + size)] : []));
 }
 

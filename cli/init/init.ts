@@ -1,5 +1,3 @@
-import path from "node:path";
-
 import { managedLoadBalancerOf } from "../../config/facts/topology";
 import {
   InvalidStackFile,
@@ -13,8 +11,9 @@ import { createStack, planStack, type NewStack } from "../setup/newStack";
 import { overridesOf } from "../setup/options";
 import type { Overrides } from "../setup/overrides";
 import { preflight } from "../setup/preflight";
-import { findProject, installedPackage, writeProject } from "../setup/project";
+import { docsFolder, findProject, writeProject } from "../setup/project";
 import { Questions } from "../setup/questions";
+import { showResult } from "../setup/result";
 import { say } from "../setup/say";
 import { plannedStackFile, stackText } from "../setup/stackText";
 import { survey, type Context, type Survey } from "../setup/survey";
@@ -22,7 +21,7 @@ import { parseTarget, type WantedHost } from "../setup/target";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
 import { importHosts } from "./from/importHosts";
 import type { InitOptions } from "./options";
-import { showPlan, showResult } from "./report";
+import { showPlan } from "./report";
 import { settingsOf } from "./settings";
 
 /**
@@ -44,16 +43,14 @@ export async function init(addresses: readonly string[], options: InitOptions): 
 
   const context = { connections: new Connections(), questions, overrides };
   const found = await survey(wanted, jump, context);
-  const installed = installedPackage();
-  const docs = path.join(installed ?? "node_modules/kubeadm-ha", "docs");
-  const text = stackText(settingsOf(found, overrides), docs);
+  const text = stackText(settingsOf(found, overrides), docsFolder());
   const settings = validated(text, stack);
   showPlan(settings, found);
   await checkRequirements(settings, found, context, options.ignoreRequirements === true);
 
   writeProject(project);
   await withProgress("creating the stack", createStack(stack, text));
-  showResult(project, stack, installed !== undefined);
+  showResult(project, stack, "create the cluster");
 }
 
 async function chooseHosts(

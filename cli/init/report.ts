@@ -10,8 +10,6 @@ import {
 } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
 import { keyText } from "../setup/loginKeys";
-import type { NewStack } from "../setup/newStack";
-import type { Project } from "../setup/project";
 import { say, table } from "../setup/say";
 import type { Survey } from "../setup/survey";
 import { targetText } from "../setup/target";
@@ -62,25 +60,4 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     ...adviceOf(spec),
   ];
   if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
-}
-
-/** Says what was written, and what to do next. @param isInstalled whether the project's program finds the package. */
-export function showResult(project: Project, stack: NewStack, isInstalled: boolean): void {
-  const files = [...project.missing.keys(), stack.fileName].join(", ");
-  const lines = [`Wrote ${files}. The stack ${stack.reference} is selected.`];
-  if (stack.needsLogin) lines.push("Pulumi's state is in ~/.pulumi. Back it up after each change.");
-  if (stack.passphrase !== undefined) {
-    lines.push(
-      "The passphrase is stored nowhere. `pulumi` asks for it, and kubeadm-ha's commands need it in the environment:",
-      "  read -rs PULUMI_CONFIG_PASSPHRASE; export PULUMI_CONFIG_PASSPHRASE",
-    );
-  }
-  if (!project.readsStackFile) {
-    lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
-  }
-  say(...lines);
-  const installation = isInstalled
-    ? ""
-    : "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
-  say(`To create the cluster, ${installation}run \`pulumi up\`.`);
 }

@@ -157,14 +157,16 @@ function fileExists(reference: string): string {
   return `${fileOf(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
 }
 
-function hasSettings(fileName: string): boolean {
+/** Whether a stack file exists, with more than the lines about its encryption. */
+export function hasSettings(fileName: string): boolean {
   if (!existsSync(fileName)) return false;
   const content = parseYaml(readFileSync(fileName, "utf8"), fileName) ?? {};
   const ofPulumi = ["encryptionsalt", "secretsprovider", "encryptedkey"];
   return !isTree(content) || Object.keys(content).some((key) => !ofPulumi.includes(key));
 }
 
-function fileOf(name: string): string {
+/** The name of a stack's file. */
+export function fileOf(name: string): string {
   return `Pulumi.${name}.yaml`;
 }
 

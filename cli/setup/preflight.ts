@@ -1,4 +1,5 @@
 import { loginOf } from "../../components/engine/connection";
+import { adoptParameter } from "../../components/hosts/adoption";
 import { suspectedConflicts, type CheckedHost } from "../../components/hosts/conflicts";
 import { preflightParameters } from "../../components/hosts/requirements";
 import { assignments } from "../../components/steps/assignments";
@@ -29,14 +30,16 @@ export async function preflight(
   connections: Connections,
 ): Promise<Findings> {
   const program = preflightProgram();
+  const { adopt } = settings.spec;
   const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
     const { name, address, role } = host;
     const login = loginOf(settings, name);
     const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
     const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
     const parameters = assignments({
-      // The stack has no id yet, so a host of any cluster is one of another.
-      ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: "new" },
+      // A new cluster has no id yet, so a host of any cluster is one of another.
+      ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: adopt?.clusterId ?? "new" },
+      ...adoptParameter(settings.spec, name),
       ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
     });
     const script = withSudo(name, login.user) + parameters + program;

@@ -90,6 +90,11 @@ export function writeProject({ missing }: Project): void {
   for (const [file, text] of missing) writeFileSync(file, text, { flag: "wx" });
 }
 
+/** The folder of the manual, relative to the project. */
+export function docsFolder(): string {
+  return path.join(installedPackage() ?? "node_modules/kubeadm-ha", "docs");
+}
+
 /** The package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
 export function installedPackage(): string | undefined {
   for (let folder = process.cwd(); ; folder = path.dirname(folder)) {

@@ -1,5 +1,12 @@
 /** Steps that only read. They bring their own program, so they also work on a host that no run has prepared. */
 export interface InspectionSteps {
+  "read-files": {
+    HOST_NAME: string;
+    /** A line for each absolute path, in which `*` stands for any part of a name. */
+    PATTERNS: string;
+  };
+  "read-object": { HOST_NAME: string; API_PATH: string };
+  "digest-settings": { HOST_NAME: string };
   "show-logs": {
     HOST_NAME: string;
     /** The options of journalctl that select entries, separated by spaces; empty for no journal. */

@@ -1,0 +1,121 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { Failure } from "../failure";
+import { withProgress } from "../progress";
+import { Connections } from "../setup/connections";
+import { createStack, fileOf, hasSettings, planStack } from "../setup/newStack";
+import { overridesOf, proposedStack } from "../setup/options";
+import { findProject, writeProject } from "../setup/project";
+import { Questions } from "../setup/questions";
+import { showResult } from "../setup/result";
+import { say } from "../setup/say";
+import { plannedStackFile } from "../setup/stackText";
+import { parseTarget } from "../setup/target";
+import { check } from "./checks";
+import { describeCluster } from "./describeCluster";
+import type { Finding } from "./description";
+import { merged, obstacle } from "./findings";
+import { ownerOf } from "./identity";
+import { Logins, parseTargets } from "./logins";
+import type { AdoptOptions } from "./options";
+import { adoptOwnCluster } from "./own/adoptOwnCluster";
+import { readCluster } from "./readCluster";
+import { showCluster, showFindings } from "./report";
+import { lossesText, stackFileText } from "./stackFileText";
+
+/**
+ * Takes a folder from the address of a control plane to the `pulumi up` that takes its cluster over. It changes nothing on the hosts,
+ * and writes only at the end, when nothing stands in the way.
+ *
+ * @param address without one, the stack file names the hosts.
+ * @throws Failure
+ */
+export async function adopt(address: string | undefined, options: AdoptOptions): Promise<void> {
+  if (address === undefined) return adoptByStackFile(options);
+  const overrides = overridesOf(options);
+  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const project = findProject();
+  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
+  const ownStack = await stackWithFile(logins, options);
+  if (ownStack !== undefined) return adoptOwnCluster({ stack: ownStack });
+  const stack = await planStack(project, options, questions);
+  questions.requireAnswers();
+
+  const { cluster, isDescribable, obstacles } = await readCluster(logins);
+  if (cluster === undefined) {
+    showFindings(merged(obstacles));
+    throw refusal(merged(obstacles).length, false);
+  }
+  const description = await describeCluster(cluster, overrides);
+  const text = stackFileText(description, logins, overrides);
+  const file = plannedStackFile(text, stack, description.secrets);
+  const isChecked = isDescribable && description.isComplete;
+  const findings = merged([
+    ...obstacles,
+    ...description.findings,
+    ...(isChecked ? await check(file, cluster, description, [logins.access, connections]) : []),
+    ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
+  ]);
+  showCluster(cluster, description.hosts, logins);
+  showFindings(findings);
+  const { length: count } = findings.filter(({ kind }) => kind === "obstacle");
+  if (count > 0) throw refusal(count, isChecked);
+  const losses = findings.filter(({ kind }) => kind === "loss");
+  if (losses.length > 0 && options.acceptLosses !== true) {
+    throw new Failure(
+      "the takeover would end what is listed under Losses; nothing was written\n  fix: follow the fixes there, or use --accept-losses, which keeps the list in the stack file",
+    );
+  }
+
+  writeProject(project);
+  writeFiles(description.files);
+  await withProgress("creating the stack", createStack(stack, text + lossesText(losses), description.secrets));
+  showResult(project, stack, "take the cluster over");
+  say(
+    `Read ${stack.fileName} first; it has the cluster's keys, encrypted. \`pulumi preview\` shows the steps, and \`kubeadm-ha status\` the cluster afterwards.`,
+  );
+}
+
+function adoptByStackFile(options: AdoptOptions): Promise<void> {
+  const { stack, ssh, sshKey, sshAgent, jump, settings, set } = options;
+  if ([ssh, sshKey, sshAgent, jump, settings, set].some((option) => option !== undefined)) {
+    throw new Failure(
+      "without a host, the logins and the settings are those of the stack file\n  fix: name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
+    );
+  }
+  return adoptOwnCluster(stack === undefined ? {} : { stack });
+}
+
+/** The stack, if the first host is one of kubeadm-ha, and its file is still there. That file knows more than the hosts. */
+async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<string | undefined> {
+  const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
+  const fileName = fileOf(path.basename(stack));
+  if (!hasSettings(fileName)) return undefined;
+  const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
+  const hasHost = logins.firstAddresses.some((one) => words.includes(one));
+  if (!hasHost || (await ownerOf(logins.first)) === undefined) return undefined;
+  say(`This is a host of kubeadm-ha, so the logins and the settings are those of ${fileName}.`);
+  return stack;
+}
+
+function unknownName(name: string): Finding {
+  return obstacle([], `--ssh names ${name}, which is no host of this cluster`, "use a name or an address from the table above, or leave it out");
+}
+
+/** @param isChecked whether all checks could run. */
+function refusal(count: number, isChecked: boolean): Failure {
+  const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
+  const more = isChecked ? "" : ", which then checks the rest";
+  return new Failure(`${what} in the way; nothing was written\n  fix: follow the fixes above, and run this command again${more}`);
+}
+
+/** One that exists has this text: it is from a run that failed later. */
+function writeFiles(files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files).filter(([one]) => !existsSync(one))) {
+    mkdirSync(path.dirname(name), { recursive: true });
+    writeFileSync(name, text, { flag: "wx" });
+  }
+}

@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, type Tree } from "../../components/text/merge";
+import { withProgress } from "../progress";
+import { forAll } from "../setup/forAll";
+import type { Overrides } from "../setup/overrides";
+import { describeBasics } from "./basics";
+import type { Description } from "./description";
+import { describeEtcd } from "./etcd/describe";
+import { obstacleOf } from "./findings";
+import { describeFormerStack } from "./formerStack";
+import type { FoundCluster } from "./foundCluster";
+import { describeIdentity, digestOf } from "./identity";
+import { describeKeys } from "./keys";
+import { describeWayToApi } from "./wayToApi";
+
+/** All subjects of a cluster in one description. Its hosts include the nodes. */
+export interface WholeDescription extends Required<Description> {
+  /** Whether every subject could be read. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * Runs all describers. One that fails gives an obstacle, and the others go on.
+ *
+ * @throws Failure if root's commands do not run on all nodes.
+ */
+export async function describeCluster(cluster: FoundCluster, overrides: Overrides): Promise<WholeDescription> {
+  const nodes = [...cluster.controlPlanes, ...cluster.workers];
+  const parts: Description[] = [describeBasics(cluster, overrides)];
+  let isComplete = true;
+  const add = async (work: Promise<Description>): Promise<void> => {
+    try {
+      parts.push(await work);
+    } catch (error) {
+      isComplete = false;
+      parts.push({ settings: {}, findings: [obstacleOf(error)] });
+    }
+  };
+  const asking = forAll(nodes, async (host) => [host.address, await digestOf(host)] as const);
+  const digests = new Map(await withProgress("asking the nodes for their settings", asking));
+  const readNodes = async (): Promise<void> => {
+    await add(describeFormerStack(cluster, overrides));
+    for (const describe of [describeWayToApi, describeKeys]) await add(describe(cluster));
+  };
+  await withProgress("reading the nodes", readNodes());
+  // It may log in to further hosts, and ask whether to trust them.
+  await add(describeEtcd(cluster));
+  const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
+  await add(describeIdentity(hosts, digests));
+
+  const all = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
+    parts.map((part) => pick(part) ?? {}).reduce(combined, {}) as T;
+  return {
+    ...{ hosts, isComplete },
+    settings: all((part) => part.settings),
+    entries: all((part) => part.entries),
+    secrets: all((part) => part.secrets),
+    files: all((part) => part.files),
+    findings: parts.flatMap((part) => part.findings),
+  };
+}
+
+/** Unlike `merge`, it keeps a `null`, which removes a generated key later, and the entries of both lists. */
+function combined(one: Tree, other: Tree): Tree {
+  const both = (first: unknown, second: unknown): unknown => {
+    if (isTree(first) && isTree(second)) return combined(first, second);
+    if (!Array.isArray(first) || !Array.isArray(second)) return second;
+    const isNew = (entry: unknown): boolean => !first.some((old) => isDeepStrictEqual(old, entry));
+    return [...(first as unknown[]), ...(second as unknown[]).filter(isNew)];
+  };
+  const entries = Object.entries(other).map(([key, value]) => [key, both(one[key], value)] as const);
+  return { ...one, ...Object.fromEntries(entries) };
+}

@@ -1,0 +1,72 @@
+import { assignments } from "../../components/steps/assignments";
+import { inspectionProgram } from "../../components/steps/bundle";
+import type { InspectionSteps } from "../../components/steps/inspectionSteps";
+import { asRoot } from "../../components/steps/stepCommand";
+import type { SshLogin } from "../../config/facts/logins";
+import { Failure } from "../failure";
+import type { SshResult } from "../sshClient";
+import type { FoundHost } from "./foundCluster";
+
+/** What root's shell prints first. Before it stands what the login shell has printed; without it, sudo has refused. */
+const beginning = "kubeadm-ha:root";
+
+type File = readonly [path: string, text: string];
+
+/** Reads one host as root. It keeps the files that it has read, in memory only. */
+export class HostReader {
+  private readonly files = new Map<string, Promise<readonly File[]>>();
+
+  /** @param run runs a script as the login user. */
+  constructor(
+    readonly login: SshLogin,
+    private readonly run: (script: string) => Promise<SshResult>,
+  ) {}
+
+  /** This host under a name, which its messages have. */
+  as({ name, address, role }: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
+    return {
+      ...{ name, address, role },
+      readFiles: (patterns) => this.readFiles(name, patterns),
+      inspect: (step, parameters) => this.inspect(name, step, parameters),
+    };
+  }
+
+  private async readFiles(name: string, patterns: readonly string[]): Promise<Map<string, string>> {
+    // A line break would make two patterns of one.
+    const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
+    const missing = wanted.filter((pattern) => !this.files.has(pattern));
+    if (missing.length > 0) {
+      const reading = this.inspect(name, "read-files", { PATTERNS: missing.join("\n") });
+      const lines = reading.then((printed) => printed.split("\n").map((line) => line.split(" ")));
+      for (const [i, pattern] of missing.entries()) {
+        const own = lines.then((all) => all.filter(([number]) => number === String(i)).map(fileIn));
+        this.files.set(pattern, own);
+      }
+    }
+    const files = await Promise.all(wanted.flatMap((pattern) => this.files.get(pattern) ?? []));
+    return new Map(files.flat());
+  }
+
+  private async inspect(name: string, step: keyof InspectionSteps, parameters: object): Promise<string> {
+    const { user } = this.login;
+    // The login user's bash reads the first line, and root's the rest.
+    const { code, stdout, stderr } = await this.run(
+      `exec ${asRoot(step, user)} bash -s\necho ${beginning}\n` +
+        assignments({ HOST_NAME: name, ...parameters }) +
+        inspectionProgram(step),
+    );
+    const start = stdout.indexOf(`${beginning}\n`);
+    if (start < 0) {
+      throw new Failure(
+        `${name}: user ${user} cannot use sudo without a password: ${stderr.trim()}\n  fix: allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root`,
+      );
+    }
+    if (code === 0) return stdout.slice(start + beginning.length + 1);
+    const message = stderr.trim() || `${step} ended with ${code}`;
+    throw new Failure(message.includes(`${name}: `) ? message : `${name}: ${message}`);
+  }
+}
+
+function fileIn([, path = "", text = ""]: readonly string[]): File {
+  return [Buffer.from(path, "base64").toString(), Buffer.from(text, "base64").toString()];
+}

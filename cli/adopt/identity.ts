@@ -1,0 +1,44 @@
+import { randomBytes } from "node:crypto";
+
+import type { Description } from "./description";
+import { obstacle } from "./findings";
+import type { FoundHost } from "./foundCluster";
+
+const marker = "/var/lib/kubeadm-ha/marker";
+
+/** The id of the cluster of kubeadm-ha that a host belongs to; `undefined` if it has none, or was released. */
+export async function ownerOf(host: FoundHost): Promise<string | undefined> {
+  const [, id] = /^cluster=(.+)$/m.exec((await host.readFiles([marker])).get(marker) ?? "") ?? [];
+  return id?.startsWith("released-") === true ? undefined : id;
+}
+
+/** The digest of a host's settings, which the preflight of the takeover compares. */
+export async function digestOf(host: FoundHost): Promise<string> {
+  return (await host.inspect("digest-settings", {})).trim();
+}
+
+/**
+ * Describes the section `adopt`.
+ *
+ * @param digests by address, of the hosts that were asked before their settings were read. An edit since then is noticed later.
+ */
+export async function describeIdentity(
+  hosts: readonly FoundHost[],
+  digests: ReadonlyMap<string, string>,
+): Promise<Description> {
+  const owners = await Promise.all(hosts.map(ownerOf));
+  const clusterId = owners.find((id) => id !== undefined) ?? randomBytes(8).toString("hex");
+  const unmarked = await Promise.all(
+    hosts
+      .filter((_, i) => owners[i] === undefined)
+      .map(async (host) => [host.name, digests.get(host.address) ?? (await digestOf(host))] as const),
+  );
+  const findings = hosts.flatMap(({ name }, i) => {
+    const owner = owners[i] ?? clusterId;
+    if (owner === clusterId) return [];
+    const what = `belongs to the cluster ${owner} of kubeadm-ha, and other hosts to ${clusterId}`;
+    return obstacle([name], what, "remove the host from one of the two clusters");
+  });
+  const own = unmarked.length > 0 && { hosts: Object.fromEntries(unmarked) };
+  return { settings: { adopt: { clusterId, ...own } }, findings };
+}

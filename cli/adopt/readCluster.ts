@@ -1,0 +1,122 @@
+import { isTree, type Tree } from "../../components/text/merge";
+import { Failure } from "../failure";
+import type { Finding } from "./description";
+import { obstacle, obstacleOf } from "./findings";
+import type { FoundCluster, FoundHost } from "./foundCluster";
+import type { Logins } from "./logins";
+import { nodesIn } from "./nodeObjects";
+import { endpointIn, readRecord, versionIn } from "./record";
+import { moveWorkloads, nodeRefusals, recordRefusals, unfitNode, versionDifferences } from "./refusals";
+
+/** A cluster as far as it could be read. */
+export interface Reading {
+  /** `undefined` if the obstacles prevent a closer look. */
+  readonly cluster?: FoundCluster;
+  /** Whether a stack file could have its nodes. */
+  readonly isDescribable: boolean;
+  readonly obstacles: readonly Finding[];
+}
+
+/** The static pod of a control plane's API server. */
+export const apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+
+/** Only kubespray writes both. */
+const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", "/etc/kubernetes/kubelet.env"];
+
+/**
+ * Reads kubeadm's record and the Nodes from the first host, and logs in to all nodes.
+ *
+ * @throws Failure if that host or its API cannot be read.
+ */
+export async function readCluster(logins: Logins): Promise<Reading> {
+  const refused = (...obstacles: Finding[]): Reading => ({ isDescribable: false, obstacles });
+  const foreign = await foreignHost(logins.first);
+  if (foreign !== undefined) return refused(foreign);
+
+  const get = apiOf(logins.first);
+  const [configuration, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
+  const [nodes, version] = [nodesIn(list), versionIn(configuration)];
+  const fit = nodes.filter((node) => unfitNode(node).length === 0);
+  const ofRecord = recordRefusals(configuration, nodes);
+  const ofNodes = nodeRefusals(configuration, nodes);
+  const obstacles = [
+    ...[...ofRecord, ...nodes.flatMap(unfitNode), ...ofNodes],
+    ...versionDifferences(version, fit),
+  ];
+  // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
+  const lacksControlPlane = nodes.some((node) => node.role === "control-plane" && !fit.includes(node));
+  const isAmbiguous = new Set(fit.map(({ address }) => address)).size < fit.length;
+  if (ofRecord.length > 0 || lacksControlPlane || isAmbiguous) return refused(...obstacles);
+
+  const first = fit.find(({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address));
+  if (first === undefined) {
+    const what = "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
+    const fix = "name another control plane, or give this one's Node that label";
+    return refused(...obstacles, obstacle([logins.first.name], what, fix));
+  }
+  logins.identifyFirst(first, endpointIn(configuration).host);
+  const ordered = [first, ...fit.filter((node) => node !== first)];
+  let hosts: readonly FoundHost[];
+  try {
+    hosts = await logins.reach(ordered);
+  } catch (error) {
+    const { what, fix = "" } = obstacleOf(error);
+    const other = fix.includes("--ssh ") ? "" : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
+    return refused(...obstacles, obstacle([], what, fix + other));
+  }
+  const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
+  const cluster: FoundCluster = {
+    ...{ version, configuration, get },
+    controlPlanes: found.filter(({ role }) => role === "control-plane"),
+    workers: found.filter(({ role }) => role === "worker"),
+    reach: (others) => logins.reach(others),
+  };
+  return { cluster, isDescribable: ofNodes.length === 0, obstacles };
+}
+
+async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
+  const needed = [apiServerManifest, "/etc/kubernetes/admin.conf"];
+  const files = await host.readFiles([...needed, ...ofKubespray]);
+  if (ofKubespray.every((file) => files.has(file))) {
+    return obstacle(
+      [host.name],
+      "kubespray has built this cluster: its keys, programs, etcd and proxies on localhost are not where kubeadm-ha manages them",
+      "create a new cluster, for which `kubeadm-ha init --from INVENTORY` reads the hosts, and move the workloads there",
+    );
+  }
+  const missing = needed.filter((file) => !files.has(file));
+  if (missing.length === 0) return undefined;
+  return obstacle(
+    [host.name],
+    `is not a control plane of kubeadm: it has no ${missing.join(" and no ")}`,
+    `name a control plane; if kubeadm has not built the cluster, ${moveWorkloads}`,
+  );
+}
+
+/** Asks for each path once. */
+function apiOf(host: FoundHost): FoundCluster["get"] {
+  const answers = new Map<string, Promise<Tree | undefined>>();
+  const ask = async (path: string): Promise<Tree | undefined> => {
+    const printed = await host.inspect("read-object", { API_PATH: path });
+    if (printed === "") return undefined;
+    const object = jsonIn(printed);
+    if (isTree(object)) return object;
+    throw new Failure(
+      `${host.name}: the API's answer for ${path} is no object\n  fix: check \`kubectl get --raw ${path}\` there`,
+    );
+  };
+  return (path) => {
+    const answer = answers.get(path) ?? ask(path);
+    answers.set(path, answer);
+    return answer;
+  };
+}
+
+/** The parser's message would quote the text. */
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

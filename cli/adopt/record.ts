@@ -1,0 +1,39 @@
+import { isTree, type Tree } from "../../components/text/merge";
+import { apiServerPort } from "../../config/facts/ports";
+import { valueAt } from "../../config/schema/fragments/tree";
+import { Failure } from "../failure";
+import { parseYaml } from "../setup/usersFile";
+import type { FoundCluster } from "./foundCluster";
+
+/** Reads the ClusterConfiguration in kubeadm's record. @throws Failure if there is none. */
+export async function readRecord(get: FoundCluster["get"]): Promise<Tree> {
+  const configMap = await get("/api/v1/namespaces/kube-system/configmaps/kubeadm-config");
+  const configuration = parseYaml(textAt(configMap, "data.ClusterConfiguration"), "kubeadm-config");
+  if (isTree(configuration)) return configuration;
+  throw new Failure(
+    "the cluster lacks kubeadm's record, the ConfigMap kube-system/kubeadm-config\n  fix: if kubeadm has built it, run `kubeadm init phase upload-config kubeadm --config FILE` with the file of that time; other clusters cannot be adopted",
+  );
+}
+
+/** The text at a path with dots; empty if there is none. */
+export function textAt(tree: Tree | undefined, path: string): string {
+  const value = valueAt(tree, path);
+  return typeof value === "string" ? value : "";
+}
+
+/** The version of Kubernetes, without a leading v. */
+export function versionIn(configuration: Tree): string {
+  return textAt(configuration, "kubernetesVersion").replace(/^v/, "");
+}
+
+/** The API's endpoint. Its host is empty if the cluster has none. */
+export function endpointIn(configuration: Tree): { readonly host: string; readonly port: number } {
+  const text = textAt(configuration, "controlPlaneEndpoint").toLowerCase();
+  const [, host = text, port] = /^(.*):(\d+)$/.exec(text) ?? [];
+  return { host, port: port === undefined ? apiServerPort : Number(port) };
+}
+
+/** Whether the control planes run etcd as static pods. */
+export function isStacked(configuration: Tree): boolean {
+  return !isTree(valueAt(configuration, "etcd.external"));
+}

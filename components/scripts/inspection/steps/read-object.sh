@@ -1,0 +1,13 @@
+# Prints what the Kubernetes API has at API_PATH, for `kubeadm-ha adopt`; nothing if it has no such object. With --raw, kubectl writes no cache.
+: "${HOST_NAME:?}" "${API_PATH:?}"
+
+main() {
+  local said
+  {
+    said=$(kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout=60s get --raw "$API_PATH" 2>&1 >&3 </dev/null) && return 0
+  } 3>&1
+  [[ $said != *'(NotFound)'* ]] || return 0
+  printf '%s: cannot read %s with /etc/kubernetes/admin.conf: %s\n  fix: %s\n' "$HOST_NAME" "$API_PATH" "${said##*$'\n'}" \
+    "make \`kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes\` work there; \`kubeadm certs renew admin.conf\` renews that file" >&2
+  return 1
+}
