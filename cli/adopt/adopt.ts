@@ -72,7 +72,10 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
 
   writeProject(project);
   writeFiles(description.files);
-  await withProgress("creating the stack", createStack(stack, text + lossesText(losses), description.secrets));
+  await withProgress(
+    "creating the stack",
+    createStack(stack, text + lossesText(losses), description.secrets),
+  );
   showResult(project, stack, "take the cluster over");
   say(
     `Read ${stack.fileName} first; it has the cluster's keys, encrypted. \`pulumi preview\` shows the steps, and \`kubeadm-ha status\` the cluster afterwards.`,
@@ -102,14 +105,20 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
 }
 
 function unknownName(name: string): Finding {
-  return obstacle([], `--ssh names ${name}, which is no host of this cluster`, "use a name or an address from the table above, or leave it out");
+  return obstacle(
+    [],
+    `--ssh names ${name}, which is no host of this cluster`,
+    "use a name or an address from the table above, or leave it out",
+  );
 }
 
 /** @param isChecked whether all checks could run. */
 function refusal(count: number, isChecked: boolean): Failure {
   const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
   const more = isChecked ? "" : ", which then checks the rest";
-  return new Failure(`${what} in the way; nothing was written\n  fix: follow the fixes above, and run this command again${more}`);
+  return new Failure(
+    `${what} in the way; nothing was written\n  fix: follow the fixes above, and run this command again${more}`,
+  );
 }
 
 /** One that exists has this text: it is from a run that failed later. */

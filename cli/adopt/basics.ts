@@ -69,7 +69,13 @@ function podSubnetFindings(configuration: Tree, overrides: Overrides): Finding[]
   if (textAt(configuration, "networking.podSubnet") !== "") return [];
   const what = "kubeadm's record has no podSubnet";
   if (!overrides.has("network.podSubnet")) {
-    return [obstacle([], what, "name the network that your pods have: --set network.podSubnet=10.244.0.0/16")];
+    return [
+      obstacle(
+        [],
+        what,
+        "name the network that your pods have: --set network.podSubnet=10.244.0.0/16",
+      ),
+    ];
   }
   const change = "it gets network.podSubnet, and so does kube-proxy";
   return [{ kind: "note", hosts: [], what: `${what}: ${change}` }];

@@ -5,7 +5,11 @@ import type { Problem } from "../../config/checks/problem";
 import { valueAt } from "../../config/schema/fragments/tree";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import type { StackFile } from "../../config/sources/stackFile";
-import { InvalidStackFile, resolveSettings, type StackSettings } from "../../config/sources/stackSettings";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../config/sources/stackSettings";
 import { withProgress } from "../progress";
 import type { Access, Connections } from "../setup/connections";
 import { preflight } from "../setup/preflight";
@@ -26,12 +30,17 @@ export async function check(
     .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
     .map(([name]) => obstacle([], `this folder has another ${name}`, "move that file away"));
   const problems = problemsOf(file, description);
-  if (problems.length > 0) return [...inTheWay, ...problems.flatMap((one) => invalid(one, description))];
+  if (problems.length > 0)
+    return [...inTheWay, ...problems.flatMap((one) => invalid(one, description))];
   const settings = resolveSettings(file, false);
   const changes = Object.entries(unchangeableSettings(cluster))
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
     .map(([path, value]) =>
-      obstacle([], `the cluster has ${path}: ${String(value)}, which the takeover cannot change`, "leave that setting out of --set and --settings"),
+      obstacle(
+        [],
+        `the cluster has ${path}: ${String(value)}, which the takeover cannot change`,
+        "leave that setting out of --set and --settings",
+      ),
     );
   const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
   const ofHosts = changes.length > 0 ? [] : await requirements(settings, access, connections);
@@ -49,7 +58,8 @@ function problemsOf(file: StackFile, { files }: WholeDescription): readonly Prob
       throw error;
     }
   };
-  const isUnwritten = ({ path }: Problem): boolean => Object.hasOwn(files, String(valueAt(file.values, path)));
+  const isUnwritten = ({ path }: Problem): boolean =>
+    Object.hasOwn(files, String(valueAt(file.values, path)));
   const ofWritten = problems(true).filter((problem) => !isUnwritten(problem));
   return ofWritten.length > 0 ? ofWritten : problems(false);
 }
@@ -57,16 +67,24 @@ function problemsOf(file: StackFile, { files }: WholeDescription): readonly Prob
 function invalid({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
-    const fix = "change that in the cluster, or give the stack file another value with --set PATH=VALUE; null removes one";
+    const fix =
+      "change that in the cluster, or give the stack file another value with --set PATH=VALUE; null removes one";
     return [obstacle([], `the stack file would be invalid at ${path}: ${message}`, fix)];
   }
-  const isNamed = findings.some(({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`));
+  const isNamed = findings.some(
+    ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
+  );
   const [what = ""] = message.split("; ");
-  const fix = "kubeadm-ha only takes keys like those in kubeadm-ha/docs/certificates.md; replace that one in the cluster first";
+  const fix =
+    "kubeadm-ha only takes keys like those in kubeadm-ha/docs/certificates.md; replace that one in the cluster first";
   return isNamed ? [] : [obstacle([], `the cluster's ${key} (${path}) ${what}`, fix)];
 }
 
-async function requirements(settings: StackSettings, access: Access, connections: Connections): Promise<Finding[]> {
+async function requirements(
+  settings: StackSettings,
+  access: Access,
+  connections: Connections,
+): Promise<Finding[]> {
   try {
     const checking = preflight(settings, access, connections);
     const { problems, warnings } = await withProgress("checking the requirements", checking);

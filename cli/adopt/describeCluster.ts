@@ -5,7 +5,7 @@ import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
 import type { Overrides } from "../setup/overrides";
 import { describeBasics } from "./basics";
-import type { Description } from "./description";
+import type { Describer, Description } from "./description";
 import { describeEtcd } from "./etcd/describe";
 import { obstacleOf } from "./findings";
 import { describeFormerStack } from "./formerStack";
@@ -13,6 +13,9 @@ import type { FoundCluster } from "./foundCluster";
 import { describeIdentity, digestOf } from "./identity";
 import { describeKeys } from "./keys";
 import { describeWayToApi } from "./wayToApi";
+
+/** Those that read only the nodes. */
+const describers: readonly Describer[] = [describeWayToApi, describeKeys];
 
 /** All subjects of a cluster in one description. Its hosts include the nodes. */
 export interface WholeDescription extends Required<Description> {
@@ -25,7 +28,10 @@ export interface WholeDescription extends Required<Description> {
  *
  * @throws Failure if root's commands do not run on all nodes.
  */
-export async function describeCluster(cluster: FoundCluster, overrides: Overrides): Promise<WholeDescription> {
+export async function describeCluster(
+  cluster: FoundCluster,
+  overrides: Overrides,
+): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster, overrides)];
   let isComplete = true;
@@ -41,7 +47,7 @@ export async function describeCluster(cluster: FoundCluster, overrides: Override
   const digests = new Map(await withProgress("asking the nodes for their settings", asking));
   const readNodes = async (): Promise<void> => {
     await add(describeFormerStack(cluster, overrides));
-    for (const describe of [describeWayToApi, describeKeys]) await add(describe(cluster));
+    for (const describe of describers) await add(describe(cluster));
   };
   await withProgress("reading the nodes", readNodes());
   // It may log in to further hosts, and ask whether to trust them.
@@ -69,6 +75,8 @@ function combined(one: Tree, other: Tree): Tree {
     const isNew = (entry: unknown): boolean => !first.some((old) => isDeepStrictEqual(old, entry));
     return [...(first as unknown[]), ...(second as unknown[]).filter(isNew)];
   };
-  const entries = Object.entries(other).map(([key, value]) => [key, both(one[key], value)] as const);
+  const entries = Object.entries(other).map(
+    ([key, value]) => [key, both(one[key], value)] as const,
+  );
   return { ...one, ...Object.fromEntries(entries) };
 }

@@ -16,7 +16,10 @@ const files = {
 } as const;
 
 /** Describes what is special about a cluster of kubeadm-ha whose state and stack file are both lost. Any other cluster has nothing. */
-export async function describeFormerStack(cluster: FoundCluster, overrides: Overrides): Promise<Description> {
+export async function describeFormerStack(
+  cluster: FoundCluster,
+  overrides: Overrides,
+): Promise<Description> {
   const [first] = cluster.controlPlanes;
   const id = first && (await ownerOf(first));
   if (first === undefined || id === undefined) return { settings: {}, findings: [] };
@@ -25,12 +28,20 @@ export async function describeFormerStack(cluster: FoundCluster, overrides: Over
   const has = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
   const own = await first.readFiles([files.backup, files.monitoring, files.firstFormat]);
   if (own.has(files.firstFormat)) {
-    const what = "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
+    const what =
+      "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
     return { settings: {}, findings: [obstacle([], what, "follow kubeadm-ha/docs/updating.md")] };
   }
   const lost = (setting: string, isThere: boolean, what: string): Finding[] =>
     isThere && !overrides.has(setting)
-      ? [{ kind: "loss", hosts: [], what, fix: `use the former stack file, or give \`${setting}\` again with --settings or before \`pulumi up\`` }]
+      ? [
+          {
+            kind: "loss",
+            hosts: [],
+            what,
+            fix: `use the former stack file, or give \`${setting}\` again with --settings or before \`pulumi up\``,
+          },
+        ]
       : [];
   const findings: Finding[] = [
     {
@@ -41,7 +52,13 @@ export async function describeFormerStack(cluster: FoundCluster, overrides: Over
     },
     ...(await Promise.all(cluster.controlPlanes.map(installedBalancer))).flat(),
     ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
-      ? [obstacle([], "kubeadm-ha has installed the external etcd, whose settings only the stack file has", fetchFile)]
+      ? [
+          obstacle(
+            [],
+            "kubeadm-ha has installed the external etcd, whose settings only the stack file has",
+            fetchFile,
+          ),
+        ]
       : []),
     ...(has("pod-network") && !overrides.has("network.cni.plugin")
       ? [
@@ -52,10 +69,26 @@ export async function describeFormerStack(cluster: FoundCluster, overrides: Over
           ),
         ]
       : []),
-    ...lost("backup.repository", /^(export )?RESTIC_REPOSITORY=/m.test(own.get(files.backup) ?? ""), "backups are no longer copied to their repository"),
-    ...lost("monitoring", own.has(files.monitoring), "the settings of monitoring are unknown, so Prometheus may lose its access"),
-    ...lost("metricsServer", has("metrics-server"), "metrics-server keeps running, but its certificate is no longer renewed"),
-    ...lost("addons", has("addons"), "the add-ons keep running unmanaged, and are deleted as soon as the stack has other ones"),
+    ...lost(
+      "backup.repository",
+      /^(export )?RESTIC_REPOSITORY=/m.test(own.get(files.backup) ?? ""),
+      "backups are no longer copied to their repository",
+    ),
+    ...lost(
+      "monitoring",
+      own.has(files.monitoring),
+      "the settings of monitoring are unknown, so Prometheus may lose its access",
+    ),
+    ...lost(
+      "metricsServer",
+      has("metrics-server"),
+      "metrics-server keeps running, but its certificate is no longer renewed",
+    ),
+    ...lost(
+      "addons",
+      has("addons"),
+      "the add-ons keep running unmanaged, and are deleted as soon as the stack has other ones",
+    ),
   ];
   return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
 }
@@ -63,7 +96,8 @@ export async function describeFormerStack(cluster: FoundCluster, overrides: Over
 async function installedBalancer(host: FoundNode): Promise<Finding[]> {
   const texts = [...(await host.readFiles(files.balancers)).values()];
   if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
-  const what = "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";
+  const what =
+    "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";
   return [obstacle([host.name], what, fetchFile)];
 }
 
@@ -71,6 +105,8 @@ async function installedBalancer(host: FoundNode): Promise<Finding[]> {
 function generationsIn(members: string): NonNullable<Description["entries"]> {
   const lines = [...members.matchAll(/^(\S+) \S+ \S+\/(\d+) /gm)];
   return Object.fromEntries(
-    lines.flatMap(([, name = "", number]) => (number === "1" ? [] : [[name, { generation: Number(number) }]])),
+    lines.flatMap(([, name = "", number]) =>
+      number === "1" ? [] : [[name, { generation: Number(number) }]],
+    ),
   );
 }

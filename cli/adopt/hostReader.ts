@@ -47,7 +47,11 @@ export class HostReader {
     return new Map(files.flat());
   }
 
-  private async inspect(name: string, step: keyof InspectionSteps, parameters: object): Promise<string> {
+  private async inspect(
+    name: string,
+    step: keyof InspectionSteps,
+    parameters: object,
+  ): Promise<string> {
     const { user } = this.login;
     // The login user's bash reads the first line, and root's the rest.
     const { code, stdout, stderr } = await this.run(

@@ -31,7 +31,9 @@ export async function describeIdentity(
   const unmarked = await Promise.all(
     hosts
       .filter((_, i) => owners[i] === undefined)
-      .map(async (host) => [host.name, digests.get(host.address) ?? (await digestOf(host))] as const),
+      .map(
+        async (host) => [host.name, digests.get(host.address) ?? (await digestOf(host))] as const,
+      ),
   );
   const findings = hosts.flatMap(({ name }, i) => {
     const owner = owners[i] ?? clusterId;

@@ -16,7 +16,9 @@ interface Copy {
 
 /** Takes the CAs and the key of the service accounts into the secret `pki`. Those of an external etcd are not among them. */
 export const describeKeys: Describer = async ({ configuration, controlPlanes }) => {
-  const authorities = authorityNames.filter((name) => name !== "etcd/ca" || isStacked(configuration));
+  const authorities = authorityNames.filter(
+    (name) => name !== "etcd/ca" || isStacked(configuration),
+  );
   const files = [...authorities.flatMap(filesOf), ...filesOf("sa")];
   const paths = [...files, "sa.pub"].map((file) => `${folder}/${file}`);
   const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
@@ -43,9 +45,17 @@ function absences(file: string, copies: readonly Copy[]): Finding[] {
   const hosts = copies.filter(({ text }) => text === undefined).map(({ host }) => host);
   if (hosts.length === 0) return [];
   if (hosts.length < copies.length) {
-    return [{ kind: "note", hosts, what: `the takeover adds ${folder}/${file}, which another control plane has` }];
+    return [
+      {
+        kind: "note",
+        hosts,
+        what: `the takeover adds ${folder}/${file}, which another control plane has`,
+      },
+    ];
   }
-  const why = file.endsWith("ca.key") ? ", as with an external CA; kubeadm-ha issues and renews certificates with that key" : "";
+  const why = file.endsWith("ca.key")
+    ? ", as with an external CA; kubeadm-ha issues and renews certificates with that key"
+    : "";
   return [
     obstacle(
       [],
@@ -99,7 +109,9 @@ function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[]
   if ("mistake" in key) return [];
   const isOwn = (block: string): boolean => publicText(block) === publicText(key.value);
   return copies
-    .filter(({ text = "" }) => !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(isOwn))
+    .filter(
+      ({ text = "" }) => !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(isOwn),
+    )
     .map(({ host }) =>
       obstacle(
         [host],

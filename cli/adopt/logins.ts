@@ -91,7 +91,8 @@ export class Logins {
         ...host,
         target: { ...host.target, user: host.target.user ?? this.entry.login.user },
       }));
-    const found = wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
+    const found =
+      wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
     const mistaken = found.flatMap(mistakeOf);
     if (mistaken.length > 0) throw new Failure(mistaken.join("\n"));
     for (const { address = "", login } of found) this.readers.set(address, this.readerOf(login));
@@ -116,7 +117,9 @@ export class Logins {
 
   private readerOf(login: SshLogin): HostReader {
     return new HostReader(login, async (script) => {
-      const result = await this.inTurn(() => this.context.connections.run(this.access, login, script));
+      const result = await this.inTurn(() =>
+        this.context.connections.run(this.access, login, script),
+      );
       if (result.code === 255) throw cannotConnect(this.access, login, result.stderr);
       return result;
     });

@@ -41,8 +41,9 @@ export function nodesIn(list: Tree | undefined): NodeFacts[] {
   return parsed.data.map(({ metadata, status: { addresses, conditions, nodeInfo } }, i) => ({
     name: metadata.name,
     address:
-      addresses.find(({ type, address }) => type === "InternalIP" && ipv4.safeParse(address).success)
-        ?.address ?? "",
+      addresses.find(
+        ({ type, address }) => type === "InternalIP" && ipv4.safeParse(address).success,
+      )?.address ?? "",
     role: "node-role.kubernetes.io/control-plane" in metadata.labels ? "control-plane" : "worker",
     node: (list?.["items"] as readonly Tree[])[i] ?? {},
     addresses: addresses.map(({ address }) => address),

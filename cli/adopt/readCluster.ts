@@ -6,7 +6,13 @@ import type { FoundCluster, FoundHost } from "./foundCluster";
 import type { Logins } from "./logins";
 import { nodesIn } from "./nodeObjects";
 import { endpointIn, readRecord, versionIn } from "./record";
-import { moveWorkloads, nodeRefusals, recordRefusals, unfitNode, versionDifferences } from "./refusals";
+import {
+  moveWorkloads,
+  nodeRefusals,
+  recordRefusals,
+  unfitNode,
+  versionDifferences,
+} from "./refusals";
 
 /** A cluster as far as it could be read. */
 export interface Reading {
@@ -44,13 +50,18 @@ export async function readCluster(logins: Logins): Promise<Reading> {
     ...versionDifferences(version, fit),
   ];
   // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
-  const lacksControlPlane = nodes.some((node) => node.role === "control-plane" && !fit.includes(node));
+  const lacksControlPlane = nodes.some(
+    (node) => node.role === "control-plane" && !fit.includes(node),
+  );
   const isAmbiguous = new Set(fit.map(({ address }) => address)).size < fit.length;
   if (ofRecord.length > 0 || lacksControlPlane || isAmbiguous) return refused(...obstacles);
 
-  const first = fit.find(({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address));
+  const first = fit.find(
+    ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
+  );
   if (first === undefined) {
-    const what = "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
+    const what =
+      "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
     const fix = "name another control plane, or give this one's Node that label";
     return refused(...obstacles, obstacle([logins.first.name], what, fix));
   }
@@ -61,7 +72,9 @@ export async function readCluster(logins: Logins): Promise<Reading> {
     hosts = await logins.reach(ordered);
   } catch (error) {
     const { what, fix = "" } = obstacleOf(error);
-    const other = fix.includes("--ssh ") ? "" : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
+    const other = fix.includes("--ssh ")
+      ? ""
+      : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
     return refused(...obstacles, obstacle([], what, fix + other));
   }
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));

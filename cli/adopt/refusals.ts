@@ -14,14 +14,22 @@ export const moveWorkloads =
 
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const subnets = ["podSubnet", "serviceSubnet"].map((key) => textAt(configuration, `networking.${key}`));
+  const subnets = ["podSubnet", "serviceSubnet"].map((key) =>
+    textAt(configuration, `networking.${key}`),
+  );
   const hasIpv6 = [...subnets, endpointIn(configuration).host].some((text) => text.includes(":"));
   const folder = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
   return [
     ...versionRefusals(versionIn(configuration)),
     ...endpointRefusals(endpointIn(configuration).host, nodes),
     ...(hasIpv6
-      ? [obstacle([], "the cluster has IPv6 or dual stack, and kubeadm-ha only IPv4", moveWorkloads)]
+      ? [
+          obstacle(
+            [],
+            "the cluster has IPv6 or dual stack, and kubeadm-ha only IPv4",
+            moveWorkloads,
+          ),
+        ]
       : []),
     ...(["", "/etc/kubernetes/pki"].includes(folder)
       ? []
@@ -43,7 +51,9 @@ function versionRefusals(version: string): Finding[] {
     obstacle(
       [],
       `the cluster has Kubernetes ${version || "of an unknown version"}, and kubeadm-ha supports 1.${lowest} to 1.${highest}`,
-      minor > highest ? "update kubeadm-ha" : `upgrade it to 1.${lowest} with \`kubeadm upgrade\` first`,
+      minor > highest
+        ? "update kubeadm-ha"
+        : `upgrade it to 1.${lowest} with \`kubeadm upgrade\` first`,
     ),
   ];
 }
@@ -74,9 +84,13 @@ export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts
   const removal = `remove the node: kubectl drain, and kubectl delete node`;
   const refusal = (what: string, fix: string): Finding[] => [obstacle([name], what, fix)];
   if (!isReady) return refusal("the Node is not Ready", `repair it, or ${removal}`);
-  if (system !== "linux") return refusal(`runs ${system}, and kubeadm-ha only manages Linux`, removal);
+  if (system !== "linux")
+    return refusal(`runs ${system}, and kubeadm-ha only manages Linux`, removal);
   if (address === "") {
-    return refusal("the Node has no IPv4 address as its InternalIP", "give its kubelet one with --node-ip");
+    return refusal(
+      "the Node has no IPv4 address as its InternalIP",
+      "give its kubelet one with --node-ip",
+    );
   }
   if (runtime.startsWith("containerd:")) return [];
   return refusal(
@@ -88,7 +102,10 @@ export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts
 /** Why no stack file can have these nodes. */
 export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const misnamed = nodes.filter(({ name }) => !dnsLabel.safeParse(name).success);
-  const shared = nodes.filter(({ address }) => address !== "" && nodes.filter((other) => other.address === address).length > 1);
+  const shared = nodes.filter(
+    ({ address }) =>
+      address !== "" && nodes.filter((other) => other.address === address).length > 1,
+  );
   const { length: count } = nodes.filter(({ role }) => role === "control-plane");
   return [
     ...misnamed.map(({ name }) =>
@@ -99,7 +116,11 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
       ),
     ),
     ...shared.map(({ name, address }) =>
-      obstacle([name], `the Nodes have the same InternalIP, ${address}`, "give each kubelet its host's own address with --node-ip"),
+      obstacle(
+        [name],
+        `the Nodes have the same InternalIP, ${address}`,
+        "give each kubelet its host's own address with --node-ip",
+      ),
     ),
     ...(isStacked(configuration) && count % 2 === 0
       ? [

@@ -15,10 +15,19 @@ const headings: Readonly<Record<Finding["kind"], string>> = {
 };
 
 /** Shows the cluster and its hosts. */
-export function showCluster({ version, configuration }: FoundCluster, hosts: readonly FoundHost[], logins: Logins): void {
+export function showCluster(
+  { version, configuration }: FoundCluster,
+  hosts: readonly FoundHost[],
+  logins: Logins,
+): void {
   const { host, port } = endpointIn(configuration);
   const { keyFile, bastion } = logins.access;
-  const rows = hosts.map((one) => [one.name, one.address, one.role, targetText(logins.loginOf(one))]);
+  const rows = hosts.map((one) => [
+    one.name,
+    one.address,
+    one.role,
+    targetText(logins.loginOf(one)),
+  ]);
   const through = bastion === undefined ? "" : `, through ${targetText(bastion)}`;
   const facts = [
     ["API", `https://${host}:${port}`],
@@ -40,7 +49,11 @@ export function showFindings(findings: readonly Finding[]): void {
 export function linesOf({ hosts, what, fix }: Finding): string[] {
   const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
   const text = `${where}${what}${fix === undefined ? "" : `\nfix: ${fix}`}`;
-  return text.split("\n").map((line, i) => printable(`${i === 0 ? "  - " : "    "}${line.replace(/^ {2}fix: /, "fix: ")}`));
+  return text
+    .split("\n")
+    .map((line, i) =>
+      printable(`${i === 0 ? "  - " : "    "}${line.replace(/^ {2}fix: /, "fix: ")}`),
+    );
 }
 
 /** Findings quote hosts. Such a character would command the terminal, or end a comment in YAML. */

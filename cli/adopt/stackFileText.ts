@@ -17,11 +17,16 @@ const comments = {
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
   loginUserKubeconfig:
     "With true, ~/.kube/config of the login user on the control planes is replaced, and renewed from then on.",
-  adopt: "What the first `pulumi up` takes over. You can remove this section afterwards: docs/adopting.md.",
+  adopt:
+    "What the first `pulumi up` takes over. You can remove this section afterwards: docs/adopting.md.",
 };
 
 /** The text of the stack file without its secrets: the cluster as it is, with the user's settings over it. @throws Failure */
-export function stackFileText(description: WholeDescription, logins: Logins, overrides: Overrides): string {
+export function stackFileText(
+  description: WholeDescription,
+  logins: Logins,
+  overrides: Overrides,
+): string {
   const { hosts, settings, entries } = description;
   const listOf = (role: Role): Tree[] =>
     hosts
@@ -46,7 +51,10 @@ export function stackFileText(description: WholeDescription, logins: Logins, ove
 /** The losses that the user has accepted, as comments for the end of the stack file. */
 export function lossesText(losses: readonly Finding[]): string {
   if (losses.length === 0) return "";
-  const lines = ["This file does not express the following, which the takeover ends:", ...losses.flatMap(linesOf)];
+  const lines = [
+    "This file does not express the following, which the takeover ends:",
+    ...losses.flatMap(linesOf),
+  ];
   return `\n${lines.map((line) => `# ${line}\n`).join("")}`;
 }
 

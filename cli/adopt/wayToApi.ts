@@ -9,7 +9,9 @@ const kubeletConf = "/etc/kubernetes/kubelet.conf";
 
 /** The usual files of load balancers and virtual IPs. */
 const balancerFiles = [
-  ...["kube-vip", "keepalived", "haproxy", "nginx"].map((name) => `/etc/kubernetes/manifests/*${name}*`),
+  ...["kube-vip", "keepalived", "haproxy", "nginx"].map(
+    (name) => `/etc/kubernetes/manifests/*${name}*`,
+  ),
   ...["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"],
 ];
 
@@ -28,7 +30,13 @@ async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
   const manifest = (await host.readFiles([apiServerManifest])).get(apiServerManifest);
   if (manifest === undefined) {
     const what = `the Node has the label of a control plane, but the host has no ${apiServerManifest}`;
-    return [obstacle(hosts, what, "put the manifest back, or remove the label node-role.kubernetes.io/control-plane")];
+    return [
+      obstacle(
+        hosts,
+        what,
+        "put the manifest back, or remove the label node-role.kubernetes.io/control-plane",
+      ),
+    ];
   }
   const findings: Finding[] = [];
   const advertised = [...manifest.matchAll(/^[^#\n]*--advertise-address=([\w.:]+)/gm)].at(-1)?.[1];
@@ -54,9 +62,12 @@ async function ofWorker(host: FoundNode, endpoint: string): Promise<Finding[]> {
   const files = await host.readFiles([kubeletConf, apiServerManifest]);
   if (files.has(apiServerManifest)) {
     const what = "the host runs an API server, but its Node lacks the label of a control plane";
-    return [obstacle(hosts, what, "kubectl label node NAME node-role.kubernetes.io/control-plane=")];
+    return [
+      obstacle(hosts, what, "kubectl label node NAME node-role.kubernetes.io/control-plane="),
+    ];
   }
-  const [, server = endpoint] = /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
+  const [, server = endpoint] =
+    /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
   if (server.toLowerCase() === endpoint) return [];
   const what = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
   const fix = `put the endpoint into ${kubeletConf}, and restart the kubelet`;

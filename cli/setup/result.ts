@@ -17,8 +17,9 @@ export function showResult(project: Project, stack: NewStack, purpose: string): 
     lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
   }
   say(...lines);
-  const installation = installedPackage() !== undefined
-    ? ""
-    : "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
+  const installation =
+    installedPackage() !== undefined
+      ? ""
+      : "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
   say(`To ${purpose}, ${installation}run \`pulumi up\`.`);
 }

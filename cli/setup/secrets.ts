@@ -41,11 +41,10 @@ async function encrypted(encryption: Tree, stack: string, secrets: Secrets): Pro
   const file = path.join(folder, "secrets.yaml");
   try {
     writeFileSync(file, stringify(encryption));
-    const command = ["config", "set", "--secret", "--stack", stack, "--config-file", file];
+    const command = ["config", "set", "--secret", "--raw", "--stack", stack, "--config-file", file];
     for (const [name, entries] of Object.entries(secrets)) {
       for (const [entry, value] of Object.entries(entries)) {
-        // Pulumi removes one line break from the end.
-        await runPulumi([...command, "--path", `${name}["${entry}"]`], `${value}\r\n`);
+        await runPulumi([...command, "--path", `${name}["${entry}"]`], value);
       }
     }
     return parse(readFileSync(file, "utf8")) as Tree;
