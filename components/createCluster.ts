@@ -56,7 +56,7 @@ export async function createCluster(
 ): Promise<Created> {
   const opts = { parent };
   const adopted = adoptedId(name, given.spec, given.pki);
-  const own = ownIdentity(name, given.pki);
+  const own = ownIdentity(name, given.pki, given.encryptionKey);
   const pinned = withFormerKeys(name, given);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(name, pinned, parent);
@@ -72,7 +72,7 @@ export async function createCluster(
       clusterName: spec.name,
       endpoint: endpointText(spec),
       isMonitored: spec.monitoring !== undefined,
-      encryptsSecrets: encryptsSecrets(name, spec),
+      encryptsSecrets: encryptsSecrets(name, spec, own.encryptionKey !== undefined),
       own,
       adoptedId: adopted,
     },

@@ -1,9 +1,11 @@
+import { createHash } from "node:crypto";
+
 import * as pulumi from "@pulumi/pulumi";
 
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
-import { parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
+import { parseEncryptionKey, parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
 import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
 import { InvalidStackFile, resolveSettings, type StackSettings } from "./sources/stackSettings";
@@ -24,6 +26,14 @@ export interface GivenKey {
 
 /** The keys of the secret `pki`. */
 export type GivenKeys = ReadonlyMap<OwnKeyName, GivenKey>;
+
+/** The key for Secrets in the secret `pki`. */
+export interface GivenEncryptionKey {
+  /** In base64, as a secret. */
+  readonly key: pulumi.Output<string>;
+  /** Its SHA-256; `undefined` if the key is not known. */
+  readonly digest?: string;
+}
 
 /** The settings, secrets, and the contents of the local files that the settings name. */
 export interface ClusterConfig extends StackSettings {
@@ -47,6 +57,8 @@ export interface ClusterConfig extends StackSettings {
   readonly registryPasswords: pulumi.Output<RegistryPasswords>;
   /** The CAs and the service account key that the stack does not generate. Default: none. */
   readonly pki?: GivenKeys;
+  /** Default: the stack generates one if it needs one. */
+  readonly encryptionKey?: GivenEncryptionKey;
   /** The settings as a program has passed them, if they are in no stack file. */
   readonly args?: Readonly<Record<string, unknown>>;
   /** The resources from which a program has taken each host's settings, by the host's name. */
@@ -63,6 +75,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   warnOfEmptyPassphrase();
   const { spec } = settings;
   for (const warning of warningsOf(file, spec)) void pulumi.log.warn(warning);
+  const encryptionKey = parseEncryptionKey(file.pki);
   const { apt } = spec.mirror;
   const { cni } = spec.network;
   return {
@@ -74,6 +87,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     etcdChecksums: etcdChecksumsOf(spec),
     backupCredentials: pulumi.secret(parseBackupCredentials(file.backupCredentials)),
     secretFiles: pulumi.secret(parseSecretFiles(file.secretFiles)),
+    ...(encryptionKey !== undefined && { encryptionKey: givenEncryptionKey(encryptionKey) }),
     registryCas: new Map(
       spec.registries.flatMap(({ host, caFile }) =>
         caFile === undefined ? [] : [[host, readCaFile(caFile) ?? ""] as const],
@@ -91,6 +105,10 @@ function givenKeys(secret: string): GivenKeys {
       { ...key, privateKey: pulumi.secret(key.privateKey) },
     ]),
   );
+}
+
+function givenEncryptionKey(key: string): GivenEncryptionKey {
+  return { key: pulumi.secret(key), digest: createHash("sha256").update(key).digest("hex") };
 }
 
 /** Pulumi shows a RunError without a stack trace. */

@@ -6,6 +6,7 @@ import { resolveConfig, type ClusterConfig, type GivenKeys } from "../config/clu
 import { valueAt } from "../config/schema/fragments/tree";
 import type { HostAddress } from "../config/schema/spec";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
+import { encryptionKeyFile } from "../config/sources/encryptionKey";
 import { ownKeyNames } from "../config/sources/ownKeys";
 import { secretKeys, type SecretKey, type StackFile } from "../config/sources/stackFile";
 import { problemsText } from "../config/sources/stackSettings";
@@ -56,6 +57,10 @@ export async function configOfArgs(
     ...(isUnread("registryPasswords") && {
       registryPasswords: pulumi.secret(registryPasswords).apply((passwords) => passwords ?? {}),
     }),
+    ...(isUnread("pki") &&
+      Object.hasOwn(pki ?? {}, encryptionKeyFile) && {
+        encryptionKey: { key: pulumi.secret(pki).apply(() => "mocked") },
+      }),
     ...(isUnread("pki") && { pki: unreadKeys(pki ?? {}) }),
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),

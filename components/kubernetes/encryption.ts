@@ -15,13 +15,15 @@ import { encryptionArgument } from "./render/encryption";
  * else could read those Secrets. Only the user's own configuration ends it.
  *
  * @param name that of the cluster's component.
+ * @param hasKey the secret `pki` has the key, so they have begun before this stack's first run.
  * @throws RunError if they are to begin while a control plane is in maintenance.
  */
-export function encryptsSecrets(name: string, spec: Spec): boolean {
+export function encryptsSecrets(name: string, spec: Spec, hasKey = false): boolean {
   if (ownArguments(spec, "apiServer").some(([one]) => one === encryptionArgument)) return false;
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
   if (steps.some((step) => isInState(`${name}-${step}`))) return true;
-  if (spec.profile !== "hardened") return false;
+  const continues = hasKey && !isInState(`${name}-verify`);
+  if (spec.profile !== "hardened" && !continues) return false;
   const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
   if (away === undefined) return true;
   throw new pulumi.RunError(

@@ -12,6 +12,7 @@ import {
 import type { StepInputs } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import type { CertificatesStep } from "../steps/steps";
+import { encryptionKeyOf } from "../kubernetes/render/encryption";
 import { joinGroup } from "../kubernetes/render/joinRbac";
 import type { ClientAccess } from "../outputs";
 import { generatedNames, type OwnIdentity } from "./identity";
@@ -75,7 +76,7 @@ export class ClusterPki extends pulumi.ComponentResource {
   readonly etcdAuthority: Authority;
   readonly workerCertificates: HostCertificates<"certificates-worker">;
   readonly encryptsSecrets: boolean;
-  /** The text from which the key for Secrets is made (secret). A stack that has had one keeps it, because its backups need it. */
+  /** The key for Secrets, in base64 (secret). A stack that has had one keeps it, because its backups need it. */
   readonly encryptionKey: pulumi.Output<string> | undefined;
 
   private readonly ca: Authority;
@@ -103,12 +104,12 @@ export class ClusterPki extends pulumi.ComponentResource {
     this.serviceAccount = signingKey(certificates, own);
     const keyName = `${name}-encryption-key`;
     // Not RandomBytes, whose id may be its value, and no id is secret.
-    const encryptionKey =
-      encryptsSecrets || isInState(keyName)
+    const password =
+      own.encryptionKey === undefined && (encryptsSecrets || isInState(keyName))
         ? new random.RandomPassword(keyName, { length: 64, special: false }, permanent)
         : undefined;
     this.encryptsSecrets = encryptsSecrets;
-    this.encryptionKey = encryptionKey?.result;
+    this.encryptionKey = own.encryptionKey ?? password?.result.apply(encryptionKeyOf);
     // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
     const keys = [this.ca, this.frontProxyCa, this.etcdAuthority, this.serviceAccount];
     const identity = keys.flatMap(({ resource }) => resource ?? []);
@@ -116,8 +117,8 @@ export class ClusterPki extends pulumi.ComponentResource {
     const keepers = { ...own.digests, ...(adoptedId !== undefined && { clusterId: adoptedId }) };
     const id = new random.RandomId(
       `${name}-id`,
-      { byteLength: 8, ...(hasOwnKeys && { keepers }) },
-      { ...permanent, dependsOn: encryptionKey ? [...identity, encryptionKey] : identity },
+      { byteLength: 8, ...((hasOwnKeys || own.encryptionKey) && { keepers }) },
+      { ...permanent, dependsOn: password ? [...identity, password] : identity },
     );
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.

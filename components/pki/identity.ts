@@ -3,7 +3,8 @@ import { createHash, createPublicKey, X509Certificate } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Problem } from "../../config/checks/problem";
-import type { GivenKeys } from "../../config/clusterConfig";
+import type { GivenEncryptionKey, GivenKeys } from "../../config/clusterConfig";
+import { encryptionKeyFile } from "../../config/sources/encryptionKey";
 import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../config/sources/ownKeys";
 import { problemsText } from "../../config/sources/stackSettings";
 import { isInState, outputsInState } from "../engine/existingResources";
@@ -22,6 +23,8 @@ type Digests = Readonly<Record<string, string>>;
 /** The keys of a cluster that the stack does not generate. */
 export interface OwnIdentity {
   readonly keys: GivenKeys;
+  /** The key for Secrets, in base64 (secret). */
+  readonly encryptionKey?: pulumi.Output<string> | undefined;
   /** What the cluster's id keeps of them, for later runs to compare. */
   readonly digests: Digests;
 }
@@ -33,7 +36,11 @@ export interface OwnIdentity {
  * @param cluster the name of the cluster's component.
  * @throws RunError if one differs. Pulumi deletes nothing after a program has failed.
  */
-export function ownIdentity(cluster: string, given: GivenKeys = new Map()): OwnIdentity {
+export function ownIdentity(
+  cluster: string,
+  given: GivenKeys = new Map(),
+  encryption?: GivenEncryptionKey,
+): OwnIdentity {
   const id = outputsInState(`${cluster}-id`);
   const recorded = (id?.["keepers"] ?? {}) as Digests;
   const generated = (name: OwnKeyName): string => `${cluster}-${generatedNames[name]}`;
@@ -51,6 +58,7 @@ export function ownIdentity(cluster: string, given: GivenKeys = new Map()): OwnI
     }
     return filesOf(name).some(differs) ? [problem(name, "crt", messages.renewed)] : [];
   });
+  if (id !== undefined) problems.push(...encryptionProblems(recorded, encryption));
   if (problems.length > 0) {
     throw new pulumi.RunError(`${problemsText("The secret pki", problems)}\n${anew}`);
   }
@@ -58,7 +66,24 @@ export function ownIdentity(cluster: string, given: GivenKeys = new Map()): OwnI
   const digests = own.flatMap(([name, { publicPart }]) =>
     typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
   );
-  return { keys: new Map(own), digests: Object.fromEntries(digests) };
+  if (encryption?.digest !== undefined) digests.push([encryptionKeyFile, encryption.digest]);
+  return {
+    keys: new Map(own),
+    encryptionKey: encryption?.key,
+    digests: Object.fromEntries(digests),
+  };
+}
+
+/** With another key, no API server could read the Secrets, nor those in a backup. */
+function encryptionProblems(recorded: Digests, given: GivenEncryptionKey | undefined): Problem[] {
+  const former = recorded[encryptionKeyFile];
+  if (given !== undefined && given.digest === undefined) return [];
+  if (given?.digest === former) return [];
+  const message =
+    former === undefined
+      ? "can only be given to a stack that has no cluster yet; remove it from pki"
+      : "must stay the key with which the cluster encrypts its Secrets; set it again (the value of `secret` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane)";
+  return [{ path: pathOf(encryptionKeyFile), message }];
 }
 
 const whereToFind = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";

@@ -4,6 +4,7 @@ import { z } from "zod";
 
 import type { Problem } from "../checks/problem";
 import { certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
+import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
 import type { StackFile } from "./stackFile";
 import { settingOf } from "./stackText";
 
@@ -47,6 +48,11 @@ export function parseOwnKeys(text: string | undefined): ReadonlyMap<OwnKeyName, 
   );
 }
 
+/** Reads the key for Secrets from the secret `pki`; `undefined` if it has none. */
+export function parseEncryptionKey(text: string | undefined): string | undefined {
+  return encryptionKeyIn(filesIn(text)?.[encryptionKeyFile]);
+}
+
 /** Reports keys with which a cluster would not work, or not be safe. Of an unread secret only the names count. No message contains a key. */
 export function ownKeysProblems(file: StackFile): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
@@ -65,7 +71,8 @@ export function ownKeysProblems(file: StackFile): Problem[] {
     const message = mistakeOf(one) ?? overlapOf(one, authorities.slice(0, i));
     return message === undefined ? [] : [{ path: pathOf(`${one.name}.crt`), message }];
   });
-  return [...ofEntries, ...problems, ...unfit];
+  const ofSecrets = encryptionKeyProblems(files[encryptionKeyFile], pathOf(encryptionKeyFile));
+  return [...ofEntries, ...problems, ...unfit, ...ofSecrets];
 }
 
 /** Warnings of CAs in their last year. Moving to a new cluster takes longer than the notice that `status` and the alerts give. */
@@ -107,7 +114,7 @@ function setting(file: string): string {
 function nameProblems(given: readonly string[]): Problem[] {
   const known = ownKeyNames.flatMap(filesOf);
   const unknown = given
-    .filter((file) => !known.includes(file))
+    .filter((file) => !known.includes(file) && file !== encryptionKeyFile)
     .map((file) => ({
       // A name that is no file's may be a key in the wrong place.
       path: /^[\w./-]{1,40}$/.test(file) ? pathOf(file) : "pki",
@@ -131,9 +138,10 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
     ([key]) => settingOf(key, text.project) === "pki",
   )?.[1];
   const entries = z.record(z.string(), z.unknown()).safeParse(written).data ?? {};
-  return ownKeyNames.flatMap(filesOf).flatMap((file) => {
+  return [...ownKeyNames.flatMap(filesOf), encryptionKeyFile].flatMap((file) => {
     const value = entries[file];
-    if (typeof value !== "string" || !value.includes("PRIVATE KEY")) return [];
+    if (typeof value !== "string") return [];
+    if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
     return [{ path: pathOf(file), message: `must be encrypted; run ${setting(file)}` }];
   });
 }

@@ -11,13 +11,17 @@ export const encryptionArguments = {
   [encryptionArgument]: `${controlPlaneFilesPath}/${encryptionFile}`,
 } as const;
 
+/** The generated key, in base64: the SHA-256 of a secret text. */
+export function encryptionKeyOf(random: string): string {
+  return createHash("sha256").update(random).digest("base64");
+}
+
 /**
  * The configuration that encrypts Secrets. Plain ones stay readable, because a backup may be older than the key.
  *
- * @param random a secret text, whose SHA-256 is the key.
+ * @param key in base64.
  */
-export function encryptionConfiguration(random: string): string {
-  const key = createHash("sha256").update(random).digest("base64");
+export function encryptionConfiguration(key: string): string {
   const secretbox = { keys: [{ name: "kubeadm-ha", secret: key }] };
   return yamlDocument({
     apiVersion: "apiserver.config.k8s.io/v1",

@@ -1,0 +1,17 @@
+import type { Problem } from "../checks/problem";
+
+/** The entry of the secret `pki` with the key for Secrets. A stack that has lost its state cannot generate the same one again. */
+export const encryptionKeyFile = "encryption.key";
+
+/** The key in base64, as the API servers' configuration has it; `undefined` if the text is none. */
+export function encryptionKeyIn(text = ""): string | undefined {
+  return /^[A-Za-z0-9+/]{43}=$/.exec(text.trim())?.[0];
+}
+
+/** Reports an entry that is no key. @param path where it is. */
+export function encryptionKeyProblems(text: string | undefined, path: string): Problem[] {
+  if (text === undefined || encryptionKeyIn(text) !== undefined) return [];
+  const message =
+    "is not 32 bytes in base64; set the value of `secret` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane";
+  return [{ path, message }];
+}
