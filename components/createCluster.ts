@@ -81,11 +81,16 @@ export async function createCluster(
   const isAdopted = adopted !== undefined;
   const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, isAdopted, ...opts });
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
+  const endpointReady = loadBalancer.configured;
+  const running = { isAdopted, lostHosts: config.lostHosts, endpointReady };
   const etcd =
     spec.etcd.topology === "external"
-      ? new EtcdCluster(`${name}-etcd`, { spec, etcd: spec.etcd, pki, hosts, backupSettings }, opts)
+      ? new EtcdCluster(
+          `${name}-etcd`,
+          { spec, etcd: spec.etcd, pki, hosts, backupSettings, ...running },
+          opts,
+        )
       : undefined;
-  const endpointReady = loadBalancer.configured;
   const cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
 
   // The cluster is created, taken over or restored, and its control planes get the version and the settings of the stack file.

@@ -5,7 +5,7 @@ import type { Spec } from "../../config/schema/spec";
 import type { Host } from "../hosts/host";
 import { runStep } from "../engine/command";
 import { backupCalendar } from "./render/backup";
-import { restoreId } from "./restore";
+import { restoreId } from "./restoreId";
 import { hostLines } from "../steps/records";
 
 /** A host with an etcd member, stacked or external. */

@@ -7,6 +7,7 @@ import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
 import type { Leaf } from "../pki/certificates";
 import type { ClusterPki } from "../pki/clusterPki";
+import { replaceEtcdCa, type CaReplacementArgs } from "./caReplacement";
 import { EtcdPki } from "./etcdPki";
 import { joinedAs, outputOf } from "../engine/printed";
 import { runStep, type StepInputs } from "../engine/command";
@@ -14,10 +15,14 @@ import { digestOf } from "../engine/standIns";
 import { etcdEnvironment, etcdUnit } from "./render/member";
 import { etcdMemberLines, hostLines, joinedEtcdLines } from "../steps/records";
 import type { EtcdMember } from "./etcdBackups";
-import { prepareRestore, restoreId } from "./restore";
+import { prepareRestore } from "./restore";
+import { restoreId } from "./restoreId";
 
 /** What an {@link EtcdCluster} needs. */
-export interface EtcdClusterArgs {
+export interface EtcdClusterArgs extends Pick<
+  CaReplacementArgs,
+  "isAdopted" | "lostHosts" | "endpointReady"
+> {
   readonly spec: Spec;
   /** The stack file's `etcd`. */
   readonly etcd: ExternalEtcdSpec;
@@ -38,6 +43,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
   readonly members: readonly EtcdMember[];
   /** How API servers log in. */
   readonly apiServerClient: Leaf;
+  /** See `replaceEtcdCa`. No member and no control plane may get its certificates before. */
+  readonly caReplaced: remote.Command | undefined;
   /** The id of the last restore; empty for none. */
   private readonly restoreId: string;
 
@@ -60,6 +67,13 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.pki = new EtcdPki(name, pkiArgs, { parent: this });
     this.apiServerClient = this.pki.apiServerClient;
     this.restoreId = restoreId(spec.restore);
+    this.caReplaced = replaceEtcdCa(name, {
+      ...args,
+      authority: pki.etcdAuthority,
+      pki: this.pki,
+      hosts: [...this.hosts, ...hosts.of(spec.controlPlanes)],
+      parent: this,
+    });
 
     const members = this.hosts.map((host) => this.installSecrets(host));
     const first = firstAvailable(members);
@@ -121,10 +135,11 @@ export class EtcdCluster extends pulumi.ComponentResource {
   }
 
   private installSecrets(host: Host): HostWithSecrets {
-    const secretsInstalled = host.installSecrets("certificates-etcd", {
-      ...this.pki.hostCertificates(host.name),
-      BACKUP_SETTINGS: this.args.backupSettings,
-    });
+    const secretsInstalled = host.installSecrets(
+      "certificates-etcd",
+      { ...this.pki.hostCertificates(host.name), BACKUP_SETTINGS: this.args.backupSettings },
+      { dependsOn: [this.caReplaced] },
+    );
     return { host, secretsInstalled };
   }
 

@@ -1,5 +1,3 @@
-import { createHash } from "node:crypto";
-
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
@@ -7,6 +5,7 @@ import type { Spec } from "../../config/schema/spec";
 import { firstAvailable, type HostWithSecrets } from "../hosts/host";
 import { runStep } from "../engine/command";
 import { hostLines } from "../steps/records";
+import { restoreId } from "./restoreId";
 
 /** A restore of etcd that the stack file asks for. */
 export interface Restore {
@@ -65,11 +64,4 @@ export function prepareRestore(
       ),
     );
   return { from: restore.from, member, prepared: [fetched, ...stopped] };
-}
-
-/** Identifies a restore, so that each host takes part in it once. Empty for none. */
-export function restoreId(restore: Spec["restore"]): string {
-  return restore === undefined
-    ? ""
-    : createHash("sha256").update(restore.reason).digest("hex").slice(0, 16);
 }

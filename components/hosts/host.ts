@@ -86,12 +86,12 @@ export class Host {
   installSecrets<S extends CertificatesStep>(
     step: S,
     secrets: Omit<StepInputs<S>, "HOST_NAME">,
-    options: Pick<RepeatedStepOptions, "runsAgainFor" | "publicOutput"> = {},
+    options: Partial<Pick<RepeatedStepOptions, "runsAgainFor" | "publicOutput" | "dependsOn">> = {},
   ): remote.Command {
     return runStep(`${this.resourceName}-certificates`, step, this.target, secrets, {
       ...options,
       parent: this.machine,
-      dependsOn: [this.prepared],
+      dependsOn: [this.prepared, ...(options.dependsOn ?? [])],
       secret: true,
     });
   }

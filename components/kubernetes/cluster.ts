@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../config/clusterConfig";
 import { withProfile } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
 import type { EtcdCluster } from "../etcd/etcdCluster";
-import { restoreId } from "../etcd/restore";
+import { restoreId } from "../etcd/restoreId";
 import type { Hosts } from "../hosts/hosts";
 import type { ClusterPki } from "../pki/clusterPki";
 import { kubeadmCluster, type KubeadmCluster } from "./render/kubeadmCluster";

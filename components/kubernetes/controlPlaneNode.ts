@@ -43,6 +43,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
     this.host = host;
     this.secretsInstalled = host.installSecrets("certificates-control-plane", settings.secrets, {
       runsAgainFor: { RESTORED: cluster.restoreId },
+      dependsOn: [cluster.etcd?.caReplaced],
     });
     this.registerOutputs();
   }

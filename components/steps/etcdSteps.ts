@@ -12,6 +12,28 @@ export interface EtcdSteps {
     BACKUP_SETTINGS: string;
   };
   "init-etcd": EtcdMemberParameters;
+  "trust-etcd-ca": {
+    HOST_NAME: string;
+    ROLE: "etcd" | "control-plane";
+    ADDRESS: string;
+    ETCD_CA_CERTIFICATE: string;
+    /** What becomes of the CAs that the host has trusted so far. */
+    FORMER: "keep" | "drop";
+    /** The addresses of the lost hosts, separated by spaces; may be empty. */
+    GONE: string;
+  };
+  "certificates-reissued": {
+    HOST_NAME: string;
+    ROLE: "etcd" | "control-plane";
+    ETCD_CA_CERTIFICATE: string;
+    CLIENT_CERTIFICATE: string;
+    CLIENT_KEY: string;
+    /** Only a member gets these four. */
+    SERVER_CERTIFICATE?: string;
+    SERVER_KEY?: string;
+    PEER_CERTIFICATE?: string;
+    PEER_KEY?: string;
+  };
   "check-etcd-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;

@@ -153,6 +153,8 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "check-etcd-members": etcdHosts,
   "join-etcd": etcdHosts,
   "reconcile-etcd-members": etcdHosts,
+  "trust-etcd-ca": etcdMembers,
+  "certificates-reissued": etcdMembers,
   "list-etcd-members": etcdMembers,
   "defragment-etcd": etcdMembers,
 

@@ -1,5 +1,15 @@
 # What the steps that install keys and certificates share.
 
+# This file has the CAs that an external etcd had before its stack lost its state.
+REPLACED_ETCD_CAS=$STATE/replaced-etcd-cas
+
+# refuse_replaced_etcd_ca CERTIFICATE: ends the step of a run with that former state, whose certificates would cut this host off from etcd.
+refuse_replaced_etcd_ca() {
+  [[ ! -f $REPLACED_ETCD_CAS || $(<"$REPLACED_ETCD_CAS") != *"${1%$'\n'}"* ]] ||
+    die "this state has the CA that etcd had before \`kubeadm-ha adopt\` rebuilt the state; no certificate was changed" \
+      "use the rebuilt state, and never run \`pulumi destroy\` with this one (kubeadm-ha/docs/disaster-recovery.md)"
+}
+
 # write_or_remove PATH TEXT: writes a file that only root can read, or deletes it if the text is empty.
 write_or_remove() {
   if [[ -n $2 ]]; then write_if_changed "$1" 0600 "$2"; else rm -f "$1"; fi

@@ -4,6 +4,7 @@
 : "${BACKUP_SETTINGS?}"
 
 main() {
+  refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_if_changed "$PKI/etcd/ca.crt" 0600 "$ETCD_CA_CERTIFICATE"
   write_if_changed "$PKI/etcd/server.crt" 0600 "$SERVER_CERTIFICATE"

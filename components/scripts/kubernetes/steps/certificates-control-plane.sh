@@ -9,6 +9,7 @@ main() {
   local encryption
   encryption=$(jq -r --arg name "$ENCRYPTION_FILE" '.[$name] // ""' <<<"$FILES")
   refuse_other_encryption_key "$encryption"
+  refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"

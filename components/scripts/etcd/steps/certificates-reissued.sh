@@ -1,0 +1,33 @@
+# The second round in the replacement of an external etcd's CA (components/etcd/caReplacement.ts): all hosts trust the new CA, and this one
+# begins to show its certificates. etcd and the API server read them at each handshake, so nothing restarts. A control plane is only a client.
+: "${HOST_NAME:?}" "${ROLE:?}" "${ETCD_CA_CERTIFICATE:?}" "${CLIENT_CERTIFICATE:?}" "${CLIENT_KEY:?}"
+: "${SERVER_CERTIFICATE:=}" "${SERVER_KEY:=}" "${PEER_CERTIFICATE:=}" "${PEER_KEY:=}"
+
+main() {
+  local used=/etc/kubernetes/pki/apiserver-etcd-client part
+  if [[ $ROLE == etcd ]]; then used=$ETCD_PKI/client; fi
+  # That certificate is replaced last. If the new CA has issued it, it may already be a renewed one, which must stay.
+  if [[ ! -f $used.crt ]] || is_of_new_ca "$used.crt"; then return; fi
+  note "installing the certificates of etcd's new CA"
+  wait_for_clock <(printf '%s' "$CLIENT_CERTIFICATE")
+  write_pair client "$CLIENT_KEY" "$CLIENT_CERTIFICATE"
+  if [[ $ROLE == etcd ]]; then
+    write_pair server "$SERVER_KEY" "$SERVER_CERTIFICATE"
+    write_pair peer "$PEER_KEY" "$PEER_CERTIFICATE"
+    install_certificates
+  else
+    for part in key crt; do install -m 0600 "$PKI/etcd/client.$part" "$used.$part.new"; done
+    sync -d "$used".{key,crt}.new
+    for part in key crt; do mv -f "$used.$part.new" "$used.$part"; done
+  fi
+}
+
+is_of_new_ca() {
+  openssl verify -no_check_time -trusted <(printf '%s' "$ETCD_CA_CERTIFICATE") "$1" >>"$LOG" 2>&1
+}
+
+# write_pair NAME KEY CERTIFICATE
+write_pair() {
+  write_if_changed "$PKI/etcd/$1.key" 0600 "$2"
+  write_if_changed "$PKI/etcd/$1.crt" 0600 "$3"
+}

@@ -1,0 +1,87 @@
+# shellcheck disable=SC2034 # etcdctl.sh and static-pods.sh use what seems unused here
+# The first and the last round in the replacement of an external etcd's CA (components/etcd/caReplacement.ts), on one member or control
+# plane after the other. With FORMER=keep the host trusts the new CA beside its former ones, and with FORMER=drop only the new one. GONE has
+# the addresses of the hosts that are lost for good.
+: "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ETCD_CA_CERTIFICATE:?}" "${FORMER:?}" "${GONE?}"
+
+# etcd and the API server only read their CAs when they start. This file says that they have not read the current ones.
+RESTART_NEEDED=$STATE/etcd-ca-restart
+
+main() {
+  local file=/etc/kubernetes/pki/etcd/ca.crt new=${ETCD_CA_CERTIFICATE%$'\n'} used
+  if [[ $ROLE == etcd ]]; then
+    file=$ETCD_PKI/ca.crt
+    [[ -f $PKI/etcd/client.key ]] || ! has_data || die "kubeadm-ha has not set this etcd up, and cannot replace its CA; etcd was not changed" \
+      "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt ADDRESS\` with the key of etcd's CA"
+  fi
+  # A new host gets the right CA when it joins.
+  [[ -f $file ]] || return 0
+  used=$(<"$file")
+  if [[ $FORMER == drop ]]; then
+    [[ $used == "$new" ]] || trust "$file" "$new"
+  elif [[ $used != *"$new"* ]]; then
+    printf '%s\n' "$used" >>"$REPLACED_ETCD_CAS"
+    trust "$file" "$new"$'\n'"$used"
+  fi
+  [[ -e $RESTART_NEEDED ]] || return 0
+  if [[ $ROLE == etcd ]]; then restart_member; else restart_api_server; fi
+  rm "$RESTART_NEEDED"
+}
+
+# trust FILE CERTIFICATES: the file is written last, because it says what is done. An API server only checks servers with it, and no
+# member has a certificate of a former CA any more when that is dropped. So this is not worth another restart.
+trust() {
+  [[ $ROLE != etcd && $FORMER == drop ]] || write_if_changed "$RESTART_NEEDED" 0600 "$FORMER"
+  write_if_changed "$PKI/etcd/ca.crt" 0600 "$2"
+  if [[ $ROLE == etcd ]]; then install_file ca.crt etcd; else write_if_changed "$1" 0600 "$2"; fi
+}
+
+# restart_member: one that does not serve is no part of a majority, and may need the others' new certificates to serve again. So nothing
+# waits for it. The next member checks the majority anyway.
+restart_member() {
+  local former
+  has_data || return 0
+  if ! wait_until 20 "this member" serves "$ADDRESS"; then
+    note "restarting etcd, which does not serve"
+    run_logged systemctl restart --no-block etcd
+    return
+  fi
+  HEALTHY_MEMBER=$ADDRESS
+  release_member only_lost_members_lack
+  note "restarting etcd, to $FORMER its former CA"
+  former=$(systemctl show -p InvocationID --value etcd)
+  run_logged systemctl restart --no-block etcd
+  wait_until 300 "the restart" serves_anew "$former" || die "etcd does not serve after its restart:
+$(last_errors)" "journalctl -u etcd, then $RUN_AGAIN; the next members were not changed"
+}
+
+# only_lost_members_lack ID: a lost member can only be replaced with the new CA, so its absence is worth a short outage.
+only_lost_members_lack() {
+  local lost
+  if can_restart "$1"; then return; fi
+  # shellcheck disable=SC2086 # a list of addresses
+  lost=$(member_ids $GONE | wc -l)
+  ((VOTERS > 0 && LEFT + lost == VOTERS - 1))
+}
+
+# serves_anew FORMER-INVOCATION
+serves_anew() {
+  [[ $(systemctl show -p InvocationID --value etcd) != "$1" ]] && systemctl is-active -q etcd && serves "$ADDRESS"
+}
+
+restart_api_server() {
+  local others ETCD_TOPOLOGY=external
+  if ! wait_until 20 "this API server" works kube-apiserver; then
+    note "restarting the API server, which is not ready"
+    end_containers kube-apiserver
+    return
+  fi
+  others=$(other_control_planes) || die "the Kubernetes API does not answer through the load balancer; nothing was restarted" \
+    "check the load balancer's journal, then $RUN_AGAIN"
+  others=$(except host name "$GONE" <<<"$others")
+  [[ -z $others ]] || require_api_server "$others"
+  note "restarting the API server, which now trusts etcd's new CA"
+  without_kubelet end_containers kube-apiserver
+  wait_for_static_pods || die "$(failing_static_pod) does not work after the API server's restart" \
+    "see /var/log/pods on this host, then $RUN_AGAIN; the next control planes were not changed"
+}
