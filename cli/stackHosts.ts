@@ -34,7 +34,7 @@ export class StackHosts {
 
   /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
   constructor(
-    private readonly stack: Stack,
+    private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
     advice = "",
   ) {
     const { logins, bastion } = stack.settings;

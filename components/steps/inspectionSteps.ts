@@ -19,6 +19,12 @@ export interface InspectionSteps {
     SINCE_SECONDS: string;
     FOLLOW: "yes" | "no";
   };
+  "read-identity": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    /** Names of files in /etc/kubernetes/pki, separated by spaces; may be empty. */
+    FILES: string;
+  };
   "describe-host": {
     HOST_NAME: string;
     ADDRESS: string;

@@ -1,14 +1,131 @@
+import { writeFileSync } from "node:fs";
+
+import { isMap, isScalar, parseDocument, Scalar } from "yaml";
+
+import { hostEntriesOf } from "../../../config/facts/topology";
+import type { StackFile } from "../../../config/sources/stackFile";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../../config/sources/stackSettings";
+import { settingOf } from "../../../config/sources/stackText";
+import { readConfiguration } from "../../configuration";
 import { Failure } from "../../failure";
+import { withProgress } from "../../progress";
+import { say } from "../../setup/say";
+import { withSecrets, type Secrets } from "../../setup/secrets";
 import type { StackOptions } from "../../stack";
+import type { Finding } from "../description";
+import { effectsOf } from "./effects";
+import { ensureEmptyStack, findStack, type LostStack } from "./emptyStack";
+import { readIdentities } from "./hostIdentity";
+import { keysOf } from "./keys";
+import { clusterIdOf, ownerFindings, reinstalledFindings } from "./owner";
 
 /** The stack whose state is lost. */
 export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 
 /**
- * Lets a stack without resources manage the cluster that its stack file describes again. It changes nothing on the hosts.
+ * Lets a stack without resources manage the cluster that its stack file describes again: adds the cluster's id and keys to that file. It
+ * changes nothing on the hosts.
  *
  * @throws Failure
  */
-export function adoptOwnCluster({ stack = "" }: OwnClusterOptions): Promise<void> {
-  return Promise.reject(new Failure(`the state of the stack ${stack} cannot be rebuilt yet`));
+export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
+  const stack = findStack(options);
+  const { reference, name, fileName } = stack;
+  await ensureEmptyStack(stack);
+  const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
+  const settings = validated(stackFile);
+  refuseMaintenance(settings);
+
+  const { sshPrivateKey } = stackFile;
+  const hosts = await withProgress(
+    "reading the hosts",
+    readIdentities({ settings, sshPrivateKey }),
+  );
+  const clusterId = clusterIdOf(hosts);
+  if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
+    throw new Failure(
+      `no control plane of ${fileName} has the keys of a cluster of kubeadm-ha; nothing was changed\n` +
+        "  fix: check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS`, with a new stack",
+    );
+  }
+  const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
+  const keys = keysOf(settings.spec, given, hosts);
+  const findings = [
+    ...ownerFindings(settings, clusterId, hosts),
+    ...keys.findings,
+    ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
+  ];
+  const obstacles = findings.filter(({ kind }) => kind === "obstacle");
+  if (obstacles.length > 0) {
+    const heading = `${fileName} does not fit the cluster; nothing was changed:`;
+    throw new Failure([heading, ...obstacles.map(lineOf)].join("\n"));
+  }
+  validated({
+    ...stackFile,
+    values: { ...stackFile.values, adopt: { ...settings.spec.adopt, clusterId } },
+    pki: JSON.stringify({ ...given, ...keys.added }),
+    encryptedKeys: [...stackFile.encryptedKeys, "pki"],
+  });
+
+  const secrets: Secrets = Object.keys(keys.added).length > 0 ? { pki: keys.added } : {};
+  const whole = withSecrets(withClusterId(text, stack, clusterId), reference, secrets);
+  writeFileSync(fileName, await withProgress("encrypting the keys", whole));
+  report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
+}
+
+function validated(file: StackFile): StackSettings {
+  try {
+    return resolveSettings(file);
+  } catch (error) {
+    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
+  }
+}
+
+/** Such a host keeps what the state has of it, and this state has nothing. */
+function refuseMaintenance({ spec }: StackSettings): void {
+  const names = hostEntriesOf(spec).flatMap(({ host }) => (host.maintenance ? host.name : []));
+  if (names.length === 0) return;
+  throw new Failure(
+    `a state cannot be rebuilt while hosts are in maintenance: ${names.join(", ")}; nothing was changed\n` +
+      "  fix: bring them back and remove `maintenance: true`, or replace it with `gone: true` and add new hosts later",
+  );
+}
+
+function withClusterId(text: string, { project }: LostStack, clusterId: string): string {
+  const document = parseDocument(text);
+  const config = document.get("config");
+  const keys = isMap(config)
+    ? config.items.map(({ key }) => String(isScalar(key) && key.value))
+    : [];
+  const key = keys.find((one) => settingOf(one, project.name) === "adopt") ?? "adopt";
+  // Pulumi would take some ids for numbers.
+  const id = Object.assign(new Scalar(clusterId), { type: Scalar.QUOTE_DOUBLE });
+  document.setIn(["config", key, "clusterId"], id);
+  return document.toString({ lineWidth: 0 });
+}
+
+function lineOf({ hosts, what, fix }: Finding): string {
+  const where = hosts.length > 0 ? `${hosts.join(", ")}: ` : "";
+  return `  - ${where}${what}${fix === undefined ? "" : `\n    fix: ${fix}`}`;
+}
+
+function report({ reference, fileName }: LostStack, id: string, all: readonly Finding[]): void {
+  const linesOf = (kind: Finding["kind"]): string[] =>
+    all.filter((one) => one.kind === kind).map(lineOf);
+  const [restarts, notes] = [linesOf("restart"), linesOf("note")];
+  say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
+  say(
+    `The first \`pulumi up\` restarts${restarts.length > 0 ? ":" : " nothing."}`,
+    ...restarts,
+    "It also applies whatever the stack file, or this release of kubeadm-ha, has changed since the last run.",
+  );
+  if (notes.length > 0) say("Note:", ...notes);
+  say(
+    "Never use a copy of the former state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
+  );
+  say("Next:", `  pulumi up --stack ${reference}`, `  kubeadm-ha backup --stack ${reference}`);
 }

@@ -152,7 +152,7 @@ describe("the owner of the host", () => {
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack, or restore the state if this is the same stack",
+      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/disaster-recovery.md)",
     ]);
   });
 

@@ -1,0 +1,29 @@
+# Prints what a stack needs of a host to manage its cluster again after its state was lost (cli/adopt/own/hostIdentity.ts). FILES has
+# the names of the keys and certificates to print, separated by spaces. Only a control plane has them.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${FILES?}"
+
+export KUBECONFIG=$STATE_FOLDER/admin.conf KUBECACHEDIR=/run/kubeadm-ha/kubectl
+
+main() {
+  local file
+  optional marker "cat $STATE_FOLDER/marker"
+  optional restored "cat $STATE_FOLDER/restored"
+  # A host that never got its keys has none of the cluster's in this folder.
+  [[ -f $STATE_FOLDER/marker ]] || return 0
+  for file in $FILES; do optional "pki/$file" "cat /etc/kubernetes/pki/$file"; done
+  optional encryption "cat /etc/kubernetes/files/kubeadm-ha-encryption.yaml"
+  optional api-server "grep -e 'image: ' -e --encryption-provider-config= /etc/kubernetes/manifests/kube-apiserver.yaml"
+  if [[ -f $KUBECONFIG ]]; then
+    optional nodes "kubectl --server=https://$ADDRESS:6443 --request-timeout=10s \
+      get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-ha | jq -r .data.members"
+  fi
+  if [[ -f /etc/etcd/pki/client.key ]]; then
+    optional etcd-members "/usr/local/bin/etcdctl --endpoints=https://$ADDRESS:2379 --cacert=/etc/etcd/pki/ca.crt \
+      --cert=/etc/etcd/pki/client.crt --key=/etc/etcd/pki/client.key get kubeadm-ha/members --print-value-only --consistency=s"
+  fi
+}
+
+# optional NAME COMMAND: a section that is empty if the command fails.
+optional() {
+  section "$1" "{ $2; } 2>/dev/null"
+}
