@@ -1,6 +1,9 @@
 import path from "node:path";
 
+import { attempt } from "../../../../lab/process";
+import { productCommand } from "../../../../lab/pulumi";
 import { dropState, stateResources } from "../../../../lab/state";
+import type { Edit } from "../suite/stackFile";
 import { exportState, importState } from "../suite/stateCopy";
 import type { Suite } from "../suite/suite";
 
@@ -20,3 +23,19 @@ export async function withoutState<T>(suite: Suite, work: () => Promise<T>): Pro
     expect(stateResources(suite.lab)).toBe(resources);
   }
 }
+
+/** Removes Pulumi's state of a stack for good, and runs `kubeadm-ha adopt`. @returns what it has printed. @throws if it fails. */
+export async function loseAndAdopt({ lab }: Suite): Promise<string> {
+  // This would create the stack again.
+  const { program, args, options } = await productCommand(lab, "adopt", []);
+  dropState(lab);
+  const { code, stdout, stderr } = await attempt(program, args, { ...options, timeout: 300 });
+  if (code !== 0) throw new Error(`kubeadm-ha adopt ended with ${code}:\n${stdout}${stderr}`);
+  return stdout;
+}
+
+/** Removes the section that `kubeadm-ha adopt` has added. */
+export const withoutAdopt: Edit = ({ config }) => {
+  expect(config).toHaveProperty("adopt");
+  delete config["adopt"];
+};
