@@ -33,6 +33,11 @@ import { lossesText, stackFileText } from "./stackFileText";
  */
 export async function adopt(address: string | undefined, options: AdoptOptions): Promise<void> {
   if (address === undefined) return adoptByStackFile(options);
+  if (options.configFile !== undefined) {
+    throw new Failure(
+      "--config-file names the file of a stack whose state is lost\n  fix: leave either the host or that option out",
+    );
+  }
   const overrides = overridesOf(options);
   const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
   const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
@@ -83,13 +88,13 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
 }
 
 function adoptByStackFile(options: AdoptOptions): Promise<void> {
-  const { stack, ssh, sshKey, sshAgent, jump, settings, set } = options;
+  const { stack, configFile, ssh, sshKey, sshAgent, jump, settings, set } = options;
   if ([ssh, sshKey, sshAgent, jump, settings, set].some((option) => option !== undefined)) {
     throw new Failure(
       "without a host, the logins and the settings are those of the stack file\n  fix: name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
     );
   }
-  return adoptOwnCluster(stack === undefined ? {} : { stack });
+  return adoptOwnCluster({ stack, configFile });
 }
 
 /** The stack, if the first host is one of kubeadm-ha, and its file is still there. That file knows more than the hosts. */

@@ -27,6 +27,7 @@ export function createCommand(): Command {
       "a control plane, as [USER@]ADDRESS[:PORT]; ADDRESS may be a DNS name or an alias from ~/.ssh/config",
     )
     .option("-s, --stack <name>", `the stack (proposed: ${proposedStack})`)
+    .option("--config-file <file>", "without a host: the stack file (default: Pulumi.<stack>.yaml)")
     .option(
       "--ssh <name=host>",
       "log in to the host with this name or cluster address at [USER@]ADDRESS[:PORT] (default: at its cluster address, as the first host's user); can be repeated",

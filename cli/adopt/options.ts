@@ -2,6 +2,7 @@ import type { SetupOptions } from "../setup/options";
 
 /** The options of `kubeadm-ha adopt`. Its help describes them. */
 export interface AdoptOptions extends SetupOptions {
+  readonly configFile?: string;
   readonly ssh?: readonly string[];
   readonly acceptLosses?: boolean;
 }

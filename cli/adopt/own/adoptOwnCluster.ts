@@ -17,6 +17,7 @@ import { say } from "../../setup/say";
 import { withSecrets, type Secrets } from "../../setup/secrets";
 import type { StackOptions } from "../../stack";
 import type { Finding } from "../description";
+import { linesOf } from "../report";
 import { effectsOf } from "./effects";
 import { ensureEmptyStack, findStack, type LostStack } from "./emptyStack";
 import { readIdentities } from "./hostIdentity";
@@ -62,7 +63,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const obstacles = findings.filter(({ kind }) => kind === "obstacle");
   if (obstacles.length > 0) {
     const heading = `${fileName} does not fit the cluster; nothing was changed:`;
-    throw new Failure([heading, ...obstacles.map(lineOf)].join("\n"));
+    throw new Failure([heading, ...obstacles.flatMap(linesOf)].join("\n"));
   }
   validated({
     ...stackFile,
@@ -108,22 +109,17 @@ function withClusterId(text: string, { project }: LostStack, clusterId: string):
   return document.toString({ lineWidth: 0 });
 }
 
-function lineOf({ hosts, what, fix }: Finding): string {
-  const where = hosts.length > 0 ? `${hosts.join(", ")}: ` : "";
-  return `  - ${where}${what}${fix === undefined ? "" : `\n    fix: ${fix}`}`;
-}
-
 function report({ reference, fileName }: LostStack, id: string, all: readonly Finding[]): void {
-  const linesOf = (kind: Finding["kind"]): string[] =>
-    all.filter((one) => one.kind === kind).map(lineOf);
-  const [restarts, notes] = [linesOf("restart"), linesOf("note")];
+  const listOf = (kind: Finding["kind"]): string[] =>
+    all.filter((one) => one.kind === kind).flatMap(linesOf);
+  const [restarts, notes] = [listOf("restart"), listOf("note")];
   say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
   say(
     `The first \`pulumi up\` restarts${restarts.length > 0 ? ":" : " nothing."}`,
     ...restarts,
     "It also applies whatever the stack file, or this release of kubeadm-ha, has changed since the last run.",
   );
-  if (notes.length > 0) say("Note:", ...notes);
+  if (notes.length > 0) say("Notes:", ...notes);
   say(
     "Never use a copy of the former state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
   );
