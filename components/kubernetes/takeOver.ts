@@ -1,6 +1,7 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
+import { isInState } from "../engine/existingResources";
 import type { HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
@@ -11,7 +12,8 @@ export function takeClusterOver(
   { name, spec, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
   { host, secretsInstalled }: HostWithSecrets,
 ): remote.Command | undefined {
-  if (spec.adopt === undefined) return undefined;
+  // The step stays, so that the removal of the section is no change.
+  if (spec.adopt === undefined && !isInState(`${name}-take-over`)) return undefined;
   return runStep(
     `${name}-take-over`,
     "take-over",
