@@ -22,8 +22,13 @@ export const staticPods = {
 /** The keys of a component that a control plane's `cluster` can have. */
 export const ownComponentKeys = ["extraArgs", "extraVolumes", "extraEnvs"] as const;
 
+/** The paths that a control plane's `cluster` can have. */
+export const ownClusterPaths: readonly string[] = Object.values(staticPods).flatMap((component) =>
+  ownComponentKeys.map((key) => `${component}.${key}`),
+);
+
 /** The settings that a node's own are merged over, by their keys in its entry. */
-export const sharedPaths = {
+const sharedPaths = {
   kubelet: "kubernetes.kubelet",
   kubeletArguments: "kubernetes.kubeletArguments",
   containerdSettings: "containerd.settings",
@@ -59,7 +64,7 @@ export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
     ...spec,
     kubernetes: {
       ...kubernetes,
-      cluster: overlay(kubernetes.cluster, mergedComponents(kubernetes.cluster, cluster)),
+      cluster: mergedCluster(kubernetes.cluster, cluster),
       kubelet: overlay(kubernetes.kubelet, kubelet),
       kubeletArguments: { ...kubernetes.kubeletArguments, ...kubeletArguments },
     },
@@ -76,25 +81,24 @@ function overlay(shared: Tree, own: Tree): Tree {
   return { ...shared, ...Object.fromEntries(merged) };
 }
 
-/** A control plane's `cluster`, in which each list also has the shared items of other names. */
-function mergedComponents(shared: Tree, own: Tree): Tree {
-  const components = Object.values(staticPods).flatMap((path): Tree[] => {
-    const lists = ownComponentKeys.flatMap((key) => {
-      const [ofAll, ofOne] = [shared, own].map((tree) => valueAt(tree, `${path}.${key}`));
-      return ofOne ? [[key, mergedByName(key, ofAll, ofOne)] as const] : [];
-    });
-    if (lists.length === 0) return [];
-    const component: Tree = Object.fromEntries(lists);
-    return [path.split(".").reduceRight((inner, key): Tree => ({ [key]: inner }), component)];
-  });
-  return components.reduce(overlay, {});
+function mergedCluster(shared: Tree, own: Tree): Tree {
+  return ownClusterPaths.reduce((merged, path) => {
+    const list = valueAt(own, path);
+    if (!list) return merged;
+    return withValue(merged, path.split("."), mergedByName(path, valueAt(shared, path), list));
+  }, shared);
+}
+
+function withValue(tree: unknown, [key = "", ...rest]: readonly string[], value: unknown): Tree {
+  const parent = isTree(tree) ? tree : {};
+  return { ...parent, [key]: rest.length === 0 ? value : withValue(parent[key], rest, value) };
 }
 
 /** The order of the items is kept, because a variable can refer to an earlier one. */
-function mergedByName(key: string, shared: unknown, own: unknown): unknown {
+function mergedByName(path: string, shared: unknown, own: unknown): unknown {
   // Kubernetes reads an underscore in an argument's name as a dash.
   const plain = (name: unknown): string =>
-    key === "extraArgs" ? String(name).replaceAll("_", "-") : String(name);
+    path.endsWith(".extraArgs") ? String(name).replaceAll("_", "-") : String(name);
   // v1beta3 has the arguments in a map.
   if (isTree(own)) {
     const taken = Object.keys(own).map(plain);

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import {
+  ownClusterPaths,
   ownComponentKeys,
   pathInEntry,
   specOfHost,
@@ -8,7 +9,7 @@ import {
   type Entry,
 } from "../../facts/ownSettings";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { isTree, without, type Tree } from "../../schema/fragments/tree";
+import { isTree, type Tree } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
 import { anonymousAccessProblems } from "./access";
 import { argumentNameProblems } from "./argumentNames";
@@ -25,11 +26,6 @@ type Shared = Settings<"kubernetes" | "containerd" | "etcd" | "network">;
 const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems];
 const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
-
-/** The paths that a control plane's `cluster` can have. */
-const ownClusterPaths = Object.values(staticPods).flatMap((component) =>
-  ownComponentKeys.map((key) => `${component}.${key}`),
-);
 
 /** The settings of one node meet the same rules as those of all nodes. */
 export function ownSettingProblems(settings: Shared & Settings<"hosts">): Problem[] {
@@ -50,8 +46,8 @@ function nodeProblems(shared: Shared, path: string, entry: Entry): Problem[] {
 
 /** It is checked without the shared lists, so that a message has the index of the entry's own list. */
 function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
-  const foreign = foreignPaths(given, "");
-  const kubernetes = { ...shared.kubernetes, cluster: foreign.reduce<Tree>(without, given) };
+  const foreign = foreignPaths(given, "").map((one) => `${path}.cluster.${one}`);
+  const kubernetes = { ...shared.kubernetes, cluster: given };
   const encrypts = argumentsOf(readKubernetes(kubernetes).settings.cluster["apiServer"]).some(
     ([name]) => String(name).replaceAll("_", "-") === "encryption-provider-config",
   );
@@ -62,11 +58,13 @@ function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
   };
   return [
     ...foreign.map((one) => ({
-      path: `${path}.cluster.${one}`,
+      path: one,
       message: `one control plane can only have ${ownComponentKeys.join(", ")} of ${Object.values(staticPods).join(", ")}; set anything else in kubernetes.cluster`,
     })),
     ...(encrypts ? [encryption] : []),
-    ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path),
+    ...addedProblems(controlPlaneRules, shared, { ...shared, kubernetes }, path).filter(
+      (problem) => !foreign.some((one) => problem.path.startsWith(one)),
+    ),
   ];
 }
 
