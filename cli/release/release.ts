@@ -1,3 +1,4 @@
+import { adoptParameter } from "../../components/hosts/adoptParameter";
 import { kubernetesRepository, mirrorSource } from "../../components/hosts/render/apt";
 import type { StepParameters } from "../../components/steps/steps";
 import { hasEtcd, type HostEntry } from "../../config/facts/topology";
@@ -69,6 +70,7 @@ export class Release {
       ROLE: role,
       CLUSTER_ID: this.released.clusterId,
       ACTION: action,
+      ...adoptParameter(this.spec, host.name),
       APT_SOURCE: mirrorSource(mirror.apt),
       KUBERNETES_REPOSITORY:
         mirror.apt === undefined ? kubernetesRepository(kubernetes.version) : "",

@@ -10,7 +10,7 @@ import {
   type HostEntry,
 } from "../../config/facts/topology";
 import { inBatches } from "../engine/batches";
-import { protectAdopted } from "./adoption";
+import { protectAdopted } from "./protectAdopted";
 import { suspectedConflicts } from "./conflicts";
 import { Host } from "./host";
 import type { HostArgs } from "./hostArgs";

@@ -7,7 +7,7 @@ import type { StepTarget } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { runPreflight } from "../engine/hostCommands";
 import { preparationOf, type Program } from "../steps/bundle";
-import { adoptParameter } from "./adoption";
+import { adoptParameter } from "./adoptParameter";
 import { targetOf, type HostArgs } from "./hostArgs";
 import { prepareParameters, type PrepareParameters } from "./preparation";
 import { preflightParameters } from "./requirements";

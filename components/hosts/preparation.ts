@@ -20,7 +20,7 @@ import { hostsEntries } from "./render/hostsEntries";
 import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
-import { adoptParameter } from "./adoption";
+import { adoptParameter } from "./adoptParameter";
 import type { HostArgs } from "./hostArgs";
 import { etcdReleases, packagesOf } from "./packages";
 

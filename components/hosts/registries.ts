@@ -7,7 +7,7 @@ import { isKubernetesNode } from "../../config/facts/topology";
 import type { StepOptions } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { runRegistryStep } from "../engine/hostCommands";
-import { adoptParameter } from "./adoption";
+import { adoptParameter } from "./adoptParameter";
 import type { HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 import { proxyExceptions } from "./preparation";

@@ -1,6 +1,7 @@
 import type { EtcdTopology } from "../../config/schema/spec";
 import type { Role } from "../../config/facts/topology";
 import type { EtcdMemberParameters } from "./etcdSteps";
+import type { AdoptParameter } from "./hostSteps";
 
 /** The operation of a running cluster: backups and restores, status, drills, the maintenance of hosts, and its release. */
 export interface OperationSteps {
@@ -131,7 +132,7 @@ export interface OperationSteps {
   };
   "verify-host": MaintenanceParameters;
   "end-maintenance": { HOST_NAME: string; ROLE: Role };
-  "hand-over": {
+  "hand-over": AdoptParameter & {
     HOST_NAME: string;
     ADDRESS: string;
     ROLE: Role;

@@ -26,6 +26,11 @@ cluster_record() {
   kube -n kube-system get configmap kubeadm-ha -o "go-template={{ index .data \"$1\" }}"
 }
 
+# recorded_id: prints the id in the cluster's record, or nothing if there is no record.
+recorded_id() {
+  kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
+}
+
 # create_cluster_record RBAC-VERSION: creates it with CLUSTER_ID and SETTINGS, and without members.
 create_cluster_record() {
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \

@@ -3,12 +3,12 @@
 # It uses kubeadm's own credential, which is still there when a release runs again.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 
-# check_own_cluster: ends the step unless the API answers for this stack's cluster. Only a release removes the record.
+# check_own_cluster: ends the step unless the API answers for this stack's cluster. Only a release removes the record, and a takeover
+# may have failed before it wrote one.
 check_own_cluster() {
   local id
-  id=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}') ||
-    die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
-  [[ $id == "$CLUSTER_ID" ]] || { [[ -z $id ]] && is_released; } ||
+  id=$(recorded_id) || die "the Kubernetes API does not answer with $ADMIN_CONF" "repair the cluster (\`kubeadm-ha status\`), then $RUN_AGAIN"
+  [[ $id == "$CLUSTER_ID" ]] || { [[ -z $id ]] && { is_released || was_adopted; }; } ||
     die "another cluster answers for $ADMIN_CONF (id ${id:-none})" "see that the endpoint leads to this stack's load balancer"
 }
 
@@ -45,9 +45,9 @@ disown_objects() {
   done
 }
 
-# remove_etcd_records: a host without etcdctl is already cleaned, which comes after this.
+# remove_etcd_records: a host without etcdctl is already cleaned, which comes after this. One without its key has written none.
 remove_etcd_records() {
-  [[ -x $LIBRARY/etcdctl ]] || return 0
+  [[ -x $LIBRARY/etcdctl && -f $PKI/etcd/client.key ]] || return 0
   run_or_die "etcd does not delete the keys of kubeadm-ha" "see that the member on this host runs and has a majority, then $RUN_AGAIN" \
     etcdctl_at "$ADDRESS" del kubeadm-ha/ --prefix
 }

@@ -56,7 +56,14 @@ beforeEach(() => {
     '#!/usr/bin/bash\necho "etcdctl ${*:7}" >>/stubs/calls\n',
     0o755,
   );
-  for (const file of ["claim", "admin.conf", "backup.env", "pki/ca.key", "snapshots/1.db"])
+  for (const file of [
+    "claim",
+    "admin.conf",
+    "backup.env",
+    "pki/ca.key",
+    "pki/etcd/client.key",
+    "snapshots/1.db",
+  ])
     host.write(`${state}/${file}`, "");
   host.write("/var/log/kubeadm-ha/audit/audit.log", "");
   host.write("/.docker/config.json", "Written by kubeadm-ha for the setting registries.");
@@ -320,5 +327,25 @@ describe("Pulumi", () => {
     const registries = bash({ ...own(), FILES: "" }, registryProgram("configure-registries"));
     expect(registries.stderr).toContain("already has an owner: released-c1");
     expect(host.has("/.docker/config.json")).toBe(true);
+  });
+});
+
+describe("after a takeover that has failed", () => {
+  const ADOPT = "0123456789abcdef";
+
+  it("leaves a host alone that it has not reached", () => {
+    host.delete(`${state}/marker`);
+    const before = everything();
+    for (const action of actions) expect(handOver(action, { ADOPT })).toEqual(succeeded);
+    expect(everything()).toBe(before);
+    expect(handOver("check").stderr).toContain("its owner is: nobody");
+  });
+
+  it("accepts a cluster without a record, and keeps the host's former configuration", () => {
+    host.delete("/record");
+    expect(handOver("check-cluster").code).toBe(1);
+    host.write(`${state}/before-adoption/configuration.tar`, "");
+    perform("check-cluster", ...actions);
+    expect(ourFiles()).toContain(`${state}/before-adoption/configuration.tar`);
   });
 });

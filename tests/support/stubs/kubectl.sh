@@ -84,6 +84,7 @@ case "$namespace $*" in
     [[ -e /cluster/record/clusterId ]] || not_found configmaps kubeadm-ha
     show "/cluster/record/$field" '<no value>'
     ;;
+  *' get configmap kubeadm-ha --ignore-not-found -o jsonpath={.data.clusterId}') show /cluster/record/clusterId ;;
   *' patch configmap kubeadm-ha --type merge --patch-file '*) write_record "${*: -1}" ;;
   *' create configmap kubeadm-ha --dry-run=client -o yaml '*)
     for argument; do

@@ -4,12 +4,14 @@
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
 # - `clean-cluster`, `clean-etcd` and `clean-host` remove what is ours.
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 RUN_AGAIN="run \`kubeadm-ha release\` again"
 [[ $ACTION != check* ]] || export WITHOUT_LOCK=yes
 
 main() {
+  # A takeover that has failed may not have reached this host.
+  if [[ -n $ADOPT ]] && is_unowned && ! is_released; then return; fi
   is_released || [[ $(owner) == "$CLUSTER_ID $HOST_NAME $ROLE" ]] ||
     die "this machine is not the $ROLE that the stack has prepared; its owner is: $(owner | grep . || echo nobody)" \
       "check its address; if the machine was lost, set \`gone: true\` and run \`pulumi up\`"

@@ -21,11 +21,6 @@ main() {
   [[ -n $id ]] || create_cluster_record "$(kubeadm version -o short)"
 }
 
-# recorded_id: prints the id in the cluster's record, or nothing if there is no record.
-recorded_id() {
-  kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
-}
-
 # refuse_other_keys: the updates copy the stack's keys over kubeadm's, which would break the cluster if they were others.
 refuse_other_keys() {
   local ours used

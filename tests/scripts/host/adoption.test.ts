@@ -1,0 +1,108 @@
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
+import { HostToPrepare } from "../../support/hostToPrepare";
+import { around, flannel } from "../../support/nodeNetworks";
+import { PreflightHost } from "../../support/preflightHost";
+import { succeeded, type Sandbox } from "../../support/sandbox";
+
+const state = "/var/lib/kubeadm-ha";
+const flags = "/var/lib/kubelet/kubeadm-flags.env";
+const containerd = "/etc/containerd/config.toml";
+const ownSettings =
+  'version = 2\n[plugins."io.containerd.grpc.v1.cri"]\n  max_concurrent_downloads = 9\n';
+
+function digestOf(host: Sandbox): string {
+  const script = path.join(__dirname, "../../../components/scripts/inspection/settings-digest.sh");
+  return host.run(["bash", "-s"], `${readFileSync(script, "utf8")}settings_digest`).stdout.trim();
+}
+
+/** @returns what `kubeadm-ha adopt` writes for the host. */
+function makeMember(host: Sandbox): string {
+  host.write("/etc/kubernetes/kubelet.conf", "the kubelet's\n");
+  host.write("/var/lib/kubelet/config.yaml", "maxPods: 77\n");
+  host.write(flags, 'KUBELET_KUBEADM_ARGS=""\n');
+  host.write(containerd, ownSettings);
+  return digestOf(host);
+}
+
+describe("the preflight of a member of a running cluster", () => {
+  let host: PreflightHost;
+  let ADOPT: string;
+  beforeEach(() => {
+    host = new PreflightHost();
+    ADOPT = makeMember(host);
+    around(host, flannel);
+    host.listen("127.0.0.1", 6443);
+  });
+  afterEach(() => host.remove());
+
+  it("accepts its Kubernetes, its ports and its pod network only with the digest", () => {
+    const { code, stdout } = host.preflight({ ADOPT });
+    expect([code, stdout.includes("is replaced")]).toEqual([0, false]);
+    expect(host.findings()[0]).toContain("take its cluster over with `kubeadm-ha adopt`");
+  });
+
+  it("refuses settings that have changed since, and names the new digest", () => {
+    host.write("/var/lib/kubelet/config.yaml", "maxPods: 78\n");
+    expect(host.findings({ ADOPT })).toEqual([
+      expect.stringContaining(`set adopt.hosts.cp1 to '${digestOf(host)}'`),
+    ]);
+  });
+
+  it("accepts a released host, and none of another stack", () => {
+    host.write(`${state}/marker`, "cluster=released-c0\nname=cp1\nrole=control-plane\n");
+    expect(host.preflight({ ADOPT }).code).toBe(0);
+    host.write(`${state}/marker`, "cluster=c0\nname=cp1\nrole=control-plane\n");
+    expect(host.findings({ ADOPT })).toEqual([
+      expect.stringContaining("belongs to another cluster"),
+    ]);
+  });
+});
+
+describe("the preparation", () => {
+  let host: HostToPrepare;
+  beforeEach(() => (host = new HostToPrepare()));
+  afterEach(() => host.remove());
+  const ADDRESS = "10.0.0.21";
+  const restarts = (): string[] =>
+    host.calls("systemctl").filter((call) => /restart|stop/.test(call));
+
+  it("marks a member, keeps its configuration, and leaves all restarts to its update", () => {
+    const ADOPT = makeMember(host);
+    for (const _ of ["first", "again"]) expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
+    expect(host.read(`${state}/joined`)).toBe("c1\n");
+    expect([host.read(containerd), restarts()]).toEqual([ownSettings, []]);
+    expect(host.read(`${state}/containerd-wanted.toml`)).toContain("Written by kubeadm-ha");
+    expect(host.read(flags)).toBe(
+      `KUBELET_KUBEADM_ARGS="--hostname-override=w1 --node-ip=${ADDRESS}"\n`,
+    );
+    const archive = `${state}/before-adoption/configuration.tar`;
+    expect(host.mode(archive)).toBe("600");
+    expect(host.run(["tar", "-xOf", archive, flags.slice(1)], "").stdout).toBe(
+      'KUBELET_KUBEADM_ARGS=""\n',
+    );
+  });
+
+  it("does not restart a containerd that has no configuration file", () => {
+    makeMember(host);
+    host.delete(containerd);
+    expect(host.prepare({ ADOPT: digestOf(host), ADDRESS })).toEqual(succeeded);
+    expect([restarts(), host.has(`${state}/containerd-wanted.toml`)]).toEqual([[], true]);
+  });
+
+  it("refuses a member whose settings have changed since its preflight", () => {
+    const ADOPT = makeMember(host);
+    host.write(containerd, "");
+    expect(host.prepare({ ADOPT, ADDRESS }).stderr).toContain("its settings have changed");
+    expect(host.has(`${state}/marker`)).toBe(false);
+  });
+
+  it("takes a reinstalled machine as a new host", () => {
+    expect(host.prepare({ ADOPT: "0123456789abcdef", ADDRESS })).toEqual(succeeded);
+    expect([host.has(`${state}/joined`), host.has(`${state}/before-adoption`)]).toEqual([
+      false,
+      false,
+    ]);
+  });
+});
