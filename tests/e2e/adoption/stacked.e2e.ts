@@ -1,5 +1,5 @@
 import { Adoption } from "../support/adoption/adoption";
-import { buildByHand } from "../support/adoption/byHand";
+import { awaitApiServers, buildByHand } from "../support/adoption/byHand";
 import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { killDuringUp } from "../support/faults/interruption";
@@ -48,9 +48,7 @@ async function editByHand(): Promise<void> {
   await Promise.all([...edits, cluster.outputOf("w2", kubelet)]);
   await eventually(240, async () => {
     await expectEdits();
-    for (const name of controlPlanes) {
-      await cluster.kubectl(`--server https://${cluster.addressOf(name)}:6443 get --raw /readyz`);
-    }
+    await awaitApiServers(cluster);
     await cluster.kubectl("wait --for=condition=Ready --timeout=5s -A pods,nodes --all");
   });
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 
 import { HostToPrepare } from "../../support/hostToPrepare";
-import { around, flannel } from "../../support/nodeNetworks";
+import { around, flannel, ownNetwork } from "../../support/nodeNetworks";
 import { PreflightHost } from "../../support/preflightHost";
 import { succeeded, type Sandbox } from "../../support/sandbox";
 
@@ -32,7 +32,7 @@ describe("the preflight of a member of a running cluster", () => {
   beforeEach(() => {
     host = new PreflightHost();
     ADOPT = makeMember(host);
-    around(host, flannel);
+    around(host, ownNetwork + flannel);
     host.listen("127.0.0.1", 6443);
   });
   afterEach(() => host.remove());

@@ -7,11 +7,20 @@
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${ACTION:?}" "${APT_SOURCE?}" "${KUBERNETES_REPOSITORY?}" "${ADOPT:=}"
 
 RUN_AGAIN="run \`kubeadm-ha release\` again"
-[[ $ACTION != check* ]] || export WITHOUT_LOCK=yes
+
+is_released() {
+  [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
+}
+
+# was_not_reached: succeeds if a takeover has failed before it changed this host.
+was_not_reached() {
+  [[ -n $ADOPT ]] && is_unowned && ! is_released
+}
+
+if [[ $ACTION == check* ]] || was_not_reached; then export WITHOUT_LOCK=yes; fi
 
 main() {
-  # A takeover that has failed may not have reached this host.
-  if [[ -n $ADOPT ]] && is_unowned && ! is_released; then return; fi
+  if was_not_reached; then return; fi
   is_released || [[ $(owner) == "$CLUSTER_ID $HOST_NAME $ROLE" ]] ||
     die "this machine is not the $ROLE that the stack has prepared; its owner is: $(owner | grep . || echo nobody)" \
       "check its address; if the machine was lost, set \`gone: true\` and run \`pulumi up\`"
@@ -27,10 +36,6 @@ main() {
     clean-etcd) remove_etcd_records ;;
     clean-host) leave_host ;;
   esac
-}
-
-is_released() {
-  [[ $(owner) == "released-$CLUSTER_ID $HOST_NAME $ROLE" ]]
 }
 
 # refuse_work_under_way: also refuses what a run has left half done, because only our files say how to finish it.

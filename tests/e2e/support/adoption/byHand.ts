@@ -8,6 +8,7 @@ import { minor } from "semver";
 import { kubeadmApi } from "../../../../config/facts/versions";
 import { checkout } from "../../../../lab/lab";
 import { readStack, type Role } from "../../../../lab/stack";
+import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
 
 /** How a cluster differs from the guide's. */
@@ -68,6 +69,7 @@ export async function buildByHand(suite: Suite, how: ByHand = {}): Promise<void>
     joinControlPlanes(),
     ...workers.map((name) => runOn(suite, name, `${asWorker} ${ignored}`)),
   ]);
+  await awaitApiServers(suite);
   await runOn(
     suite,
     first,
@@ -75,6 +77,16 @@ export async function buildByHand(suite: Suite, how: ByHand = {}): Promise<void>
     kubectl wait --for=condition=Ready nodes --all --timeout=200s
     kubectl -n kube-system rollout status deployment/coredns --timeout=90s`,
   );
+}
+
+/** The guide's HAProxy also leads to an API server that is starting, which refuses everything. */
+export async function awaitApiServers(suite: Suite): Promise<void> {
+  const names = namesOf(suite, "controlPlane");
+  await eventually(180, async () => {
+    for (const on of names) {
+      await suite.kubectl(`--server https://${suite.addressOf(on)}:6443 get --raw /readyz`, { on });
+    }
+  });
 }
 
 /** The lab's machines may use cgroup v1. */
