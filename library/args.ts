@@ -452,6 +452,11 @@ export interface EtcdCertificatesArgs {
    * `8760`.
    */
   readonly earlyRenewalHours?: number;
+  /**
+   * Further names and addresses in every member's server certificate, for clients that do not use the members'
+   * addresses.
+   */
+  readonly serverNames?: readonly string[];
 }
 
 /** `etcd` with `topology: existing`. */

@@ -33,7 +33,7 @@ export interface EtcdClusterArgs extends Pick<
 }
 
 /**
- * etcd on dedicated hosts. It is initialized once, by a resource that never changes again. Then every member joins, one after the
+ * etcd on dedicated hosts. It is initialized or taken over once, by a resource that never changes again. Then every member joins, one after the
  * other: as a learner that is promoted when it is in sync. A join does nothing on a host that is a member already.
  */
 export class EtcdCluster extends pulumi.ComponentResource {
@@ -45,6 +45,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
   readonly apiServerClient: Leaf;
   /** See `replaceEtcdCa`. No member and no control plane may get its certificates before. */
   readonly caReplaced: remote.Command | undefined;
+  /** With the setting `adopt`: the running etcd has accepted a certificate of the stack, and has a snapshot. */
+  readonly takenOver: remote.Command | undefined;
   /** The id of the last restore; empty for none. */
   private readonly restoreId: string;
 
@@ -78,6 +80,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
     const members = this.hosts.map((host) => this.installSecrets(host));
     const first = firstAvailable(members);
     const initialized = this.initializeOn(first);
+    this.takenOver = spec.adopt && initialized;
     const restored = this.restore(members, initialized);
     this.membersChecked = this.checkMembers(first, [initialized, restored]);
     const joins: EtcdMember[] = [];
@@ -144,12 +147,15 @@ export class EtcdCluster extends pulumi.ComponentResource {
   }
 
   private initializeOn({ host, secretsInstalled }: HostWithSecrets): remote.Command {
-    return runStep(`${this.name}-init`, "init-etcd", host.target, this.member(host), {
-      parent: this,
-      dependsOn: [secretsInstalled],
-      // A cluster is initialized once, whatever changes later.
-      options: { ignoreChanges: ["*"] },
-    });
+    const name = `${this.name}-init`;
+    // A cluster is initialized or taken over once, whatever changes later.
+    const once = { parent: this, dependsOn: [secretsInstalled], options: { ignoreChanges: ["*"] } };
+    const member = this.member(host);
+    if (this.args.spec.adopt === undefined) {
+      return runStep(name, "init-etcd", host.target, member, once);
+    }
+    const { ADDRESS, CLUSTER_ID, MEMBERS } = member;
+    return runStep(name, "take-over-etcd", host.target, { ADDRESS, CLUSTER_ID, MEMBERS }, once);
   }
 
   private restore(

@@ -1,3 +1,5 @@
+import { isIPv4 } from "node:net";
+
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ExternalEtcdSpec } from "../../config/schema/spec";
@@ -38,7 +40,7 @@ export class EtcdPki extends pulumi.ComponentResource {
     super("kubeadm-ha:index:EtcdPki", `${name}-pki`, {}, opts);
     this.authority = authority;
     const certificates = new Certificates({ parent: this, prefix: name, after: [hostsReady] });
-    const { validityHours, earlyRenewalHours } = etcd.certificates;
+    const { validityHours, earlyRenewalHours, serverNames } = etcd.certificates;
     const leaf = (
       name: string,
       leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
@@ -54,9 +56,16 @@ export class EtcdPki extends pulumi.ComponentResource {
           // A member is a client too: of its peers, and of itself for the gateway and for health checks.
           use: "both",
         } as const;
+        const server = {
+          ...member,
+          dnsNames: [
+            ...new Set([...member.dnsNames, ...serverNames.filter((one) => !isIPv4(one))]),
+          ],
+          ipAddresses: [...new Set([...member.ipAddresses, ...serverNames.filter(isIPv4)])],
+        };
         return [
           name,
-          { server: leaf(`${name}-server`, member), peer: leaf(`${name}-peer`, member) },
+          { server: leaf(`${name}-server`, server), peer: leaf(`${name}-peer`, member) },
         ];
       }),
     );

@@ -43,7 +43,8 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
     this.host = host;
     this.secretsInstalled = host.installSecrets("certificates-control-plane", settings.secrets, {
       runsAgainFor: { RESTORED: cluster.restoreId },
-      dependsOn: [cluster.etcd?.caReplaced],
+      // Running API servers use their new certificate for etcd at once.
+      dependsOn: [cluster.etcd?.caReplaced, cluster.etcd?.takenOver],
     });
     this.registerOutputs();
   }

@@ -54,7 +54,7 @@ const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {
   "check-registries": ["lib", "proxy", "registry-client"],
   "configure-registries": [
     ...["lib", "commands", "lock", "baseline", "files"],
-    ...["settings-digest", "adoptee", "prepare-base", "registry-files"],
+    ...["etcd-service", "settings-digest", "adoptee", "prepare-base", "registry-files"],
   ],
 };
 
@@ -65,7 +65,7 @@ export function registryProgram(step: RegistryStep): string {
 
 /** The program of a step that only reads. bash has read all of it when `main` begins. */
 export function inspectionProgram(step: InspectionStep): string {
-  return `${["sections", "log-files", "settings-digest", step].map(script).join("")}main; exit\n`;
+  return `${["sections", "log-files", "etcd-service", "settings-digest", step].map(script).join("")}main; exit\n`;
 }
 
 /** The program of a release. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */

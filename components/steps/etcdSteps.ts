@@ -34,6 +34,7 @@ export interface EtcdSteps {
     PEER_CERTIFICATE?: string;
     PEER_KEY?: string;
   };
+  "take-over-etcd": Pick<EtcdMemberParameters, "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "MEMBERS">;
   "check-etcd-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;

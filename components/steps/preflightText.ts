@@ -5,6 +5,7 @@ const ownFiles = [
   "sftp",
   "preflight-warnings",
   "former-network",
+  "etcd-service",
   "settings-digest",
   "adoptee",
   "preflight",

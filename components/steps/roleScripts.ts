@@ -36,6 +36,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   debian: everyHost,
 
   // inspection/
+  "etcd-service": everyHost,
   "settings-digest": everyHost,
 
   // host/
@@ -69,6 +70,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   etcdctl: etcdMembers,
   "etcd-user": [...nodes, "etcd"],
   "etcd-member": etcdHosts,
+  "former-etcd": etcdHosts,
   "etcd-programs": controlPlanes,
   "teardown-etcd": etcdHosts,
 
@@ -150,6 +152,7 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "prepare-etcd": etcdHosts,
   "certificates-etcd": etcdHosts,
   "init-etcd": etcdHosts,
+  "take-over-etcd": etcdHosts,
   "check-etcd-members": etcdHosts,
   "join-etcd": etcdHosts,
   "reconcile-etcd-members": etcdHosts,

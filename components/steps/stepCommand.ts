@@ -13,7 +13,7 @@ const longSteps: readonly Step[] = [
   ...(["update-control-plane", "update-worker"] as const),
   ...(["begin-maintenance", "verify-host"] as const),
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
-  ...(["restore-etcd", "restore-control-plane", "stop-etcd"] as const),
+  ...(["restore-etcd", "restore-control-plane", "stop-etcd", "take-over-etcd"] as const),
   ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
 ];
 

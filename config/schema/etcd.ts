@@ -1,7 +1,7 @@
 import { z } from "zod";
 
 import { host } from "./hosts";
-import { exactVersion, httpsAddress, localPath } from "./values";
+import { dnsName, exactVersion, httpsAddress, ipv4, localPath } from "./values";
 
 /** The key that selects the kind. */
 function topology<T extends string>(name: T): z.ZodLiteral<T> {
@@ -15,6 +15,10 @@ function topology<T extends string>(name: T): z.ZodLiteral<T> {
 const stackedEtcd = z.strictObject({ topology: topology("stacked") });
 
 const hours = z.int().min(1).max(876_000);
+
+const wildcardName = z
+  .string()
+  .refine((text) => text.startsWith("*.") && dnsName.safeParse(text.slice(2)).success);
 
 const externalEtcd = z.strictObject({
   topology: topology("external"),
@@ -92,6 +96,18 @@ const externalEtcd = z.strictObject({
         .describe(
           "How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`.",
         ),
+      serverNames: z
+        .array(
+          z.union(
+            [ipv4, dnsName, wildcardName],
+            "must be an IPv4 address, or a DNS name in lowercase",
+          ),
+        )
+        .default([])
+        .describe(
+          "Further names and addresses in every member's server certificate, for clients that do not use the members' addresses.",
+        )
+        .meta({ examples: [["etcd.example.com"]] }),
     })
     .prefault({})
     .describe(

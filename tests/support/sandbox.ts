@@ -162,6 +162,13 @@ export class Sandbox {
     writeFileSync(file, text, { mode });
   }
 
+  /** Creates a symbolic link, with the folders above it. */
+  link(path: string, target: string): void {
+    const file = join(this.root, path);
+    mkdirSync(dirname(file), { recursive: true });
+    symlinkSync(target, file);
+  }
+
   /** A file's text; undefined if it does not exist. */
   read(path: string): string | undefined {
     const file = join(this.root, path);

@@ -76,6 +76,12 @@ snapshot_before() {
   create_snapshot "$HEALTHY_MEMBER"
 }
 
+# snapshot_before_takeover: the link keeps the snapshot when newer ones have taken its place.
+snapshot_before_takeover() {
+  snapshot_before "the takeover"
+  if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
+}
+
 # refuse_full_disk ADDRESS: ends the step if a snapshot could fill the disk, which would stop etcd. As much space as the snapshot takes must
 # be left afterwards, and at least 1 GiB.
 refuse_full_disk() {

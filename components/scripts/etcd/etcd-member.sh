@@ -87,6 +87,7 @@ member_id() {
 # refuse_unknown_data: ends the step if this host has data that this stack did not write, which must not be deleted. The data of our own
 # member are worthless once etcd has removed it.
 refuse_unknown_data() {
+  refuse_former_etcd
   ! has_data || [[ -n $(member_id) || $(cat "$ETCD_INITIALIZING" 2>/dev/null) == "$CLUSTER_ID" ]] ||
     die "$ETCD_DATA already holds etcd data that this stack did not write; nothing was changed" \
       "move them away if nobody needs them, then $RUN_AGAIN"
@@ -136,6 +137,7 @@ start_etcd() {
 
 # stop_external_etcd: does nothing on a host without the service.
 stop_external_etcd() {
+  refuse_former_etcd
   [[ ! -f $ETCD_SERVICE ]] || run_logged systemctl stop etcd
 }
 

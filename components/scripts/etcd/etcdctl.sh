@@ -91,13 +91,14 @@ host_of() {
 # majority_without ID...: would a majority of today's voters serve without these? Sets VOTERS, NEEDED and LEFT. Without the members'
 # list, as during an election, VOTERS is 0.
 majority_without() {
-  local list id client
+  local list id peer
   VOTERS=0 NEEDED=1 LEFT=0
   list=$(etcd_members) || return 1
-  while read -r id client; do
+  # The peer URL has the member's address. One that has not been taken over yet may advertise any client URL, even a local one.
+  while read -r id peer; do
     VOTERS=$((VOTERS + 1))
-    if [[ " $* " != *" $id "* ]] && serves "$(host_of "$client")"; then LEFT=$((LEFT + 1)); fi
-  done < <(pick etcd 'id client' learner=false <<<"$list")
+    if [[ " $* " != *" $id "* ]] && serves "$(host_of "$peer")"; then LEFT=$((LEFT + 1)); fi
+  done < <(pick etcd 'id peer' learner=false <<<"$list")
   NEEDED=$((VOTERS / 2 + 1))
   ((LEFT >= NEEDED))
 }
@@ -182,13 +183,13 @@ hand_over_leadership() {
 }
 
 healthy_successor() {
-  local id client
-  while read -r id client; do
-    if [[ -n $id ]] && serves "$(host_of "$client")"; then
+  local id peer
+  while read -r id peer; do
+    if [[ -n $id ]] && serves "$(host_of "$peer")"; then
       printf '%s' "$id"
       return
     fi
-  done <<<"$(etcd_members | pick etcd 'id client' id!="$1" learner=false)"
+  done <<<"$(etcd_members | pick etcd 'id peer' id!="$1" learner=false)"
 }
 
 # status_field NAME < STATUS: prints a field of what `endpoint status -w fields` has printed.

@@ -23,12 +23,17 @@ is_adoptee() {
 }
 
 # has_changed_since_adopt: succeeds for a node that is to be taken over, and has other settings now. A reinstalled one is a new host.
+# That cannot be told from an etcd host whose service is stopped, because its unit and its data may be anywhere.
 has_changed_since_adopt() {
-  [[ -n ${ADOPT:-} && -e /etc/kubernetes/kubelet.conf ]] && is_unowned && ! is_adoptee
+  [[ -n ${ADOPT:-} && (-e /etc/kubernetes/kubelet.conf || $ROLE == etcd) ]] && is_unowned && ! is_adoptee
 }
 
 # advice_for_changed_host: prints what to do then.
 advice_for_changed_host() {
+  if [[ $ROLE == etcd ]] && ! find_etcd_service; then
+    printf 'start its etcd; or if this is a new machine, remove adopt.hosts.%s' "$HOST_NAME"
+    return
+  fi
   printf "undo that change; or put it into the stack file, and set adopt.hosts.%s to '%s' (kubeadm-ha/docs/adopting.md)" \
     "$HOST_NAME" "$(settings_digest)"
 }

@@ -1,12 +1,13 @@
-# What `kubeadm-ha adopt` writes into the stack file for each host, and the preflight compares. It needs no other script.
+# What `kubeadm-ha adopt` writes into the stack file for each host, and the preflight compares. It needs etcd-service.sh.
 
-# settings_digest: prints a digest of the files whose settings a takeover replaces with those of the stack file.
+# settings_digest: prints a digest of the settings that a takeover replaces with those of the stack file.
 settings_digest() {
   local sum
   sum=$(
     export LC_ALL=C
     sha256sum /etc/kubernetes/manifests/{kube-apiserver,kube-controller-manager,kube-scheduler,etcd}.yaml \
       /var/lib/kubelet/{config.yaml,kubeadm-flags.env} /etc/default/kubelet /etc/containerd/config.toml 2>/dev/null || true
+    if find_etcd_service; then etcd_service_settings | sha256sum; fi
   )
   sum=$(sha256sum <<<"$sum")
   printf '%s\n' "${sum:0:16}"

@@ -16,6 +16,8 @@ main() {
   write_or_remove "$BACKUP_SETTINGS_FILE" "$BACKUP_SETTINGS"
   local name
   for name in server peer client; do wait_for_clock "$PKI/etcd/$name.crt"; done
+  # The files in etcd's folder are still the user's.
+  if awaits_takeover; then return; fi
   # Members with expired certificates do not reach each other. There is no majority to wait for then, so all get the new ones at once.
   [[ ! -f $ETCD_PKI/peer.crt ]] || openssl x509 -in "$ETCD_PKI/peer.crt" -noout -checkend 0 >>"$LOG" || install_certificates
   # This step runs on all hosts at once. A member that somebody has stopped must not wait for its turn to join, because those before it

@@ -7,6 +7,7 @@
 INITIALIZED=$STATE/etcd-initialized
 
 main() {
+  refuse_former_etcd
   rm -f "$ETCD_START"
   if contains "$INITIALIZED" "$CLUSTER_ID" || [[ -n $(member_id) && ! -e $ETCD_INITIALIZING ]]; then
     note "already initialized: this host is a member"

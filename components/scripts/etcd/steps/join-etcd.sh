@@ -10,6 +10,7 @@ DAMAGED="journalctl -u etcd; if its data are damaged, and the other members are 
 main() {
   rm -f "$ETCD_START"
   local id entry=
+  if awaits_takeover; then take_over_member; fi
   id=$(member_id)
   # With its data in place a member can only return to its own cluster.
   if [[ -n $id ]]; then start_if_down; fi
@@ -29,6 +30,44 @@ $(last_errors)" "$DAMAGED"
   remove_old_releases
   member_to_baseline
   member_id
+}
+
+# take_over_member: replaces the user's service with ours, or finishes that after an interruption. The member keeps its id and its data.
+take_over_member() {
+  local id said
+  read_former_etcd
+  if ! is_being_replaced; then
+    start_former_etcd
+    wait_until 300 "$FORMER_UNIT" serves "$ADDRESS" || die "the etcd member of this host does not serve; nothing was changed" \
+      "see journalctl -u $FORMER_UNIT and the other members, then $RUN_AGAIN"
+    remember_former_etcd
+    read_former_etcd
+  fi
+  if serves "$ADDRESS"; then
+    require_majority
+    release_member can_restart
+  fi
+  is_being_replaced || keep_former_files
+  note "taking the member over from $FORMER_UNIT"
+  # This is a job because bash would ignore errors inside `if ! (replace_former_files)`.
+  replace_former_files &
+  if ! wait $!; then
+    return_former_files
+    exit 1
+  fi
+  if ! restart_etcd; then
+    said=$(last_errors)
+    note "returning to $FORMER_UNIT"
+    return_former_files
+    wait_until 300 "$FORMER_UNIT" serves "$ADDRESS" || die "etcd works neither as our service nor as yours:
+$said" "see journalctl -u $FORMER_UNIT and the other members, then $RUN_AGAIN"
+    die "etcd does not work as our service:
+$said" "see journalctl -u etcd, correct etcd in the stack file, then $RUN_AGAIN; this member runs as your $FORMER_UNIT again"
+  fi
+  HEALTHY_MEMBER=$ADDRESS
+  id=$(member_ids "$ADDRESS")
+  write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"
+  forget_former_etcd
 }
 
 # member_to_baseline: names the files, because a run that only promotes a learner writes none.

@@ -1,11 +1,12 @@
 # Prepares a host for a member of an external etcd: its programs, whose checksums are verified, and its user. A running etcd is not
-# changed: join-etcd updates it to another release, one member at a time.
+# changed: join-etcd updates it to another release, or takes it over, one member at a time.
 : "${PACKAGES:?}" "${SERVICES?}" "${ETCD_VERSION:?}" "${ETCD_SOURCE:?}"
 : "${SHA256_AMD64?}" "${SHA256_ARM64?}"
 
 RELEASES=/opt/etcd
 
 main() {
+  if is_adoptee; then remember_former_etcd; fi
   prepare_base
   # shellcheck disable=SC2086 # a list of names
   install_without_start "$SERVICES" $PACKAGES

@@ -32,11 +32,9 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
-# snapshot_first: the link keeps the snapshot when newer ones have taken its place.
 snapshot_first() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
   # shellcheck disable=SC2034 # snapshot_before uses it
   HEALTHY_MEMBER=$ADDRESS
-  snapshot_before "the takeover"
-  if [[ -n ${SNAPSHOT:-} ]] && was_adopted; then run_logged cp -lf "$SNAPSHOTS/$SNAPSHOT" "$BEFORE_ADOPTION/etcd.db"; fi
+  snapshot_before_takeover
 }

@@ -1,0 +1,153 @@
+# The etcd service that a host had before its adoption, and the files that make it ours or the user's again. Each function can run again
+# after an interruption anywhere in itself or in another one (docs/design.md#taking-over-an-external-etcd).
+
+# This folder exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their folder. Its
+# folder `files` has the originals, and exists while any of them may be replaced.
+FORMER_ETCD=$STATE/former-etcd
+
+awaits_takeover() {
+  [[ -f $FORMER_ETCD/service ]]
+}
+
+# refuse_former_etcd: for whatever would stop the member, or delete its data.
+refuse_former_etcd() {
+  ! awaits_takeover || die "the etcd member of this host has not been taken over yet; nothing was changed" \
+    "keep the section adopt in the stack file, remove restore if it has that, and $RUN_AGAIN"
+}
+
+# remember_former_etcd: records the user's service as it runs now.
+remember_former_etcd() {
+  local folder=''
+  if find_etcd_service; then folder=$(etcd_data_folder); fi
+  [[ -n $folder ]] || die "no systemd service runs etcd here, so there is no member to take over" "start your etcd, then $RUN_AGAIN"
+  write_if_changed "$FORMER_ETCD/service" 0600 "$ETCD_PROCESS_UNIT $(stat -c %u:%g "$folder/member") $folder"
+}
+
+read_former_etcd() {
+  read -r FORMER_UNIT FORMER_OWNER FORMER_DATA <"$FORMER_ETCD/service"
+}
+
+# former_units: prints the user's unit, and ours if that has another name.
+former_units() {
+  printf '%s\n' "$FORMER_UNIT" etcd.service | uniq
+}
+
+# files_in_the_way: prints the paths that we replace or remove, except the units. The drop-ins would apply to our unit.
+files_in_the_way() {
+  printf '%s\n' "$ETCD_SETTINGS" "$ETCD_PKI"/{ca.crt,{server,peer,client}.{crt,key}} /usr/local/bin/{etcd,etcdctl,etcdutl} \
+    {/etc,/run,/lib}/systemd/system/etcd.service.d {/etc,/run}/systemd/system.control/etcd.service.d
+  former_units | sed "s|^|$UNITS/multi-user.target.wants/|"
+}
+
+is_being_replaced() {
+  [[ -d $FORMER_ETCD/files ]]
+}
+
+# keep_former_files: changes nothing else.
+keep_former_files() {
+  local path new=$FORMER_ETCD/new
+  rm -rf "$new"
+  mkdir "$new"
+  while read -r path; do
+    [[ ! -e $path && ! -L $path ]] || run_logged cp -a --parents "$path" "$new"
+  done < <(files_in_the_way && former_units | sed "s|^|$UNITS/|")
+  { [[ ! -d /etc/etcd ]] || find /etc/etcd ! -type l -printf '%m %p\0'; } >"$FORMER_ETCD/modes"
+  find "$new" "$FORMER_ETCD/modes" ! -type l -exec sync {} +
+  mv -T "$new" "$FORMER_ETCD/files"
+  sync "$FORMER_ETCD"
+}
+
+# mask_both_units: must precede every other change. Started without its data, the user's unit may create a new, empty cluster.
+mask_both_units() {
+  local unit
+  for unit in $(former_units); do
+    # This fails for a unit that does not exist.
+    systemctl stop "$unit" >>"$LOG" 2>&1 || true
+    [[ $(systemctl show -p MainPID --value "$unit") == 0 ]] || die "$unit does not stop" "journalctl -u $unit"
+    ln -sfn /dev/null "$UNITS/$unit.new"
+    mv -Tf "$UNITS/$unit.new" "$UNITS/$unit"
+  done
+  sync "$UNITS"
+  run_logged systemctl daemon-reload
+}
+
+# replace_former_files: leaves our unit enabled, and stopped.
+replace_former_files() {
+  local path
+  mask_both_units
+  while read -r path; do rm -rf "$path"; done < <(files_in_the_way)
+  mkdir -p "$ETCD_DATA"
+  move_member "$FORMER_DATA" "$ETCD_DATA"
+  run_logged chown -R etcd:etcd "$ETCD_DATA"
+  keep_files_private
+  install_certificates
+  configure_member
+  run_logged systemctl enable etcd
+}
+
+# move_member FROM TO: renames the data. It never copies them, because an interruption would leave half of them in each place.
+move_member() {
+  [[ ! $1 -ef $2 && -e $1/member ]] || return 0
+  [[ $(findmnt -no TARGET -T "$1/member") == "$(findmnt -no TARGET -T "$2")" && ! -e $2/member ]] ||
+    die "$1/member cannot be renamed to $2/member: that exists, or is on another file system" \
+      "mount the data's disk at $ETCD_DATA, or move what is in the way, then $RUN_AGAIN"
+  run_logged mv -T "$1/member" "$2/member"
+  sync "$1" "$2"
+}
+
+# keep_files_private: install_certificates opens these folders to all users, and keys of the user may be in them.
+keep_files_private() {
+  local folder who
+  for folder in /etc/etcd "$ETCD_PKI"; do
+    for who in g o; do
+      [[ ! -d $folder || -n $(find "$folder" -maxdepth 0 -perm "-$who=x") ]] || chmod -R "$who=" "$folder"
+    done
+  done
+}
+
+# return_former_files: starts the user's service again. Its unit returns last, when all that it needs is back.
+return_former_files() {
+  local path mode unit
+  mask_both_units
+  if [[ -d $ETCD_DATA ]]; then run_logged chown -R "$FORMER_OWNER" "$ETCD_DATA"; fi
+  [[ -e $FORMER_DATA/member ]] || move_member "$ETCD_DATA" "$FORMER_DATA"
+  while read -r path; do
+    rm -rf "$path"
+    return_former_file "$path"
+  done < <(files_in_the_way)
+  while read -rd '' mode path; do
+    [[ ! -e $path || -L $path ]] || chmod "$mode" "$path"
+  done <"$FORMER_ETCD/modes"
+  for unit in $(former_units); do return_former_file "$UNITS/$unit"; done
+  sync "$UNITS"
+  run_logged systemctl daemon-reload
+  start_former_etcd
+  # The user may change these files before the next run.
+  mv -T "$FORMER_ETCD/files" "$FORMER_ETCD/new"
+}
+
+# return_former_file PATH: puts the original in its place in one move, or removes ours if there was none.
+return_former_file() {
+  local original=$FORMER_ETCD/files$1
+  if [[ ! -e $original && ! -L $original ]]; then
+    rm -f "$1"
+    return
+  fi
+  rm -rf "$1.new"
+  # A boot empties /run.
+  mkdir -p "${1%/*}"
+  run_logged cp -aT "$original" "$1.new"
+  find "$1.new" ! -type l -exec sync {} +
+  mv -Tf "$1.new" "$1"
+}
+
+start_former_etcd() {
+  systemctl reset-failed "$FORMER_UNIT" 2>>"$LOG" || true
+  run_logged systemctl start --no-block "$FORMER_UNIT"
+}
+
+# forget_former_etcd: ends the takeover with a single rename. The originals of an earlier adoption stay, under a numbered name.
+forget_former_etcd() {
+  mv -T --backup=numbered "$FORMER_ETCD" "$BEFORE_ADOPTION/etcd"
+  sync "$STATE"
+}

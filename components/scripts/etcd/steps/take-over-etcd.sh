@@ -1,0 +1,39 @@
+# shellcheck disable=SC2034 # etcdctl.sh uses ETCD_HOSTS
+# Takes the place of init-etcd for an etcd that runs already: it takes a snapshot, and writes our record. It never starts or stops a
+# member; join-etcd takes each one over. MEMBERS lists the wanted members in the layout `host`.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${MEMBERS:?}"
+
+main() {
+  local id
+  if [[ -n $(member_id) ]]; then
+    note "already taken over: this host is a member"
+    return
+  fi
+  ETCD_HOSTS=$MEMBERS
+  wait_until 90 "a majority of etcd" find_healthy_member || die_without_majority
+  id=$(etcd_record cluster)
+  if [[ -n $id ]]; then
+    refuse_another_etcd
+    note "already taken over: etcd has the record"
+    return
+  fi
+  refuse_alarms
+  refuse_other_members
+  snapshot_before_takeover
+  write_etcd_record members ""
+  # The cluster's id is written last, because it says that everything before it is done.
+  write_etcd_record cluster "$CLUSTER_ID"
+  note "taken over"
+}
+
+# refuse_other_members: later steps would remove a learner, and fail for a member that the stack file lacks.
+refuse_other_members() {
+  local members others
+  members=$(etcd_members)
+  others=$({
+    except etcd peer "$(pick host address <<<"$MEMBERS" | peer_urls)" <<<"$members"
+    pick etcd line learner=true <<<"$members"
+  } | pick etcd peer | sort -u | paste -sd ' ')
+  [[ -z $others ]] || die "etcd has learners, or members that are not in the stack file: $others; etcd was not changed" \
+    "remove them with \`etcdctl member remove\`, then $RUN_AGAIN"
+}
