@@ -5,6 +5,7 @@ import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
 import type { Overrides } from "../setup/overrides";
 import { describeBasics } from "./basics";
+import { describeControlPlanes } from "./controlPlanes/describe";
 import type { Describer, Description } from "./description";
 import { describeEtcd } from "./etcd/describe";
 import { obstacleOf } from "./findings";
@@ -15,7 +16,7 @@ import { describeKeys } from "./keys";
 import { describeWayToApi } from "./wayToApi";
 
 /** Those that read only the nodes. */
-const describers: readonly Describer[] = [describeWayToApi, describeKeys];
+const describers: readonly Describer[] = [describeWayToApi, describeKeys, describeControlPlanes];
 
 /** All subjects of a cluster in one description. Its hosts include the nodes. */
 export interface WholeDescription extends Required<Description> {

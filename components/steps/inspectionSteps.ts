@@ -25,6 +25,14 @@ export interface InspectionSteps {
     /** Names of files in /etc/kubernetes/pki, separated by spaces; may be empty. */
     FILES: string;
   };
+  "render-manifests": {
+    HOST_NAME: string;
+    /** Its folder of patches is the relative path `patches`. */
+    KUBEADM_CONFIG: string;
+    /** A line for each of kubeadm's patches: the name of its file, and its text in JSON. */
+    PATCHES: string;
+  };
+  "read-certificates": { HOST_NAME: string };
   "describe-host": {
     HOST_NAME: string;
     ADDRESS: string;

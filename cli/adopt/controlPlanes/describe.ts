@@ -1,0 +1,273 @@
+import { minor, valid } from "semver";
+
+import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
+import { merge, type Tree } from "../../../components/text/merge";
+import { staticPods } from "../../../config/facts/ownSettings";
+import { valueAt } from "../../../config/schema/fragments/tree";
+import { Failure, Unreachable } from "../../failure";
+import type { Describer, Description } from "../description";
+import type { FoundCluster, FoundHost } from "../foundCluster";
+import { isStacked } from "../record";
+import {
+  certificateNameSettings,
+  certificatesOf,
+  reportRenewals,
+  type Certified,
+} from "./certificates";
+import { moveFiles, refuseUnequalEncryption, reportMovedFiles, StackFiles } from "./files";
+import { Findings, type Report } from "./findings";
+import { imageSettings, withRenderedImage } from "./images";
+import { intentOf, withDerivedProbes, type Intent } from "./intent";
+import { reportLosses, restartReasons } from "./proof";
+import { certificateSettings, recordedSettings, reportUnusedRecord } from "./record";
+import { frameOf, Renderer, type Rendering } from "./rendering";
+import { runningManifests, type Manifest } from "./running";
+import { reportSecrets } from "./secrets";
+import {
+  beyond,
+  clusterOf,
+  commonEditsOf,
+  commonOf,
+  extrasOf,
+  filled,
+  patchesOf,
+  podEditsOf,
+  unknownKeysOf,
+} from "./settings";
+import { flagOf, type Component } from "./staticPod";
+import { withFilesVolume, withPortableVolumes } from "./volumes";
+
+/** A control plane as it runs. */
+interface Plane extends Certified {
+  readonly report: Report;
+  readonly running: readonly Manifest[];
+  readonly renderer: Renderer;
+  /** Its manifests without any of the user's settings. */
+  readonly plain: Rendering;
+}
+
+/** One of a control plane's static pods, before and after the takeover. */
+interface Change {
+  readonly running: Manifest;
+  readonly intent: Intent;
+}
+
+/**
+ * Describes the control planes' static pods, the files that they read, and their certificates. The manifests count, and not kubeadm's
+ * record. Each host's kubeadm renders them up to three times: without settings, to find the flags, volumes and variables; with those, to
+ * find what is left for patches; and with everything, as the proof.
+ */
+export const describeControlPlanes: Describer = async (cluster) => {
+  const findings = new Findings();
+  const recorded = recordedSettings(cluster, findings.about());
+  const stacked = isStacked(cluster.configuration);
+  const components = (Object.keys(staticPods) as Component[]).filter(
+    (one) => stacked || one !== "etcd",
+  );
+  const manifests = await Promise.all(
+    cluster.controlPlanes.map((host) =>
+      runningManifests(host, components, findings.about(host.name)),
+    ),
+  );
+  const [apiServer] = manifests[0] ?? [];
+  const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
+  const frame = frameOf(cluster, stacked ? undefined : servers);
+  const planes = await Promise.all(
+    cluster.controlPlanes.map(
+      async (host, i) =>
+        manifests[i] &&
+        manifests[0] &&
+        readPlane(host, manifests[i], frame, findings.about(host.name)),
+    ),
+  );
+  // What one control plane lacks would seem to be the others' own settings.
+  if (!planes.every((plane) => plane !== undefined))
+    return { settings: {}, findings: findings.all };
+  const description = await describePlanes(cluster, planes, frame, recorded, findings.about());
+  return { ...description, findings: findings.all };
+};
+
+async function readPlane(
+  host: FoundHost,
+  running: readonly Manifest[],
+  frame: KubeadmCluster,
+  report: Report,
+): Promise<Plane | undefined> {
+  const version = frame.kubernetesVersion;
+  const fix = `install kubeadm ${version} there`;
+  const renderer = new Renderer(host, frame);
+  const plain = await renderer.render({}).catch((error: unknown) => {
+    if (!(error instanceof Failure) || error instanceof Unreachable) throw error;
+    report("obstacle", error.message.replace(`${host.name}: `, ""), `correct that, or ${fix}`);
+  });
+  if (plain === undefined) return undefined;
+  const installed = plain.kubeadmVersion;
+  if (!valid(installed) || minor(installed) !== minor(version)) {
+    report(
+      "obstacle",
+      `kubeadm has the version ${installed}, and the cluster ${version}`,
+      `finish the upgrade, or ${fix}`,
+    );
+    return undefined;
+  }
+  if (installed !== version) {
+    report(
+      "note",
+      `the manifests were compared with those of kubeadm ${installed}; the takeover installs ${version}, which may restart further components`,
+    );
+  }
+  return { host, report, running, renderer, plain, certificates: await certificatesOf(host) };
+}
+
+async function describePlanes(
+  cluster: FoundCluster,
+  planes: readonly Plane[],
+  frame: KubeadmCluster,
+  recorded: Tree,
+  report: Report,
+): Promise<Omit<Description, "findings">> {
+  const { version } = cluster;
+  const files = new StackFiles();
+  // One after the other, so that the files get the same names in every run.
+  const intended = [];
+  for (const plane of planes) {
+    const changes = await changesOf(plane, frame, files);
+    const extras = changes.flatMap(({ intent }) =>
+      extrasOf(intent, plane.plain.of(intent.component), frame.api),
+    );
+    intended.push({ ...plane, changes, extras });
+  }
+  const running = planes.flatMap((plane) => plane.running);
+  reportUnusedRecord(cluster, running, report);
+  files.reportUnequal(report);
+  refuseUnequalEncryption(
+    intended.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
+    report,
+  );
+
+  const exact = planes.find(({ plain }) => plain.kubeadmVersion === version);
+  const names = certificateNameSettings(planes, frame, cluster.configuration, report);
+  const images = imageSettings(
+    running,
+    version,
+    frame.etcdEndpoints ? undefined : exact?.plain.of("etcd"),
+    report,
+  );
+  const commonExtras = commonOf(intended.map(({ extras }) => extras));
+  const certificates = certificateSettings(cluster, report);
+  const unpatched = filled({
+    cluster: [recorded, images, names, clusterOf(commonExtras)].reduce(merge, {}),
+    allowUnknownKeys: unknownKeysOf(
+      intended.flatMap(({ extras }) => extras),
+      version,
+    ),
+    certificates: certificates.own,
+  });
+
+  const edited = await Promise.all(
+    intended.map(async (plane) => {
+      const own = filled({ cluster: clusterOf(beyond(commonExtras, plane.extras)) });
+      const rendering = await plane.renderer.render(unpatched, own);
+      const changes = plane.changes.map((change) => followingKubeadm(change, plane, rendering));
+      const edits = changes.flatMap(({ intent }) =>
+        podEditsOf(intent, rendering.of(intent.component)),
+      );
+      reportSecrets(plane.extras, edits, plane.report);
+      return { ...plane, own, changes, edits };
+    }),
+  );
+  const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
+  const shared = {
+    ...unpatched,
+    ...filled({ patches: patchesOf(commonEdits), files: files.of("plain") }),
+  };
+
+  const certSANs = (valueAt(names, "apiServer.certSANs") ?? []) as readonly string[];
+  const entries = await Promise.all(
+    edited.map(async (plane) => {
+      const own = {
+        ...plane.own,
+        ...filled({ patches: patchesOf(beyond(commonEdits, plane.edits)) }),
+      };
+      const rendering = await plane.renderer.render(shared, own);
+      const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
+      reportOutcome(plane.changes, rendering, renewed, planes.length === 1, plane.report);
+      if (Object.keys(own).length > 0) {
+        plane.report(
+          "note",
+          "the manifests differ from those of other control planes; one that is added later does not get the `cluster` and `patches` of an entry",
+        );
+      }
+      return [plane.host.name, own] as const;
+    }),
+  );
+  const secretFiles = files.of("secret");
+  return {
+    settings: filled({ kubernetes: shared }),
+    entries: Object.fromEntries(entries.filter(([, own]) => Object.keys(own).length > 0)),
+    ...(Object.keys(secretFiles).length > 0 && { secrets: { secretFiles } }),
+  };
+}
+
+/** What a control plane's static pods are to be, as far as that does not depend on other settings. */
+async function changesOf(
+  { host, running, plain, report }: Plane,
+  frame: KubeadmCluster,
+  files: StackFiles,
+): Promise<readonly Change[]> {
+  const changes: Change[] = [];
+  const sources: string[] = [];
+  for (const manifest of running) {
+    const usual = plain.of(manifest.component);
+    const intent = intentOf(manifest, usual, frame.etcdEndpoints === undefined, report);
+    const moved = await moveFiles(host, intent, files, report);
+    sources.push(...moved.sources);
+    changes.push({
+      running: manifest,
+      intent: withPortableVolumes(moved, manifest, usual, report),
+    });
+  }
+  await reportMovedFiles(host, sources, report);
+  return changes;
+}
+
+/** Takes into an intent what kubeadm and the product derive from other settings. */
+function followingKubeadm(
+  { running, intent }: Change,
+  { plain, report }: Plane,
+  rendering: Rendering,
+): Change {
+  const [usual, rendered] = [plain.of(intent.component), rendering.of(intent.component)];
+  const derived = withDerivedProbes(withFilesVolume(intent, rendered), usual, rendered);
+  return { running, intent: withRenderedImage(derived, rendered, report) };
+}
+
+/** Reports what a control plane loses with the whole stack file, and what restarts there. */
+function reportOutcome(
+  changes: readonly Change[],
+  rendering: Rendering,
+  renewed: readonly Component[],
+  isAlone: boolean,
+  report: Report,
+): void {
+  const restarts = new Map(
+    changes.map(({ running, intent }) => {
+      const rendered = rendering.of(intent.component);
+      const reasons = [
+        ...restartReasons(running, intent, rendered, reportLosses(intent, rendered, report)),
+        ...(renewed.includes(intent.component) ? ["its certificate is renewed"] : []),
+      ];
+      return [intent.component, reasons] as const;
+    }),
+  );
+  const apiServer = restarts.get("kube-apiserver");
+  if (apiServer?.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
+  for (const [component, reasons] of restarts) {
+    if (reasons.length === 0) continue;
+    const outage =
+      isAlone && component === "kube-apiserver"
+        ? ["with one control plane, the API is down meanwhile"]
+        : [];
+    report("restart", `${component}: ${[...reasons, ...outage].join("; ")}`);
+  }
+}

@@ -1,0 +1,57 @@
+// Which files a component's flags name, and which further ones those files name.
+import { isScalar, parseAllDocuments, visit } from "yaml";
+
+/** A path in a flag's value or in a file's text. */
+export interface Mention {
+  readonly path: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The flags that name a file to read. The value must be an absolute path, too, which rules out `runtime-config`. */
+const fileFlag =
+  /(file|config|certificate-authority|client-certificate|client-key|filepath-\w+|sni-cert-key)$/;
+
+/** The keys with such a path in kubeconfigs, and in the configurations of admission, authorization, egress and the scheduler. */
+const fileKeys = [
+  ...["certificate-authority", "client-certificate", "client-key", "tokenFile"],
+  ...["path", "kubeConfigFile", "kubeconfig", "caBundle", "clientCert", "clientKey"],
+  ...["caFile", "certFile", "keyFile"],
+];
+
+/** The files that a flag makes its component read. */
+export function filesInFlag(name: string, value: string): readonly Mention[] {
+  if (!fileFlag.test(name) || name === "log-file" || !value.startsWith("/")) return [];
+  // This one is `CERTIFICATE,KEY:NAMES`.
+  const paths = name.endsWith("sni-cert-key") ? /(?<=^|,)\/[^,:]+/g : /^.+$/g;
+  return [...value.matchAll(paths)].map(({ 0: path, index }) => ({
+    path,
+    start: index,
+    end: index + path.length,
+  }));
+}
+
+/** The files that a text in YAML or JSON names. A relative path begins at the text's own folder. */
+export function filesInText(text: string): readonly Mention[] {
+  const mentions: Mention[] = [];
+  for (const document of parseAllDocuments(text, { logLevel: "silent" })) {
+    if (document.errors.length > 0) return [];
+    // In other files, such as the list of anonymous requests, `path` is part of a URL.
+    const isAdmission = document.get("kind") === "AdmissionConfiguration";
+    visit(document, {
+      Pair(_, { key, value }) {
+        if (!isScalar(key) || !fileKeys.includes(String(key.value))) return;
+        if (key.value === "path" && !isAdmission) return;
+        if (!isScalar(value) || typeof value.value !== "string" || !value.range) return;
+        const [start, end] = value.range;
+        if (/^[^\n]{1,255}$/.test(value.value)) mentions.push({ path: value.value, start, end });
+      },
+    });
+  }
+  return mentions;
+}
+
+/** Whatever looks like an absolute path in a text, also that of a socket. */
+export function pathsIn(text: string): readonly string[] {
+  return [...text.matchAll(/(?<=^|[\s"'=,]|unix:\/\/)\/[\w.@+/-]+/g)].map(([path]) => path);
+}

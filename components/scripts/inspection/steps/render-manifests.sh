@@ -1,0 +1,27 @@
+# Prints the manifests that this host's kubeadm renders from a configuration, and kubeadm's version. A dry run contacts nothing, and only
+# writes below the folder that it is given, which is in memory.
+: "${HOST_NAME:?}" "${KUBEADM_CONFIG:?}" "${PATCHES?}"
+
+main() {
+  local name patch file
+  FOLDER=$(mktemp -d /run/kubeadm-ha-render.XXXXXX) || return
+  trap 'rm -rf "$FOLDER"' EXIT
+  cd "$FOLDER" && mkdir patches rendered && printf '%s' "$KUBEADM_CONFIG" >kubeadm.yaml || return
+  while read -r name patch; do
+    [[ -z $name ]] || printf '%s\n' "$patch" >"patches/$name" || return
+  done <<<"$PATCHES"
+  # With an external etcd the second phase does nothing.
+  dry_run control-plane all && dry_run etcd local || return
+  section version "kubeadm version -o short"
+  # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
+  while read -r file; do section "${file##*/}" "cat $file"; done < <(find rendered -name '*.yaml')
+}
+
+# dry_run PHASE...: runs without this shell's environment, whose proxy variables kubeadm would copy into the manifests.
+dry_run() {
+  env -i PATH="$PATH" KUBEADM_INIT_DRYRUN_DIR="$FOLDER/rendered" kubeadm init phase "$@" --dry-run \
+    --config kubeadm.yaml </dev/null >/dev/null 2>errors && return
+  printf '%s: kubeadm cannot render the manifests: %s\n' "$HOST_NAME" \
+    "$(grep -v -e '^[IW][0-9]\{4\} ' -e '^To see the stack trace' errors | head -c 1000)" >&2
+  return 1
+}
