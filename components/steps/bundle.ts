@@ -65,7 +65,14 @@ export function registryProgram(step: RegistryStep): string {
 
 /** The program of a step that only reads. bash has read all of it when `main` begins. */
 export function inspectionProgram(step: InspectionStep): string {
-  return `${["sections", "log-files", "etcd-service", "settings-digest", step].map(script).join("")}main; exit\n`;
+  const shared = [
+    "sections",
+    "log-files",
+    "etcd-service",
+    "settings-digest",
+    "containerd-drop-ins",
+  ];
+  return `${[...shared, step].map(script).join("")}main; exit\n`;
 }
 
 /** The program of a release. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */

@@ -43,4 +43,6 @@ export interface InspectionSteps {
     LAST_LINES: string;
   };
   "describe-cluster": { HOST_NAME: string; ADDRESS: string };
+  "read-node": { HOST_NAME: string };
+  "try-drop-ins": { HOST_NAME: string; CONTAINERD_CONFIG: string };
 }

@@ -83,6 +83,7 @@ it("every step has a script, and every script is installed on the hosts of some 
     [
       ...ofInspections,
       ...["digest-settings", "read-files", "read-object", "settings-digest"],
+      ...["read-node", "try-drop-ins"],
       "check-registries",
       "configure-registries",
       "former-network",

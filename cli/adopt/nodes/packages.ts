@@ -1,0 +1,46 @@
+import { basename } from "node:path/posix";
+
+import type { Description } from "../description";
+import { linesOf, type Inventory } from "./inventory";
+import { about, naming, note, obstacle, type Remark } from "./remarks";
+
+const runtimes = ["containerd", "containerd.io"];
+
+/** Upgrades install packages, so the programs that run must be those of packages. */
+export function describePackages(nodes: readonly Inventory[]): Description {
+  const withRuntime = (name: string): string[] =>
+    nodes.filter((node) => node.facts("package").includes(name)).map(({ host }) => host.name);
+  const [ofSystem = [], ofDocker = []] = runtimes.map(withRuntime);
+  const mixed = obstacle(
+    `these nodes have Docker's package containerd.io, and ${ofSystem.join(", ")} the distribution's containerd`,
+    "install the same package on all nodes, each while it is drained",
+  );
+  return {
+    settings: ofDocker.length > 0 ? { containerd: { package: "containerd.io" } } : {},
+    findings: [
+      ...nodes.flatMap((node) => about([node.host.name], remarksOf(node))),
+      ...(ofSystem.length > 0 && ofDocker.length > 0 ? about(ofDocker, [mixed]) : []),
+    ],
+  };
+}
+
+function remarksOf(node: Inventory): Remark[] {
+  const packages = node.facts("package").map((name) => name.replace(/\.io$/, ""));
+  const running = ["kubelet", "containerd"].flatMap((name) =>
+    linesOf(node.part(`${name}-command`)).slice(0, 1),
+  );
+  const foreign = [...node.facts("program"), ...running].filter(
+    (path) => !/^(\/usr)?\/bin\/\w+$/.test(path) || !packages.includes(basename(path)),
+  );
+  const names = node.facts("program").map((path) => basename(path));
+  const missing = ["kubeadm", "kubectl"].filter((name) => !names.includes(name));
+  return [
+    ...naming(foreign, (list) =>
+      obstacle(
+        `these programs are not from a package, so no upgrade could replace them: ${list}`,
+        "install the packages of the same versions with apt, remove these files, and restart their services",
+      ),
+    ),
+    ...naming(missing, (list) => note(`the takeover installs ${list}`)),
+  ];
+}

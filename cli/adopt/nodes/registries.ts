@@ -1,0 +1,192 @@
+import { X509Certificate } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+
+import { registryConfigPath } from "../../../components/kubernetes/render/containerd";
+import { isTree, type Tree } from "../../../components/text/merge";
+import { hostOf, splitUrl } from "../../../config/facts/registries";
+import { valueAt } from "../../../config/schema/fragments/tree";
+import { registries as schema } from "../../../config/schema/registries";
+import type { Description } from "../description";
+import type { Containerd } from "./containerd";
+import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
+import { filesIn, type Inventory } from "./inventory";
+import { leavesOf, pathOf, treeOf } from "./leaves";
+import { listAt, textAt } from "./record";
+import { about, loss, naming, note } from "./remarks";
+
+/** How a node reaches a registry, as far as `registries` can say it. */
+interface Access {
+  readonly mirrors?: readonly string[];
+  readonly ca?: string;
+  readonly username?: string;
+  readonly password?: string;
+}
+
+/** A folder, which stays, or a section of containerd's configuration, which ends. */
+interface Source {
+  readonly registry: string;
+  readonly place: string;
+  readonly stays: boolean;
+  /** `undefined` if `registries` cannot say it. */
+  readonly access: Access | undefined;
+}
+
+/** `registries` and `mirror.images` hold for all nodes, so they only get what all nodes have. */
+export async function describeRegistries(
+  nodes: readonly (readonly [Inventory, Containerd])[],
+): Promise<Description> {
+  const sources = await Promise.all(
+    nodes.map(async ([inventory, containerd]) => [
+      ...(containerd.readsOurFolder ? folders(inventory) : []),
+      ...(await sections(inventory, containerd)),
+    ]),
+  );
+  const common = commonAccess(sources);
+  const findings = nodes.flatMap(([{ host }], i) => {
+    const left = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
+    const places = (stays: boolean): string[] =>
+      left.filter((one) => one.stays === stays).map(({ place }) => place);
+    return about(
+      [host.name],
+      [
+        ...naming(places(true), (list) =>
+          note(`these files of registries stay yours, and a new machine lacks them: ${list}`),
+        ),
+        ...naming(places(false), (list) =>
+          loss(
+            `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
+            `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
+          ),
+        ),
+      ],
+    );
+  });
+  const moved = [...common.keys()].map((one) => (one === anyRegistry ? "all registries" : one));
+  const rewritten = naming(moved, (list) =>
+    note(`the settings registries and mirror.images write containerd's files for ${list}`),
+  );
+  return { ...settingsOf(common), findings: [...findings, ...about([], rewritten)] };
+}
+
+function commonAccess(sources: readonly (readonly Source[])[]): Map<string, Access> {
+  const names = new Set(sources.flat().map(({ registry }) => registry));
+  const common = new Map(
+    [...names].flatMap((name) => {
+      const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
+      const isCommon = first !== undefined && others.every((one) => isDeepStrictEqual(one, first));
+      return isCommon && fits(name, first) ? [[name, first] as const] : [];
+    }),
+  );
+  const plain = [...common.values()]
+    .flatMap(({ mirrors = [] }) => mirrors)
+    .filter((url) => url.startsWith("http:"));
+  for (const [name, { mirrors, username }] of common) {
+    // Our file for this registry would hide the user's for all.
+    const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
+    const leaks = username !== undefined && plain.some((url) => hostOf(url) === name);
+    if (hides || leaks) common.delete(name);
+  }
+  return common;
+}
+
+function accessTo(registry: string, sources: readonly Source[]): Access | undefined {
+  const parts = sources.filter((one) => one.registry === registry).map(({ access }) => access);
+  if (parts.length === 0 || parts.includes(undefined)) return undefined;
+  return parts.reduce((all, one) => ({ ...all, ...one }));
+}
+
+function fits(host: string, { mirrors, username, ca }: Access): boolean {
+  if (host !== anyRegistry) return schema.safeParse([{ host, mirrors, username }]).success;
+  const [url = "", ...more] = mirrors ?? [];
+  return (username ?? ca) === undefined && more.length === 0 && /^$|\/v2$/.test(splitUrl(url)[1]);
+}
+
+function settingsOf(common: ReadonlyMap<string, Access>): Omit<Description, "findings"> {
+  const images = common.get(anyRegistry)?.mirrors?.[0];
+  const entries = [...common].filter(([host]) => host !== anyRegistry);
+  const caFile = (host: string): string => `${host.replace(":", "-")}-ca.crt`;
+  const registries = entries.map(([host, { mirrors, ca, username }]) => ({
+    host,
+    ...(mirrors && { mirrors }),
+    ...(ca !== undefined && { caFile: caFile(host) }),
+    ...(username !== undefined && { username }),
+  }));
+  const passwords = entries.flatMap(([host, { password }]) =>
+    password ? [[host, password] as const] : [],
+  );
+  return {
+    settings: { ...(images && { mirror: { images } }), ...(entries.length > 0 && { registries }) },
+    files: Object.fromEntries(
+      entries.flatMap(([host, { ca }]) => (ca ? [[caFile(host), ca]] : [])),
+    ),
+    ...(passwords.length > 0 && { secrets: { registryPasswords: Object.fromEntries(passwords) } }),
+  };
+}
+
+function folders(inventory: Inventory): Source[] {
+  return filesIn(inventory, registryConfigPath).map((place) => {
+    const [folder = "", name] = place.split("/").slice(-2);
+    const registry = folder.replace(/_(\d+)_$/, ":$1");
+    const text = inventory.files.get(place) ?? "";
+    const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
+    return { registry, place, stays: true, access: mirrors && { mirrors } };
+  });
+}
+
+async function sections(inventory: Inventory, { ofRegistries }: Containerd): Promise<Source[]> {
+  const tree = treeOf(ofRegistries);
+  const tables = (section: string): [string, Tree][] => {
+    const all = valueAt(tree, `registry.${section}`);
+    return Object.entries(isTree(all) ? all : {}).filter((one): one is [string, Tree] =>
+      isTree(one[1]),
+    );
+  };
+  const source = (section: string, key: string, access: Access | undefined): Source => {
+    const name = key
+      .replace(/^https:\/\/|\/$/g, "")
+      .replace(/^registry-1\.docker\.io$/, "docker.io");
+    const place = `registry.${section}."${key}"`;
+    return { registry: name === "*" ? anyRegistry : name, place, stays: false, access };
+  };
+  const cas = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
+  const paths = cas.filter((path) => /^\/[^*\n]+$/.test(path));
+  const files =
+    paths.length > 0 ? await inventory.host.readFiles(paths) : new Map<string, string>();
+  return [
+    ...tables("mirrors").map(([key, table]) => {
+      const mirrors = mirrorsAt(listAt(table, "endpoint").map((url) => endpointApi(String(url))));
+      return source("mirrors", key, mirrors && { mirrors });
+    }),
+    ...tables("configs").map(([key, table]) => source("configs", key, configAccess(table, files))),
+    ...tables("auths").map(([key, auth]) => source("auths", key, configAccess({ auth }, files))),
+  ];
+}
+
+/** Unlike in a `hosts.toml`, a path is the root of the API as it is. */
+function endpointApi(url: string): string {
+  const root = url.replace(/\/+$/, "");
+  return splitUrl(root)[1] === "" ? `${root}/v2` : root;
+}
+
+function configAccess(table: Tree, files: ReadonlyMap<string, string>): Access | undefined {
+  const known = ["auth.username", "auth.password", "auth.auth", "tls.ca_file"];
+  if (!leavesOf(table).every((leaf) => known.includes(pathOf(leaf)))) return undefined;
+  const encoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();
+  const [, username = textAt(table, "auth.username"), password = textAt(table, "auth.password")] =
+    /^([^:]*):(.*)$/s.exec(encoded) ?? [];
+  const caFile = textAt(table, "tls.ca_file");
+  const ca = certificatesIn(files.get(caFile) ?? "");
+  if ((caFile !== "" && ca === "") || ("auth" in table && !(username && password)))
+    return undefined;
+  return { ...(ca && { ca }), ...(username && { username, password }) };
+}
+
+/** A CA's file may also have a key, which must not get into the project. */
+function certificatesIn(text: string): string {
+  try {
+    const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+    return found.map((pem) => new X509Certificate(pem).toString()).join("");
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,43 @@
+import type { Inventory } from "./inventory";
+import { loss, naming, note, type Remark } from "./remarks";
+
+/** What the preparation changes on every node (components/scripts/host/steps/prepare-node.sh). */
+export const preparationRemarks: readonly Remark[] = [
+  note(
+    "each node gets kubeadm-ha's scripts, timers and systemd drop-ins, and packages that they need, such as jq; kubeadm, kubelet and kubectl are put on hold",
+  ),
+  note(
+    "each node loads overlay and br_netfilter at boot, gets the sysctls that the kubelet and pod networks need, and higher limits of inotify; swap.target is masked, and systemd-networkd leaves the interfaces of pods alone",
+  ),
+];
+
+/** What the preparation changes on this node only, and what a machine that replaces it would lack. */
+export function systemRemarks(inventory: Inventory): Remark[] {
+  return [
+    ...naming(inventory.facts("swap"), (list) =>
+      loss(
+        `the swap on ${list} is turned off for good`,
+        "see first that the node's memory is enough without it: swapoff -a",
+      ),
+    ),
+    ...naming(inventory.facts("unit"), (list) =>
+      note(`these files of systemd stay yours, and a new machine lacks them: ${list}`),
+    ),
+    ...proxyRemarks(inventory.facts("proxy")),
+  ];
+}
+
+function proxyRemarks(users: readonly string[]): Remark[] {
+  if (users.length !== 1) return [];
+  return [
+    users.includes("host")
+      ? loss(
+          "containerd pulls without an HTTP proxy, and would get that of /etc/environment",
+          "add the registries that it must reach directly to no_proxy there, or remove the proxy",
+        )
+      : note(
+          "containerd keeps its HTTP proxy, but kubeadm-ha downloads packages and images only through that of /etc/environment",
+          "add https_proxy and no_proxy to /etc/environment",
+        ),
+  ];
+}

@@ -1,0 +1,17 @@
+import { parse } from "yaml";
+
+import { isTree, type Tree } from "../../../components/text/merge";
+
+/** Reads a configuration as Kubernetes does, for which `yes` is true and the last of two equal keys counts. `undefined` if it is none. */
+export function yamlTree(text: string | undefined): Tree | undefined {
+  try {
+    const value: unknown = parse(text ?? "", {
+      version: "1.1",
+      uniqueKeys: false,
+      logLevel: "error",
+    });
+    return isTree(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

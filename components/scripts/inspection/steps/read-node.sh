@@ -1,0 +1,84 @@
+# Prints what `kubeadm-ha adopt` cannot read in a node's files: how its kubelet and containerd run, and what they come from. containerd's
+# settings may have passwords.
+: "${HOST_NAME:?}"
+
+main() {
+  part facts facts
+  part kubelet-command command_of kubelet
+  part containerd-command command_of containerd
+  part containerd-now containerd_dump /etc/containerd/config.toml
+  part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
+  part containerd-drop-ins containerd_dump /dev/stdin <<<"version = 2
+imports = [\"$DROP_INS/*.toml\"]"
+  if ! apt_sources | grep -q 'pkgs\.k8s\.io'; then
+    part apt-origins apt-cache -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= madison kubeadm
+    part apt-keys apt_keys
+  fi
+}
+
+# part NAME COMMAND...: unlike `section`, it leaves errors out and cuts nothing off, because a program reads the output.
+part() {
+  printf '\036%s\n' "$1"
+  "${@:2}" 2>/dev/null || true
+}
+
+# facts: prints `kind value` a line.
+facts() {
+  local name file
+  for name in kubeadm kubelet kubectl containerd containerd.io; do
+    dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$name" | sed -n 's/^installed /package /p'
+  done
+  for name in kubeadm kubelet kubectl containerd; do
+    if file=$(command -v "$name"); then echo "program $file"; fi
+  done
+  for name in kubelet containerd; do
+    for file in $(property "$name" FragmentPath) $(property "$name" DropInPaths); do
+      [[ $file != /etc/* || ${file##*/} == kubeadm-ha* ]] || echo "unit $file"
+    done
+  done
+  echo "kill-mode $(property containerd KillMode)"
+  awk 'NR > 1 { print "swap", $1 }' /proc/swaps
+  [[ -e /sys/fs/cgroup/cgroup.controllers ]] || echo "cgroup v1"
+  file=/run/systemd/resolve/resolv.conf
+  [[ ! -e $file || $file -ef /etc/resolv.conf ]] || echo "resolver systemd"
+  if grep -qiE '^(export +)?https?_proxy=.' /etc/environment; then echo "proxy host"; fi
+  if grep -qziE '^https?_proxy=.' "/proc/$(property containerd MainPID)/environ"; then echo "proxy containerd"; fi
+  # The file may say systemd although nobody has restarted containerd since.
+  for file in /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/options.json; do
+    [[ -f $file ]] || continue
+    if grep -q '"systemd_cgroup": *true' "$file"; then echo "driver systemd"; else echo "driver cgroupfs"; fi
+  done | sort -u
+  if (($(stat -c %Y /etc/containerd/config.toml || echo 0) > $(start_of containerd))); then echo "edited containerd"; fi
+}
+
+# property SERVICE NAME
+property() {
+  TZ=UTC systemctl show --value --property "$2" "$1"
+}
+
+# start_of SERVICE: prints when it has started, in seconds since 1970.
+start_of() {
+  date -d "$(property "$1" ExecMainStartTimestamp)" +%s || date +%s
+}
+
+# command_of SERVICE: prints its program and its arguments, a line each.
+command_of() {
+  tr '\0' '\n' <"/proc/$(property "$1" MainPID)/cmdline"
+}
+
+# containerd_dump FILE: prints all settings, whatever the file's version is and whatever it imports.
+containerd_dump() {
+  containerd -l fatal -c "$1" config dump
+}
+
+apt_sources() {
+  grep -hs '^[^#]' /etc/apt/sources.list{,.d/*.{list,sources}}
+}
+
+# apt_keys: prints the path and the content of each key that a source names. A key may be binary, so it is in base64.
+apt_keys() {
+  local file
+  for file in $(apt_sources | grep -oiP 'signed-by(=|: *)\K/[^] ,]+' | sort -u); do
+    echo "$file $(base64 -w 0 "$file")"
+  done
+}
