@@ -167,6 +167,14 @@ it("a schedulable control plane accepts users' pods and the load balancers of Se
   expect(cluster.node("cp2").taints).toEqual([`${taint}:NoSchedule`]);
 });
 
+it("a schedulable control plane stays excluded from load balancers if its labels say so", () => {
+  const label = "node.kubernetes.io/exclude-from-external-load-balancers";
+  reconcile([{ name: "cp1" }, { name: "cp2", labels: `a=b,${label}=` }, { name: "w1" }], ["cp2"]);
+  expect(changes().filter((one) => one.startsWith("kubectl label"))).toEqual([
+    `kubectl label node cp2 --overwrite a=b ${label}=`,
+  ]);
+});
+
 it("does not change a Node that is not in the stack", () => {
   cluster.addNode("guest");
   expect(reconcile(all)).toEqual(succeeded);

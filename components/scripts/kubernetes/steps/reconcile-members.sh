@@ -14,7 +14,7 @@ main() {
   while read -r name labels taints; do
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
-    [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}"
+    [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
   done < <(pick node-metadata 'name labels taints' uid!=- <<<"$NODES")
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
@@ -97,7 +97,8 @@ still_needed() {
   awk 'NR == FNR { present[$0 "-"] = 1; next } !/-$/ || $0 in present' <(printf '%s\n' "$present") -
 }
 
-# set_scheduling NODE SCHEDULING: removes or sets the taint and the label of control planes. An annotation records what was set last.
+# set_scheduling NODE SCHEDULING LABELS: removes or sets the taint and the label of control planes. The label stays if it is among those of
+# the stack file. An annotation records what was set last.
 set_scheduling() {
   local name=$1 scheduling=$2 before present annotation=kubeadm-ha/control-plane
   before=${ANNOTATIONS["$name $annotation"]:-}
@@ -105,7 +106,7 @@ set_scheduling() {
   if [[ $scheduling == schedulable ]]; then
     present=$(printf '%s-\n' "$CONTROL_PLANE_TAINT" | still_needed "$name" taint)
     [[ -z $present ]] || run_logged kube taint node "$name" --overwrite "$present"
-    run_logged kube label node "$name" --overwrite "$EXCLUDING_LABEL-"
+    [[ ,$3 == *",$EXCLUDING_LABEL="* ]] || run_logged kube label node "$name" --overwrite "$EXCLUDING_LABEL-"
   else
     set_apart "$name"
   fi
