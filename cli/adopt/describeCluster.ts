@@ -13,10 +13,16 @@ import { describeFormerStack } from "./formerStack";
 import type { FoundCluster } from "./foundCluster";
 import { describeIdentity, digestOf } from "./identity";
 import { describeKeys } from "./keys";
+import { describeNodes } from "./nodes/describe";
 import { describeWayToApi } from "./wayToApi";
 
 /** Those that read only the nodes. */
-const describers: readonly Describer[] = [describeWayToApi, describeKeys, describeControlPlanes];
+const describers: readonly Describer[] = [
+  describeWayToApi,
+  describeKeys,
+  describeControlPlanes,
+  describeNodes,
+];
 
 /** All subjects of a cluster in one description. Its hosts include the nodes. */
 export interface WholeDescription extends Required<Description> {

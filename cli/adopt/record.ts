@@ -16,9 +16,15 @@ export async function readRecord(get: FoundCluster["get"]): Promise<Tree> {
 }
 
 /** The text at a path with dots; empty if there is none. */
-export function textAt(tree: Tree | undefined, path: string): string {
+export function textAt(tree: unknown, path: string): string {
   const value = valueAt(tree, path);
   return typeof value === "string" ? value : "";
+}
+
+/** The list at a path with dots; empty if there is none. */
+export function listAt(tree: unknown, path: string): readonly unknown[] {
+  const value = valueAt(tree, path);
+  return Array.isArray(value) ? value : [];
 }
 
 /** The version of Kubernetes, without a leading v. */

@@ -3,8 +3,8 @@ import { kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import type { FoundCluster } from "../foundCluster";
+import { listAt, textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
-import { listAt, textAt } from "./record";
 import { about, loss, note, type Remark } from "./remarks";
 
 /** The step `addons` leaves CoreDNS and its Corefile alone as long as it has the image that kubeadm wants. */

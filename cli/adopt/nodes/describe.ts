@@ -1,8 +1,11 @@
 import { minor } from "semver";
 
 import type { Tree } from "../../../components/text/merge";
+import { forAll } from "../../setup/forAll";
 import type { Describer, Description } from "../description";
+import { merged } from "../findings";
 import type { FoundCluster } from "../foundCluster";
+import { listAt } from "../record";
 import { describeAptSources } from "./aptSources";
 import { dropInObstacles, readContainerd, type Containerd } from "./containerd";
 import { describeCoreDns } from "./coreDns";
@@ -13,10 +16,9 @@ import { describeKubeProxy } from "./kubeProxy";
 import { commonOf, isAmong, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
 import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
-import { listAt } from "./record";
 import { accepted, type Accepted } from "./refused";
 import { describeRegistries } from "./registries";
-import { about, grouped, naming, note, type Remark } from "./remarks";
+import { about, naming, note, type Remark } from "./remarks";
 import { preparationRemarks, systemRemarks } from "./system";
 
 /** The keys of a node's entry, each with the setting that holds for all nodes. */
@@ -41,10 +43,10 @@ interface ReadNode extends Readonly<Record<Key, Accepted>> {
 /** Describes the kubelets, containerd, their packages, the Nodes, kube-proxy and CoreDNS. */
 export const describeNodes: Describer = async (cluster) => {
   const hosts = [...cluster.controlPlanes, ...cluster.workers];
-  const inventories = await Promise.all(hosts.map(inventoryOf));
+  const inventories = await forAll(hosts, inventoryOf);
   const keepsV1 =
     minor(cluster.version) >= 35 && inventories.some((one) => one.facts("cgroup").includes("v1"));
-  const nodes = await Promise.all(inventories.map((one) => readNode(one, cluster, keepsV1)));
+  const nodes = await forAll(inventories, (one) => readNode(one, cluster, keepsV1));
   const restart: Remark = {
     kind: "restart",
     what: "the kubelet and containerd, one node after the other; containers keep running",
@@ -174,6 +176,6 @@ function combined(parts: readonly Description[]): Description {
     entries: all(({ entries }) => entries),
     secrets: all(({ secrets }) => secrets),
     files: all(({ files }) => files),
-    findings: grouped(parts.flatMap(({ findings }) => findings)),
+    findings: merged(parts.flatMap(({ findings }) => findings)),
   };
 }

@@ -1,11 +1,12 @@
 import { kubeletConfiguration } from "../../../components/kubernetes/render/kubeadm";
 import { isTree, type Tree } from "../../../components/text/merge";
 import { valueAt } from "../../../config/schema/fragments/tree";
+import { addressIn, cidr } from "../../../config/schema/values";
 import type { FoundCluster } from "../foundCluster";
+import { textAt } from "../record";
 import type { Inventory } from "./inventory";
 import { argumentsOf, thresholdArguments } from "./kubeletArguments";
 import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
-import { dnsAddressOf, textAt } from "./record";
 import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
 import { yamlTree } from "./yamlTree";
 
@@ -45,7 +46,8 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
   return { leaves, remarks: [...obstacles(found, args), ...remarks(found, args)] };
 }
 
-function kubeadmDefaults(cluster: FoundCluster): Tree {
+function kubeadmDefaults({ configuration }: FoundCluster): Tree {
+  const services = textAt(configuration, "networking.serviceSubnet") || "10.96.0.0/12";
   return {
     authentication: {
       anonymous: { enabled: false },
@@ -53,8 +55,8 @@ function kubeadmDefaults(cluster: FoundCluster): Tree {
       x509: { clientCAFile: "/etc/kubernetes/pki/ca.crt" },
     },
     authorization: { mode: "Webhook" },
-    clusterDNS: [dnsAddressOf(cluster)],
-    clusterDomain: textAt(cluster.configuration, "networking.dnsDomain") || "cluster.local",
+    clusterDNS: cidr.safeParse(services).success ? [addressIn(services, 10)] : [],
+    clusterDomain: textAt(configuration, "networking.dnsDomain") || "cluster.local",
     healthzBindAddress: "127.0.0.1",
     healthzPort: 10248,
   };

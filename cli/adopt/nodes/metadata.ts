@@ -1,7 +1,7 @@
 import { isTree, type Tree } from "../../../components/text/merge";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import type { FoundNode } from "../foundCluster";
-import { listAt, textAt } from "./record";
+import { listAt, textAt } from "../record";
 import { naming, note, type Remark } from "./remarks";
 
 const role = "node-role.kubernetes.io/control-plane";

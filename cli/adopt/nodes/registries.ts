@@ -7,11 +7,11 @@ import { hostOf, splitUrl } from "../../../config/facts/registries";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import { registries as schema } from "../../../config/schema/registries";
 import type { Description } from "../description";
+import { listAt, textAt } from "../record";
 import type { Containerd } from "./containerd";
 import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
 import { leavesOf, pathOf, treeOf } from "./leaves";
-import { listAt, textAt } from "./record";
 import { about, loss, naming, note } from "./remarks";
 
 /** How a node reaches a registry, as far as `registries` can say it. */

@@ -34,14 +34,3 @@ export function naming(names: readonly string[], remark: (list: string) => Remar
 export function about(hosts: readonly string[], remarks: readonly Remark[]): Finding[] {
   return remarks.map((remark) => ({ ...remark, hosts }));
 }
-
-/** Makes one finding of those that say the same about several hosts. */
-export function grouped(findings: readonly Finding[]): Finding[] {
-  const groups = new Map<string, Finding>();
-  for (const finding of findings) {
-    const key = JSON.stringify([finding.kind, finding.what, finding.fix]);
-    const hosts = new Set([...(groups.get(key)?.hosts ?? []), ...finding.hosts]);
-    groups.set(key, { ...finding, hosts: [...hosts] });
-  }
-  return [...groups.values()];
-}
