@@ -112,8 +112,8 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
 function unknownName(name: string): Finding {
   return obstacle(
     [],
-    `--ssh names ${name}, which is no host of this cluster`,
-    "use a name or an address from the table above, or leave it out",
+    `--ssh names ${name}, which is no Node or address of this cluster`,
+    "use a Node's name or an address from the table above, or leave it out",
   );
 }
 

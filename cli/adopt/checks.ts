@@ -68,7 +68,7 @@ function invalid({ path, message }: Problem, { findings }: WholeDescription): Fi
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
     const fix =
-      "change that in the cluster, or give the stack file another value with --set PATH=VALUE; null removes one";
+      "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle([], `the stack file would be invalid at ${path}: ${message}`, fix)];
   }
   const isNamed = findings.some(

@@ -30,7 +30,7 @@ export function createCommand(): Command {
     .option("--config-file <file>", "without a host: the stack file (default: Pulumi.<stack>.yaml)")
     .option(
       "--ssh <name=host>",
-      "log in to the host with this name or cluster address at [USER@]ADDRESS[:PORT] (default: at its cluster address, as the first host's user); can be repeated",
+      "log in to the host with this Node's name or cluster address at [USER@]ADDRESS[:PORT] (default: at its cluster address, as the first host's user); can be repeated",
       repeated,
     );
   return withSetupOptions(command)

@@ -30,7 +30,6 @@ export function parseTargets(values: readonly string[] = []): ReadonlyMap<string
 export class Logins {
   /** The host that the user has named, before its name is known. */
   readonly first: FoundHost;
-  private readonly firstReader: HostReader;
   /** By cluster address. */
   private readonly readers = new Map<string, HostReader>();
   private readonly usedNames = new Set<string>();
@@ -44,10 +43,9 @@ export class Logins {
     private readonly targets: ReadonlyMap<string, Target>,
     private readonly context: Context,
   ) {
-    this.firstReader = this.readerOf(entry.login);
     const { host, port } = entry.login;
     const name = targetText({ host, port });
-    this.first = this.firstReader.as({ name, address: host, role: "control-plane" });
+    this.first = this.readerOf(entry.login).as({ name, address: host, role: "control-plane" });
   }
 
   /** Logs in to the first host. @throws Failure */
@@ -79,7 +77,8 @@ export class Logins {
   identifyFirst(host: Wanted, endpoint: string): void {
     const { target, login } = this.entry;
     if (this.targetOf(host) !== undefined || [target.host, login.host].includes(endpoint)) return;
-    this.readers.set(host.address, this.firstReader);
+    // A new reader has no file from before the digest of the settings was taken.
+    this.readers.set(host.address, this.readerOf(login));
   }
 
   /** Logs in to those of the hosts that are new. @throws Failure with the problems of all of them. */

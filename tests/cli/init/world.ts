@@ -5,6 +5,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import type { Command } from "commander";
 import { load } from "js-yaml";
 
 import { createCommand } from "../../../cli/init/command";
@@ -103,14 +104,18 @@ export class World {
     return Array.from({ length: count }, (_, i) => this.host(`192.168.1.${11 + i}`));
   }
 
-  /** Runs the command. @returns what it printed, with its error. */
-  async init(...args: string[]): Promise<string> {
+  init(...args: string[]): Promise<string> {
+    return this.run(createCommand(), args);
+  }
+
+  /** Runs a command. @returns what it printed, with its error. */
+  async run(command: Command, args: string[]): Promise<string> {
     let printed = "";
     const spies = [process.stdout, process.stderr].map((stream) =>
       jest.spyOn(stream, "write").mockImplementation((text) => Boolean((printed += text))),
     );
     try {
-      await createCommand().exitOverride().parseAsync(args, { from: "user" });
+      await command.exitOverride().parseAsync(args, { from: "user" });
       return printed;
     } catch (error) {
       return `${printed}${(error as Error).constructor.name}: ${(error as Error).message}`;

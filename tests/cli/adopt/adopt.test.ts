@@ -1,0 +1,332 @@
+import { rmSync } from "node:fs";
+
+import { load } from "js-yaml";
+
+import { createCommand } from "../../../cli/adopt/command";
+import { describeEtcd } from "../../../cli/adopt/etcd/describe";
+import { adoptOwnCluster } from "../../../cli/adopt/own/adoptOwnCluster";
+import { Failure } from "../../../cli/failure";
+import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
+import { hostKey, World } from "../init/world";
+import { pki, publicHalf, RunningCluster } from "./runningCluster";
+
+jest.mock("node:child_process", () => jest.requireActual("../init/processMocks").childProcess());
+jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());
+jest.mock("../../../cli/sshClient", () => {
+  const real = jest.requireActual("../../../cli/sshClient");
+  const runSsh = (args: string[], input: string, ...rest: unknown[]) =>
+    input.includes("kubeadm-ha:root")
+      ? cluster.answer(args.at(-2)!, input)
+      : real.runSsh(args, input, ...rest);
+  return { ...real, runSsh };
+});
+// These have tests of their own.
+jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
+jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
+
+const world = new World();
+const cluster = new RunningCluster(world);
+const describer = jest.mocked(describeEtcd);
+const describes = (part: object) => describer.mockResolvedValue({ settings: {}, findings: [], ...part });
+const stackFile = () => world.read("project/Pulumi.prod.yaml");
+const keyFile = (name: string) => `/etc/kubernetes/pki/${name}`;
+const planes = () => ["cp1", "cp2", "cp3"].map((name) => cluster.host(name));
+const marker = "/var/lib/kubeadm-ha/marker";
+
+beforeEach(() => {
+  describes({});
+  jest.mocked(adoptOwnCluster).mockReset();
+});
+
+async function settings(...args: string[]): Promise<any> {
+  expect(await cluster.adopt(...args)).toContain("To take the cluster over, run `pulumi up`.");
+  return (load(stackFile()) as any).config;
+}
+
+async function refusal(...args: string[]): Promise<string> {
+  const printed = await cluster.adopt(...args);
+  expect(printed).toMatch(/^Failure: .*nothing was written\n {2}fix: /m);
+  expect(world.files).toEqual([]);
+  return printed;
+}
+
+describe("the stack file", () => {
+  it("describes the cluster, beginning with the named host, and has its keys encrypted", async () => {
+    const entry = (name: string, n: number) => ({
+      name,
+      address: `192.168.1.${n}`,
+      ssh: { hostKey: hostKey(`192.168.1.${n}:22`) },
+    });
+    const encrypted = Object.entries(pki).map(([file, text]) => [file, { secure: btoa(text) }]);
+    const written = await settings();
+    expect(written).toEqual({
+      name: "kubernetes",
+      protect: true,
+      kubernetes: { version: "1.34.1" },
+      ssh: { user: "admin", privateKeyFile: "~/.ssh/id_a" },
+      loadBalancer: { kind: "existing", endpoint: "192.168.1.9" },
+      controlPlanes: [entry("cp2", 12), entry("cp1", 11), entry("cp3", 13)],
+      workers: [entry("w1", 21)],
+      network: { cni: { plugin: "none" } },
+      loginUserKubeconfig: false,
+      adopt: {
+        clusterId: expect.stringMatching(/^[0-9a-f]{16}$/),
+        hosts: { cp1: "12e4567890123411", cp2: "12e4567890123412", cp3: "12e4567890123413", w1: "12e4567890123421" },
+      },
+      pki: Object.fromEntries(encrypted),
+    });
+    expect(stackFile()).toMatch(/# kubeadm's clusterName[^]*\nencryptionsalt: v1:salt\n$/);
+    expect(stackFile() + world.read("calls")).not.toContain("-----");
+    const preflight = world.read("hosts/192.168.1.21-22/script");
+    expect(preflight).toContain(`CLUSTER_ID='${written.adopt.clusterId}'\nADOPT='12e4567890123421'`);
+  });
+
+  it("has what differs from the defaults, what the describers bring, and the user's settings", async () => {
+    Object.assign(cluster.configuration, {
+      controlPlaneEndpoint: "API.example.com:8443",
+      networking: { podSubnet: "10.32.0.0/16", serviceSubnet: "10.96.0.0/12", dnsDomain: "k8s.test" },
+    });
+    describes({
+      settings: { kubernetes: { kubelet: { maxPods: 77, resolvConf: null } } },
+      entries: { w1: { zone: "a" } },
+      secrets: { secretFiles: { "tokens.csv": "a,b,c\n" } },
+      files: { "files/notes.txt": "text\n" },
+    });
+    expect(await settings("--set", "controlPlanes[1].zone=a")).toMatchObject({
+      kubernetes: { version: "1.34.1", kubelet: { maxPods: 77, resolvConf: null } },
+      loadBalancer: { endpoint: "api.example.com", port: 8443 },
+      network: { podSubnet: "10.32.0.0/16", dnsDomain: "k8s.test" },
+      controlPlanes: [{}, { zone: "a" }, {}],
+      workers: [{ zone: "a" }],
+      secretFiles: { "tokens.csv": { secure: btoa("a,b,c\n") } },
+    });
+    expect(world.read("project/files/notes.txt")).toBe("text\n");
+  });
+
+  it("lists the hosts of an external etcd, under the names that its describer gives them", async () => {
+    cluster.configuration.etcd = { external: { endpoints: ["https://192.168.1.31:2379"] } };
+    describer.mockImplementation(async ({ reach }) => {
+      cluster.add("member", "192.168.1.31");
+      const [host] = await reach([{ name: "192.168.1.31", address: "192.168.1.31", role: "etcd" }]);
+      const etcd = { topology: "external", allowSingle: true, version: "3.6.16", checksumsFile: "sums" };
+      const files = { sums: `${"0".repeat(64)}  etcd-v3.6.16-linux-amd64.tar.gz\n` };
+      return { settings: { etcd }, files, hosts: [{ ...host!, name: "etcd1" }], findings: [] };
+    });
+    const written = await settings();
+    expect(written.etcd.hosts).toMatchObject([{ name: "etcd1", address: "192.168.1.31" }]);
+    expect(written.adopt.hosts.etcd1).toBe("12e4567890123431");
+    expect(Object.keys(written.pki)).not.toContain("etcd/ca.key");
+  });
+
+  it("is written by a second run if Pulumi has failed at a secret", async () => {
+    world.write("locked", "error: the key service does not answer");
+    expect(await cluster.adopt()).toContain("Failure: the key service does not answer");
+    expect(stackFile()).toBe("encryptionsalt: v1:salt\n");
+    rmSync(`${world.root}/locked`);
+    world.write("stacks.json", '[{"name": "prod"}]');
+    expect(Object.keys((await settings()).pki)).toEqual(Object.keys(pki));
+  });
+
+  it("replaces no file of the user", async () => {
+    world.write("project/notes.txt", "mine");
+    describes({ files: { "notes.txt": "text" } });
+    expect(await cluster.adopt()).toContain("this folder has another notes.txt");
+    world.write("project/Pulumi.prod.yaml", "config: { address: 192.168.1.12 }\n");
+    expect(await cluster.adopt()).toContain("Failure: Pulumi.prod.yaml already exists");
+    expect(world.files).toEqual(["Pulumi.prod.yaml", "notes.txt"]);
+  });
+});
+
+describe("logins", () => {
+  it("--ssh reaches a host elsewhere, and the error without it names that option", async () => {
+    cluster.add("w2", "192.168.1.22", "203.0.113.7");
+    expect(await refusal()).toMatch(/admin@192.168.1.22: cannot connect[^]*--ssh NAME=/);
+    const { workers } = await settings("--ssh", "w2=203.0.113.7");
+    expect(workers[1]).toMatchObject({ address: "192.168.1.22", ssh: { host: "203.0.113.7" } });
+  });
+
+  it("the endpoint leads to the cluster, but is no host's login", async () => {
+    cluster.hosts["vip"] = { ...cluster.host("cp3"), login: "192.168.1.9" };
+    cluster.objects["/api/v1/nodes"] = { items: planes().map(({ node }) => node) };
+    world.host("192.168.1.9", { addresses: ["192.168.1.13/24 eth0", "192.168.1.9/32 eth0"] });
+    await world.run(createCommand(), ["192.168.1.9", "--yes"]);
+    expect((load(stackFile()) as any).config.controlPlanes[0]).toEqual({
+      ...{ name: "cp3", address: "192.168.1.13" },
+      ssh: { hostKey: hostKey("192.168.1.13:22") },
+    });
+  });
+
+  it.each([
+    ["w9=192.168.1.21", "--ssh names w9, which is no Node or address"],
+    ["w1=192.168.1.40", "admin@192.168.1.40 is not w1: it has 192.168.1.40, but not 192.168.1.21"],
+    ["w1", "--ssh w1: a name and a host are expected"],
+  ])("--ssh %s is refused", async (value, message) => {
+    world.host("192.168.1.40");
+    expect(await cluster.adopt("--ssh", value)).toContain(message);
+    expect(world.files).toEqual([]);
+  });
+
+  it("names every host without sudo", async () => {
+    cluster.host("cp1").hasSudo = cluster.host("w1").hasSudo = false;
+    expect(await cluster.adopt()).toMatch(/cp1: user admin cannot use sudo[^]*w1: user admin cannot/);
+  });
+
+  it("are at most eight at once", async () => {
+    for (let n = 22; n < 30; n += 1) cluster.add(`w${n}`, `192.168.1.${n}`);
+    describer.mockImplementation(async ({ controlPlanes, workers }) => {
+      await Promise.all([...controlPlanes, ...workers].map((host) => host.readFiles(["/etc/hosts"])));
+      throw new Failure("enough");
+    });
+    await refusal();
+    expect(cluster.mostAtOnce).toBe(8);
+  });
+});
+
+describe("obstacles", () => {
+  const record = (part: object) => () => Object.assign(cluster.configuration, part);
+  const worker = (part: object) => () => Object.assign(cluster.host("w1").node.status, part);
+  const info = (part: object) => () => Object.assign(cluster.host("w1").node.status.nodeInfo, part);
+  const files = (name: string, part: object) => () => Object.assign(cluster.host(name).files, part);
+  const everywhere = (part: Record<string, string>) => () => {
+    for (const [file, text] of Object.entries(part)) for (const host of planes()) host.files[keyFile(file)] = text;
+  };
+
+  it.each<[string, () => unknown]>([
+    ["192.168.1.12: is not a control plane of kubeadm", () => (cluster.host("cp2").files = {})],
+    ["kubespray has built", files("cp2", { "/etc/kubernetes/ssl/ca.crt": "", "/etc/kubernetes/kubelet.env": "" })],
+    ["has no controlPlaneEndpoint", record({ controlPlaneEndpoint: undefined })],
+    ["is the control plane cp1", record({ controlPlaneEndpoint: "192.168.1.11:6443" })],
+    ["is the control plane cp3", record({ controlPlaneEndpoint: "cp3" })],
+    ["localhost, is each host itself", record({ controlPlaneEndpoint: "localhost:8443" })],
+    ["has Kubernetes 1.29.3, and", () => {
+      cluster.configuration.kubernetesVersion = "v1.29.3";
+      for (const { node } of Object.values(cluster.hosts)) node.status.nodeInfo.kubeletVersion = "v1.29.3";
+    }],
+    ["IPv6 or dual stack", record({ networking: { podSubnet: "10.244.0.0/16,fd00::/56" } })],
+    ["keys are in /srv/pki", record({ certificatesDir: "/srv/pki" })],
+    ["invalid at name: must be a DNS label", record({ clusterName: "My Cluster" })],
+    ["w1: the Node is not Ready", worker({ conditions: [{ type: "Ready", status: "Unknown" }] })],
+    ["w1: the Node has no IPv4 address", worker({ addresses: [{ type: "InternalIP", address: "fd00::1" }] })],
+    ["cp1, w1: the Nodes have the same InternalIP", worker({ addresses: [{ type: "InternalIP", address: "192.168.1.11" }] })],
+    ["w1: runs windows", info({ operatingSystem: "windows" })],
+    ["w1: the container runtime is cri-o", info({ containerRuntimeVersion: "cri-o://1.34.0" })],
+    ["w1: the kubelet has version 1.33.5", info({ kubeletVersion: "v1.33.5" })],
+    ["w2.example.com: a stack file takes no Node's name with dots", () => cluster.add("w2.example.com", "192.168.1.22")],
+    ["has 2 control planes with stacked etcd", () => delete cluster.hosts["cp3"]],
+    ["cp1: the API server advertises 10.0.0.11", files("cp1", { "/etc/kubernetes/manifests/kube-apiserver.yaml": "- --advertise-address=10.0.0.11" })],
+    ["w1: the kubelet reaches the API at localhost", files("w1", { "/etc/kubernetes/kubelet.conf": "server: https://localhost:6443" })],
+    ["no control plane has /etc/kubernetes/pki/ca.key, as with an external CA", () => planes().map((host) => delete host.files[keyFile("ca.key")])],
+    ["cp3: /etc/kubernetes/pki/etcd/ca.key is not the same as on cp2", files("cp3", { [keyFile("etcd/ca.key")]: ecdsaKey() })],
+    ["cp2, cp1, cp3: /etc/kubernetes/pki/ca.crt has 2 certificates", everywhere({ "ca.crt": pki["ca.crt"] + issue("/CN=old").certificate })],
+    ["cp1: /etc/kubernetes/pki/sa.pub has another key", files("cp1", { [keyFile("sa.pub")]: publicHalf(pki["sa.key"]!) + publicHalf(ecdsaKey()) })],
+    ["front-proxy-ca.key (pki[\"front-proxy-ca.key\"]) is too weak", everywhere(entriesOf("front-proxy-ca", issue("/CN=weak", { key: rsaKey(1024) })))],
+  ])("%s", async (text, change) => {
+    change();
+    const printed = await refusal();
+    expect(printed.slice(printed.indexOf("Obstacles:"))).toContain(text);
+    expect(printed).toMatch(/\n {4}fix: .*\n\nFailure: an obstacle stands/);
+    expect(printed).not.toContain("-----");
+  });
+
+  it("those of Nodes, describers, and preflights are shown at once, and equal ones joined", async () => {
+    cluster.add("w2", "192.168.1.22").node.status.conditions = [];
+    describes({ findings: [{ kind: "obstacle", hosts: ["cp1"], what: "is odd", fix: "even it" }] });
+    for (const [name, n] of [["cp1", 11], ["cp3", 13]]) {
+      const heading = `${name}: does not meet the requirements of its role, control-plane; nothing was changed:`;
+      world.write(`hosts/192.168.1.${n}-22/problem`, `${heading}\n  - has swap; turn it off\n`);
+    }
+    expect(await refusal()).toMatch(
+      /w2: the Node is not Ready\n.*\n {2}- cp1: is odd\n {4}fix: even it\n {2}- cp1, cp3: has swap\n {4}fix: turn it off\n\nFailure: 3 obstacles/,
+    );
+  });
+
+  it("a cluster without kubeadm's record is refused", async () => {
+    cluster.configuration = undefined;
+    expect(await cluster.adopt()).toContain("Failure: the cluster lacks kubeadm's record");
+  });
+
+  it("the user's settings cannot change what is fixed", async () => {
+    const printed = await refusal("--set=kubernetes.version=1.35.0", "--set=name=prod");
+    expect(printed).toMatch(/has name: kubernetes, which[^]*has kubernetes.version: 1.34.1, which/);
+  });
+
+  it("the user must name the pods' network if the record has none", async () => {
+    delete cluster.configuration.networking.podSubnet;
+    expect(await refusal()).toContain("--set network.podSubnet=");
+    const { network } = await settings("--set=network.podSubnet=10.0.0.0/16");
+    expect(network.podSubnet).toBe("10.0.0.0/16");
+  });
+});
+
+describe("the report", () => {
+  it("names what stays, and takes a key that only some control planes have, in any form", async () => {
+    delete cluster.host("cp2").files[keyFile("ca.key")];
+    cluster.host("cp3").files[keyFile("ca.key")] = openssl("pkey", pki["ca.key"]);
+    for (const host of planes()) host.files["/etc/kubernetes/manifests/kube-vip.yaml"] = "";
+    describes({ findings: ["cp1", "w1"].map((name) => ({ kind: "restart", hosts: [name], what: "the kubelet" })) });
+    const printed = await cluster.adopt();
+    expect(printed).toMatch(/^ {2}w1 +192.168.1.21 +worker +admin@192.168.1.21$/m);
+    expect(printed).toContain("restarts, one host after the other:\n  - cp1, w1: the kubelet\n");
+    expect(printed).toMatch(/cp2, cp1, cp3: the load balancer of \S+kube-vip.yaml stays yours/);
+    expect(printed).toContain("cp2: the takeover adds /etc/kubernetes/pki/ca.key");
+    expect(stackFile()).toContain(btoa(pki["ca.key"]!));
+  });
+
+  it("a loss must be accepted, and then stands in the file as a comment, whatever it quotes", async () => {
+    const what = "has a\nprotect: false\rb: c\u2028d: e\u001b[2J";
+    describes({ findings: [{ kind: "loss", hosts: ["w1"], what, fix: "remove it" }] });
+    expect(await refusal()).toContain("--accept-losses");
+    await settings("--accept-losses");
+    expect(stackFile()).toContain("#   - w1: has a\n#     protect: false b: c d: e [2J\n#     fix: remove it\n");
+  });
+});
+
+describe("a cluster of kubeadm-ha", () => {
+  const id = "1234567890123456";
+  const mark = (owner: string) => {
+    for (const host of Object.values(cluster.hosts)) host.files[marker] = `cluster=${owner}\n`;
+  };
+  const record = (data: object) => {
+    cluster.objects["/api/v1/namespaces/kube-system/configmaps/kubeadm-ha"] = { data };
+  };
+
+  it("goes by its stack file, with or without a host", async () => {
+    mark(id);
+    world.write("project/Pulumi.prod.yaml", "config: { controlPlanes: [{ address: 192.168.1.12 }] }\n");
+    await cluster.adopt();
+    await world.run(createCommand(), ["--stack", "old"]);
+    expect(jest.mocked(adoptOwnCluster).mock.calls).toMatchObject([[{ stack: "prod" }], [{ stack: "old" }]]);
+    expect(await world.run(createCommand(), ["--ssh-agent"])).toContain("Failure: without a host");
+  });
+
+  it("keeps its id and generations without that file, and names what is lost", async () => {
+    mark(id);
+    delete cluster.host("w1").files[marker];
+    cluster.host("cp2").files["/var/lib/kubeadm-ha/backup.env"] = "RESTIC_REPOSITORY='s3:x'\n";
+    record({
+      members: "cp1 192.168.1.11 ab/192.168.1.11/3 control-plane\nw1 192.168.1.21 cd/192.168.1.21/1 worker\n",
+      "objects.addons": "Namespace - - shop\n",
+    });
+    expect(await refusal()).toMatch(/Losses[^]*from git[^]*backups are no longer[^]*the add-ons/);
+    const { adopt, controlPlanes, workers } = await settings("--accept-losses");
+    expect(adopt).toEqual({ clusterId: id, hosts: { w1: "12e4567890123421" } });
+    expect([...controlPlanes, ...workers].map((one) => one.generation)).toEqual([undefined, 3, undefined, undefined]);
+  });
+
+  it("needs that file for what kubeadm-ha has installed", async () => {
+    mark(id);
+    cluster.host("w1").files[marker] = "cluster=ffffffffffffffff\n";
+    cluster.host("cp1").files["/etc/haproxy/haproxy.cfg"] = "# Written by kubeadm-ha.\n";
+    record({ settings: "etcd.topology=external\n", "objects.pod-network": "DaemonSet apps a b\n" });
+    expect(await refusal("--accept-losses")).toMatch(
+      /Obstacles:[^]*a load balancer on[^]*the external etcd[^]*the pod network[^]*w1: belongs to the cluster f{16}/,
+    );
+  });
+
+  it("is like any other after a release", async () => {
+    mark(`released-${id}`);
+    const { adopt } = await settings();
+    expect(adopt.clusterId).not.toContain(id);
+    expect(Object.keys(adopt.hosts)).toHaveLength(4);
+  });
+});
