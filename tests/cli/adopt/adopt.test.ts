@@ -21,6 +21,9 @@ jest.mock("../../../cli/sshClient", () => {
   return { ...real, runSsh };
 });
 // These have tests of their own.
+const nothing = async () => ({ settings: {}, findings: [] });
+jest.mock("../../../cli/adopt/controlPlanes/describe", () => ({ describeControlPlanes: () => nothing() }));
+jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: () => nothing() }));
 jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
 jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
 
