@@ -22,7 +22,9 @@ jest.mock("../../../cli/sshClient", () => {
 });
 // These have tests of their own.
 const nothing = async () => ({ settings: {}, findings: [] });
-jest.mock("../../../cli/adopt/controlPlanes/describe", () => ({ describeControlPlanes: () => nothing() }));
+jest.mock("../../../cli/adopt/controlPlanes/describe", () => ({
+  describeControlPlanes: () => nothing(),
+}));
 jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: () => nothing() }));
 jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
 jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
@@ -30,7 +32,8 @@ jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: je
 const world = new World();
 const cluster = new RunningCluster(world);
 const describer = jest.mocked(describeEtcd);
-const describes = (part: object) => describer.mockResolvedValue({ settings: {}, findings: [], ...part });
+const describes = (part: object) =>
+  describer.mockResolvedValue({ settings: {}, findings: [], ...part });
 const stackFile = () => world.read("project/Pulumi.prod.yaml");
 const keyFile = (name: string) => `/etc/kubernetes/pki/${name}`;
 const planes = () => ["cp1", "cp2", "cp3"].map((name) => cluster.host(name));
@@ -74,20 +77,31 @@ describe("the stack file", () => {
       loginUserKubeconfig: false,
       adopt: {
         clusterId: expect.stringMatching(/^[0-9a-f]{16}$/),
-        hosts: { cp1: "12e4567890123411", cp2: "12e4567890123412", cp3: "12e4567890123413", w1: "12e4567890123421" },
+        hosts: {
+          cp1: "12e4567890123411",
+          cp2: "12e4567890123412",
+          cp3: "12e4567890123413",
+          w1: "12e4567890123421",
+        },
       },
       pki: Object.fromEntries(encrypted),
     });
     expect(stackFile()).toMatch(/# kubeadm's clusterName[^]*\nencryptionsalt: v1:salt\n$/);
     expect(stackFile() + world.read("calls")).not.toContain("-----");
     const preflight = world.read("hosts/192.168.1.21-22/script");
-    expect(preflight).toContain(`CLUSTER_ID='${written.adopt.clusterId}'\nADOPT='12e4567890123421'`);
+    expect(preflight).toContain(
+      `CLUSTER_ID='${written.adopt.clusterId}'\nADOPT='12e4567890123421'`,
+    );
   });
 
   it("has what differs from the defaults, what the describers bring, and the user's settings", async () => {
     Object.assign(cluster.configuration, {
       controlPlaneEndpoint: "API.example.com:8443",
-      networking: { podSubnet: "10.32.0.0/16", serviceSubnet: "10.96.0.0/12", dnsDomain: "k8s.test" },
+      networking: {
+        podSubnet: "10.32.0.0/16",
+        serviceSubnet: "10.96.0.0/12",
+        dnsDomain: "k8s.test",
+      },
     });
     describes({
       settings: { kubernetes: { kubelet: { maxPods: 77, resolvConf: null } } },
@@ -111,7 +125,12 @@ describe("the stack file", () => {
     describer.mockImplementation(async ({ reach }) => {
       cluster.add("member", "192.168.1.31");
       const [host] = await reach([{ name: "192.168.1.31", address: "192.168.1.31", role: "etcd" }]);
-      const etcd = { topology: "external", allowSingle: true, version: "3.6.16", checksumsFile: "sums" };
+      const etcd = {
+        topology: "external",
+        allowSingle: true,
+        version: "3.6.16",
+        checksumsFile: "sums",
+      };
       const files = { sums: `${"0".repeat(64)}  etcd-v3.6.16-linux-amd64.tar.gz\n` };
       return { settings: { etcd }, files, hosts: [{ ...host!, name: "etcd1" }], findings: [] };
     });
@@ -171,13 +190,17 @@ describe("logins", () => {
 
   it("names every host without sudo", async () => {
     cluster.host("cp1").hasSudo = cluster.host("w1").hasSudo = false;
-    expect(await cluster.adopt()).toMatch(/cp1: user admin cannot use sudo[^]*w1: user admin cannot/);
+    expect(await cluster.adopt()).toMatch(
+      /cp1: user admin cannot use sudo[^]*w1: user admin cannot/,
+    );
   });
 
   it("are at most eight at once", async () => {
     for (let n = 22; n < 30; n += 1) cluster.add(`w${n}`, `192.168.1.${n}`);
     describer.mockImplementation(async ({ controlPlanes, workers }) => {
-      await Promise.all([...controlPlanes, ...workers].map((host) => host.readFiles(["/etc/hosts"])));
+      await Promise.all(
+        [...controlPlanes, ...workers].map((host) => host.readFiles(["/etc/hosts"])),
+      );
       throw new Failure("enough");
     });
     await refusal();
@@ -191,38 +214,78 @@ describe("obstacles", () => {
   const info = (part: object) => () => Object.assign(cluster.host("w1").node.status.nodeInfo, part);
   const files = (name: string, part: object) => () => Object.assign(cluster.host(name).files, part);
   const everywhere = (part: Record<string, string>) => () => {
-    for (const [file, text] of Object.entries(part)) for (const host of planes()) host.files[keyFile(file)] = text;
+    for (const [file, text] of Object.entries(part))
+      for (const host of planes()) host.files[keyFile(file)] = text;
   };
 
   it.each<[string, () => unknown]>([
     ["192.168.1.12: is not a control plane of kubeadm", () => (cluster.host("cp2").files = {})],
-    ["kubespray has built", files("cp2", { "/etc/kubernetes/ssl/ca.crt": "", "/etc/kubernetes/kubelet.env": "" })],
+    [
+      "kubespray has built",
+      files("cp2", { "/etc/kubernetes/ssl/ca.crt": "", "/etc/kubernetes/kubelet.env": "" }),
+    ],
     ["has no controlPlaneEndpoint", record({ controlPlaneEndpoint: undefined })],
     ["is the control plane cp1", record({ controlPlaneEndpoint: "192.168.1.11:6443" })],
     ["is the control plane cp3", record({ controlPlaneEndpoint: "cp3" })],
     ["localhost, is each host itself", record({ controlPlaneEndpoint: "localhost:8443" })],
-    ["has Kubernetes 1.29.3, and", () => {
-      cluster.configuration.kubernetesVersion = "v1.29.3";
-      for (const { node } of Object.values(cluster.hosts)) node.status.nodeInfo.kubeletVersion = "v1.29.3";
-    }],
+    [
+      "has Kubernetes 1.29.3, and",
+      () => {
+        cluster.configuration.kubernetesVersion = "v1.29.3";
+        for (const { node } of Object.values(cluster.hosts))
+          node.status.nodeInfo.kubeletVersion = "v1.29.3";
+      },
+    ],
     ["IPv6 or dual stack", record({ networking: { podSubnet: "10.244.0.0/16,fd00::/56" } })],
     ["keys are in /srv/pki", record({ certificatesDir: "/srv/pki" })],
     ["invalid at name: must be a DNS label", record({ clusterName: "My Cluster" })],
     ["w1: the Node is not Ready", worker({ conditions: [{ type: "Ready", status: "Unknown" }] })],
-    ["w1: the Node has no IPv4 address", worker({ addresses: [{ type: "InternalIP", address: "fd00::1" }] })],
-    ["cp1, w1: the Nodes have the same InternalIP", worker({ addresses: [{ type: "InternalIP", address: "192.168.1.11" }] })],
+    [
+      "w1: the Node has no IPv4 address",
+      worker({ addresses: [{ type: "InternalIP", address: "fd00::1" }] }),
+    ],
+    [
+      "cp1, w1: the Nodes have the same InternalIP",
+      worker({ addresses: [{ type: "InternalIP", address: "192.168.1.11" }] }),
+    ],
     ["w1: runs windows", info({ operatingSystem: "windows" })],
     ["w1: the container runtime is cri-o", info({ containerRuntimeVersion: "cri-o://1.34.0" })],
     ["w1: the kubelet has version 1.33.5", info({ kubeletVersion: "v1.33.5" })],
-    ["w2.example.com: a stack file takes no Node's name with dots", () => cluster.add("w2.example.com", "192.168.1.22")],
+    [
+      "w2.example.com: a stack file takes no Node's name with dots",
+      () => cluster.add("w2.example.com", "192.168.1.22"),
+    ],
     ["has 2 control planes with stacked etcd", () => delete cluster.hosts["cp3"]],
-    ["cp1: the API server advertises 10.0.0.11", files("cp1", { "/etc/kubernetes/manifests/kube-apiserver.yaml": "- --advertise-address=10.0.0.11" })],
-    ["w1: the kubelet reaches the API at localhost", files("w1", { "/etc/kubernetes/kubelet.conf": "server: https://localhost:6443" })],
-    ["no control plane has /etc/kubernetes/pki/ca.key, as with an external CA", () => planes().map((host) => delete host.files[keyFile("ca.key")])],
-    ["cp3: /etc/kubernetes/pki/etcd/ca.key is not the same as on cp2", files("cp3", { [keyFile("etcd/ca.key")]: ecdsaKey() })],
-    ["cp2, cp1, cp3: /etc/kubernetes/pki/ca.crt has 2 certificates", everywhere({ "ca.crt": pki["ca.crt"] + issue("/CN=old").certificate })],
-    ["cp1: /etc/kubernetes/pki/sa.pub has another key", files("cp1", { [keyFile("sa.pub")]: publicHalf(pki["sa.key"]!) + publicHalf(ecdsaKey()) })],
-    ["front-proxy-ca.key (pki[\"front-proxy-ca.key\"]) is too weak", everywhere(entriesOf("front-proxy-ca", issue("/CN=weak", { key: rsaKey(1024) })))],
+    [
+      "cp1: the API server advertises 10.0.0.11",
+      files("cp1", {
+        "/etc/kubernetes/manifests/kube-apiserver.yaml": "- --advertise-address=10.0.0.11",
+      }),
+    ],
+    [
+      "w1: the kubelet reaches the API at localhost",
+      files("w1", { "/etc/kubernetes/kubelet.conf": "server: https://localhost:6443" }),
+    ],
+    [
+      "no control plane has /etc/kubernetes/pki/ca.key, as with an external CA",
+      () => planes().map((host) => delete host.files[keyFile("ca.key")]),
+    ],
+    [
+      "cp3: /etc/kubernetes/pki/etcd/ca.key is not the same as on cp2",
+      files("cp3", { [keyFile("etcd/ca.key")]: ecdsaKey() }),
+    ],
+    [
+      "cp2, cp1, cp3: /etc/kubernetes/pki/ca.crt has 2 certificates",
+      everywhere({ "ca.crt": pki["ca.crt"] + issue("/CN=old").certificate }),
+    ],
+    [
+      "cp1: /etc/kubernetes/pki/sa.pub has another key",
+      files("cp1", { [keyFile("sa.pub")]: publicHalf(pki["sa.key"]!) + publicHalf(ecdsaKey()) }),
+    ],
+    [
+      'front-proxy-ca.key (pki["front-proxy-ca.key"]) is too weak',
+      everywhere(entriesOf("front-proxy-ca", issue("/CN=weak", { key: rsaKey(1024) }))),
+    ],
   ])("%s", async (text, change) => {
     change();
     const printed = await refusal();
@@ -234,7 +297,10 @@ describe("obstacles", () => {
   it("those of Nodes, describers, and preflights are shown at once, and equal ones joined", async () => {
     cluster.add("w2", "192.168.1.22").node.status.conditions = [];
     describes({ findings: [{ kind: "obstacle", hosts: ["cp1"], what: "is odd", fix: "even it" }] });
-    for (const [name, n] of [["cp1", 11], ["cp3", 13]]) {
+    for (const [name, n] of [
+      ["cp1", 11],
+      ["cp3", 13],
+    ]) {
       const heading = `${name}: does not meet the requirements of its role, control-plane; nothing was changed:`;
       world.write(`hosts/192.168.1.${n}-22/problem`, `${heading}\n  - has swap; turn it off\n`);
     }
@@ -266,7 +332,13 @@ describe("the report", () => {
     delete cluster.host("cp2").files[keyFile("ca.key")];
     cluster.host("cp3").files[keyFile("ca.key")] = openssl("pkey", pki["ca.key"]);
     for (const host of planes()) host.files["/etc/kubernetes/manifests/kube-vip.yaml"] = "";
-    describes({ findings: ["cp1", "w1"].map((name) => ({ kind: "restart", hosts: [name], what: "the kubelet" })) });
+    describes({
+      findings: ["cp1", "w1"].map((name) => ({
+        kind: "restart",
+        hosts: [name],
+        what: "the kubelet",
+      })),
+    });
     const printed = await cluster.adopt();
     expect(printed).toMatch(/^ {2}w1 +192.168.1.21 +worker +admin@192.168.1.21$/m);
     expect(printed).toContain("restarts, one host after the other:\n  - cp1, w1: the kubelet\n");
@@ -280,7 +352,9 @@ describe("the report", () => {
     describes({ findings: [{ kind: "loss", hosts: ["w1"], what, fix: "remove it" }] });
     expect(await refusal()).toContain("--accept-losses");
     await settings("--accept-losses");
-    expect(stackFile()).toContain("#   - w1: has a\n#     protect: false b: c d: e [2J\n#     fix: remove it\n");
+    expect(stackFile()).toContain(
+      "#   - w1: has a\n#     protect: false b: c d: e [2J\n#     fix: remove it\n",
+    );
   });
 });
 
@@ -295,10 +369,16 @@ describe("a cluster of kubeadm-ha", () => {
 
   it("goes by its stack file, with or without a host", async () => {
     mark(id);
-    world.write("project/Pulumi.prod.yaml", "config: { controlPlanes: [{ address: 192.168.1.12 }] }\n");
+    world.write(
+      "project/Pulumi.prod.yaml",
+      "config: { controlPlanes: [{ address: 192.168.1.12 }] }\n",
+    );
     await cluster.adopt();
     await world.run(createCommand(), ["--stack", "old"]);
-    expect(jest.mocked(adoptOwnCluster).mock.calls).toMatchObject([[{ stack: "prod" }], [{ stack: "old" }]]);
+    expect(jest.mocked(adoptOwnCluster).mock.calls).toMatchObject([
+      [{ stack: "prod" }],
+      [{ stack: "old" }],
+    ]);
     expect(await world.run(createCommand(), ["--ssh-agent"])).toContain("Failure: without a host");
   });
 
@@ -307,13 +387,19 @@ describe("a cluster of kubeadm-ha", () => {
     delete cluster.host("w1").files[marker];
     cluster.host("cp2").files["/var/lib/kubeadm-ha/backup.env"] = "RESTIC_REPOSITORY='s3:x'\n";
     record({
-      members: "cp1 192.168.1.11 ab/192.168.1.11/3 control-plane\nw1 192.168.1.21 cd/192.168.1.21/1 worker\n",
+      members:
+        "cp1 192.168.1.11 ab/192.168.1.11/3 control-plane\nw1 192.168.1.21 cd/192.168.1.21/1 worker\n",
       "objects.addons": "Namespace - - shop\n",
     });
     expect(await refusal()).toMatch(/Losses[^]*from git[^]*backups are no longer[^]*the add-ons/);
     const { adopt, controlPlanes, workers } = await settings("--accept-losses");
     expect(adopt).toEqual({ clusterId: id, hosts: { w1: "12e4567890123421" } });
-    expect([...controlPlanes, ...workers].map((one) => one.generation)).toEqual([undefined, 3, undefined, undefined]);
+    expect([...controlPlanes, ...workers].map((one) => one.generation)).toEqual([
+      undefined,
+      3,
+      undefined,
+      undefined,
+    ]);
   });
 
   it("needs that file for what kubeadm-ha has installed", async () => {

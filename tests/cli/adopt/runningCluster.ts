@@ -46,7 +46,11 @@ export class RunningCluster {
         controlPlaneEndpoint: "192.168.1.9:6443",
         certificatesDir: "/etc/kubernetes/pki",
         etcd: { local: { dataDir: "/var/lib/etcd" } },
-        networking: { podSubnet: "10.244.0.0/16", serviceSubnet: "10.96.0.0/12", dnsDomain: "cluster.local" },
+        networking: {
+          podSubnet: "10.244.0.0/16",
+          serviceSubnet: "10.96.0.0/12",
+          dnsDomain: "cluster.local",
+        },
       };
       for (const n of [1, 2, 3]) this.add(`cp${n}`, `192.168.1.1${n}`);
       this.add("w1", "192.168.1.21");
@@ -63,11 +67,21 @@ export class RunningCluster {
       ...Object.fromEntries(keys.map(([file, text]) => [`/etc/kubernetes/pki/${file}`, text])),
     };
     const node = {
-      metadata: { name, labels: isControlPlane ? { "node-role.kubernetes.io/control-plane": "" } : {} },
+      metadata: {
+        name,
+        labels: isControlPlane ? { "node-role.kubernetes.io/control-plane": "" } : {},
+      },
       status: {
-        addresses: [{ type: "InternalIP", address }, { type: "Hostname", address: name }],
+        addresses: [
+          { type: "InternalIP", address },
+          { type: "Hostname", address: name },
+        ],
         conditions: [{ type: "Ready", status: "True" }],
-        nodeInfo: { operatingSystem: "linux", containerRuntimeVersion: "containerd://2.1.4", kubeletVersion: "v1.34.1" },
+        nodeInfo: {
+          operatingSystem: "linux",
+          containerRuntimeVersion: "containerd://2.1.4",
+          kubeletVersion: "v1.34.1",
+        },
       },
     };
     const files = {
@@ -96,7 +110,11 @@ export class RunningCluster {
     if (!host.hasSudo) return { code: 1, stdout: "", stderr: "sudo: a password is required\n" };
     const [, name, value = ""] = /^(PATTERNS|API_PATH)='([^']*)'/m.exec(script) ?? [];
     const printed =
-      name === "PATTERNS" ? files(host, value) : name === "API_PATH" ? this.object(value) : `${host.digest}\n`;
+      name === "PATTERNS"
+        ? files(host, value)
+        : name === "API_PATH"
+          ? this.object(value)
+          : `${host.digest}\n`;
     return { code: 0, stdout: `Welcome!\nkubeadm-ha:root\n${printed}`, stderr: "" };
   }
 
