@@ -1,5 +1,5 @@
 import { loginOf } from "../../components/engine/connection";
-import { adoptParameter } from "../../components/hosts/adoption";
+import { adoptParameter } from "../../components/hosts/adoptParameter";
 import { suspectedConflicts, type CheckedHost } from "../../components/hosts/conflicts";
 import { preflightParameters } from "../../components/hosts/requirements";
 import { assignments } from "../../components/steps/assignments";
