@@ -1,6 +1,7 @@
 #!/usr/bin/bash
 # systemctl on an etcd host. Its service etcd starts, or fails, as etcd itself would, in the cluster of etcdctl.sh:
 #   /etcd/started   when it was started, in seconds
+#   /etcd/starts    a line for each start
 #   /etcd/broken    it ends at each start while its unit contains this text
 #   /etcd/loading   how many times it is not active yet because it loads its data
 set -euo pipefail
@@ -25,6 +26,7 @@ broken() {
 
 start() {
   echo "${EPOCHREALTIME%.*}" >/etcd/started
+  echo >>/etcd/starts
   ! broken || {
     rm -f "/etcd/up/$address"
     return 0
@@ -66,6 +68,7 @@ case "$*" in
     echo "$restarts" >/etcd/restarts
     echo "$restarts"
     ;;
+  'show -p InvocationID --value etcd') [[ ! -e /etcd/starts ]] || wc -l </etcd/starts ;;
   'enable etcd') touch /etcd/enabled ;;
   'reset-failed etcd' | daemon-reload) ;;
   'show -p NeedDaemonReload --value etcd') echo no ;;
