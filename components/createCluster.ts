@@ -26,6 +26,7 @@ import { LoadBalancer } from "./loadBalancer/loadBalancer";
 import type { ClientAccess, Health } from "./outputs";
 import { adoptedId } from "./pki/adoptedId";
 import { ClusterPki } from "./pki/clusterPki";
+import { refuseOtherEtcdOwner } from "./pki/etcdOwner";
 import { ownIdentity } from "./pki/identity";
 import { Settings } from "./settings";
 
@@ -56,6 +57,7 @@ export async function createCluster(
 ): Promise<Created> {
   const opts = { parent };
   const adopted = adoptedId(name, given.spec, given.pki);
+  refuseOtherEtcdOwner(name, given.spec.etcd.topology);
   const own = ownIdentity(name, given.pki, given.encryptionKey);
   const pinned = withFormerKeys(name, given);
   new Settings(name, "settings", pinned, opts);
@@ -74,6 +76,7 @@ export async function createCluster(
       isMonitored: spec.monitoring !== undefined,
       encryptsSecrets: encryptsSecrets(name, spec, own.encryptionKey !== undefined),
       own,
+      etcdAccess: config.etcdAccess,
       adoptedId: adopted,
     },
     opts,
@@ -120,7 +123,7 @@ export async function createCluster(
   const balancersVerified = loadBalancer.verify(joined, verified);
   const backups = new EtcdBackups(
     `${name}-backups`,
-    { spec, members: etcd?.members ?? joined, verified },
+    { spec, members: spec.etcd.topology === "stacked" ? joined : (etcd?.members ?? []), verified },
     opts,
   );
   const encrypted = encryptOlderSecrets(cluster, members.first, verified);

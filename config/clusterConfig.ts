@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
+import { parseEtcdAccess, type EtcdAccess } from "./sources/etcdAccess";
 import { parseEncryptionKey, parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
 import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
 import { parseSecretFiles, type ControlPlaneFiles } from "./sources/controlPlaneFiles";
@@ -59,6 +60,8 @@ export interface ClusterConfig extends StackSettings {
   readonly pki?: GivenKeys;
   /** Default: the stack generates one if it needs one. */
   readonly encryptionKey?: GivenEncryptionKey;
+  /** The files for an existing etcd, as a secret; none with another topology. */
+  readonly etcdAccess?: pulumi.Output<EtcdAccess>;
   /** The settings as a program has passed them, if they are in no stack file. */
   readonly args?: Readonly<Record<string, unknown>>;
   /** The resources from which a program has taken each host's settings, by the host's name. */
@@ -78,6 +81,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const encryptionKey = parseEncryptionKey(file.pki);
   const { apt } = spec.mirror;
   const { cni } = spec.network;
+  const etcdAccess = parseEtcdAccess(file.pki);
   return {
     ...settings,
     sshPrivateKey: sshPrivateKey(spec, file.sshPrivateKey),
@@ -95,6 +99,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
     ),
     registryPasswords: pulumi.secret(parseRegistryPasswords(file.registryPasswords)),
     ...(file.pki !== undefined && { pki: givenKeys(file.pki) }),
+    ...(etcdAccess && { etcdAccess: pulumi.secret(etcdAccess) }),
   };
 }
 

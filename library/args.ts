@@ -96,7 +96,8 @@ export interface HighlyAvailableClusterArgs {
   /**
    * Your own CAs and service account key for a new cluster, in PEM, by the names of kubeadm's files: `ca.crt`,
    * `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They cannot change
-   * later: see kubeadm-ha/docs/certificates.md. Default: generated ones.
+   * later: see kubeadm-ha/docs/certificates.md. Default: generated ones. An existing etcd needs `etcd/ca.crt` without
+   * its key, `apiserver-etcd-client.crt` and `apiserver-etcd-client.key`, which can change.
    */
   readonly pki?: Input<Readonly<Record<string, Input<string>>>>;
 }

@@ -23,7 +23,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   readonly kubeconfig: pulumi.Output<string>;
   /** The control planes and the workers. */
   readonly nodes: pulumi.Output<NodeAddress[]>;
-  /** Where an external etcd serves the API servers; empty with stacked etcd. */
+  /** Where an external or existing etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: pulumi.Output<string[]>;
   /** What the last verification found, and when. */
   readonly health: pulumi.Output<Health>;

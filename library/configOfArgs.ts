@@ -62,6 +62,13 @@ export async function configOfArgs(
         encryptionKey: { key: pulumi.secret(pki).apply(() => "mocked") },
       }),
     ...(isUnread("pki") && { pki: unreadKeys(pki ?? {}) }),
+    ...(isUnread("pki") &&
+      config.spec.etcd.topology === "existing" && {
+        // Only on mocks does this get a value.
+        etcdAccess: pulumi
+          .secret(pki)
+          .apply(() => ({ authorities: "mocked", certificate: "mocked", key: "mocked" })),
+      }),
     args: values,
     createdBy: resourcesByHost(settled, config.logins.keys()),
   };

@@ -14,7 +14,7 @@ export interface StackOutputs {
   readonly kubeconfig: pulumi.Output<string>;
   /** The control planes and the workers. */
   readonly nodes: readonly NodeAddress[];
-  /** Where an external etcd serves the API servers; empty with stacked etcd. */
+  /** Where an external or existing etcd serves the API servers; empty with stacked etcd. */
   readonly etcdEndpoints: readonly string[];
   /** What the last verification found, and when. */
   readonly health: pulumi.Output<Health>;

@@ -8,6 +8,7 @@ import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { HostSpec } from "../../config/schema/spec";
 import { etcdMembersOf } from "../../config/facts/topology";
 import { stackCommand } from "../commandLine";
+import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
 import { withProgress } from "../progress";
@@ -56,6 +57,11 @@ async function runStep<S extends Step>(
 
 async function run(action: (typeof actions)[number], options: StackOptions): Promise<void> {
   const stack = await readStack(options);
+  refuseExistingEtcd(
+    stack.settings.spec,
+    "makes no backups of it",
+    "use `etcdctl snapshot save`, and keep the stack file and what `pulumi stack export` prints",
+  );
   const members = etcdMembersOf(stack.settings.spec).filter(({ maintenance }) => !maintenance);
   const hosts = new StackHosts(stack);
   if (action === "rehearse") return print(await rehearse(hosts, members));

@@ -8,6 +8,7 @@ import {
   majorityOf,
   managedLoadBalancerOf,
 } from "../../config/facts/topology";
+import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure } from "../failure";
 import { isUp, type Part } from "../status/cluster";
 import { problemLines, type Status } from "../status/status";
@@ -60,6 +61,7 @@ export function planFault(fault: Fault, spec: Spec, status: Status): PlannedFaul
       requireOthers(apiServers, 1, "API server");
       return plan(anyOf(apiServers), "kill", "kube-apiserver");
     case "etcd-leader": {
+      refuseExistingEtcd(spec, "causes no faults in it", "choose another fault");
       requireOthers(etcd, majority, "etcd member");
       const leader = etcd.find((member) => member.leader);
       if (leader === undefined) throw new Failure("etcd has no leader now; try again");

@@ -3,6 +3,7 @@ import { Argument, type Command } from "commander";
 import { hostLines } from "../../components/steps/records";
 import { etcdMembersOf } from "../../config/facts/topology";
 import { stackCommand } from "../commandLine";
+import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { onFirst } from "../firstHost";
 import { withProgress } from "../progress";
@@ -39,6 +40,7 @@ async function run(
   if (options.json === true && action !== "members")
     throw new Failure("--json is only for members");
   const stack = await readStack(options);
+  refuseExistingEtcd(stack.settings.spec, "neither checks nor changes its members", "use etcdctl");
   const all = etcdMembersOf(stack.settings.spec);
   const hosts = new StackHosts(
     stack,

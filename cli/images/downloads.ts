@@ -37,7 +37,7 @@ export interface Downloads {
 export function downloadsOf(spec: Spec): Downloads {
   const { kubernetes, etcd, mirror, network } = spec;
   const images = new Set([
-    ...kubeadmImages(kubernetes.version, kubernetes.cluster, etcd.topology === "stacked"),
+    ...kubeadmImages(kubernetes.version, kubernetes.cluster, etcd.topology !== "external"),
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
     ...(spec.metricsServer ? [metricsServerImage] : []),

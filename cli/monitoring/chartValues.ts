@@ -14,6 +14,7 @@ export function chartValues(spec: NamedSpec, alerts: readonly Alert[]): unknown 
   const etcd = etcdHostsOf(spec).map(({ address }) => address);
   return {
     ...(etcd.length > 0 && { kubeEtcd: { endpoints: etcd } }),
+    ...(spec.etcd.topology === "existing" && { kubeEtcd: { enabled: false } }),
     ...(!isEnabled(spec, "proxy") && { kubeProxy: { enabled: false } }),
     prometheus: { prometheusSpec: { additionalScrapeConfigs: hostJobs(spec) } },
     additionalPrometheusRulesMap: {

@@ -1,16 +1,12 @@
 import type { NamedSpec } from "../../config/schema/spec";
 import { etcdMembersOf, majorityOf, nodesOf } from "../../config/facts/topology";
 import { fullness } from "../status/limits";
-import { jobs, seriesOf } from "./jobs";
+import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
 
 /** About Kubernetes and etcd. */
 export function componentRules(spec: NamedSpec): Rules {
   const series = seriesOf(spec);
-  const members = etcdMembersOf(spec).length;
-  const majority = majorityOf(members);
-  const hasLeader = series("etcd_server_has_leader");
-  const working = `sum(${hasLeader})`;
   const nodes = namePattern(nodesOf(spec));
   const ofApiServers = ofJob(jobs.apiServer);
   const requests = series("apiserver_request_total", ofApiServers);
@@ -35,24 +31,9 @@ export function componentRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: `the API server on ${host} does not answer`,
     },
-    EtcdNoMajority: {
-      expr: `(${working} or vector(0)) < ${majority}`,
-      for: "1m",
-      severity: "critical",
-      summary: `{{ $value }} of ${members} etcd members have a leader, and ${majority} are needed`,
-    },
-    EtcdMemberDown: {
-      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${majority}`,
-      for: "3m",
-      severity: "warning",
-      summary: `the etcd member on ${host} does not work`,
-    },
-    EtcdSpaceLow: {
-      expr: `${series("etcd_mvcc_db_total_size_in_bytes")} / ${series("etcd_server_quota_backend_bytes")} > ${fullness}`,
-      for: "10m",
-      severity: "critical",
-      summary: `etcd on ${host} uses {{ $value | humanizePercentage }} of its quota, at which it refuses all writes`,
-    },
+    ...(spec.etcd.topology === "existing"
+      ? existingEtcdRules(spec)
+      : memberRules(spec, onReachableHost)),
     NodeNotReady: {
       // HostUnreachable and ApiServerDown are enough for their nodes: a control plane's kubelet uses the API server beside it.
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")}) > (count(count by (host) (${series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`)} == 0)) or vector(0))`,
@@ -79,6 +60,35 @@ export function componentRules(spec: NamedSpec): Rules {
       summary:
         "1 % of the requests to the Kubernetes API take longer than {{ $value | humanizeDuration }}",
     },
+  };
+}
+
+/** About the members of a stacked or an external etcd. */
+function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
+  const series = seriesOf(spec);
+  const members = etcdMembersOf(spec).length;
+  const majority = majorityOf(members);
+  const hasLeader = etcdHealthOf(spec);
+  const working = `sum(${hasLeader})`;
+  return {
+    EtcdNoMajority: {
+      expr: `(${working} or vector(0)) < ${majority}`,
+      for: "1m",
+      severity: "critical",
+      summary: `{{ $value }} of ${members} etcd members have a leader, and ${majority} are needed`,
+    },
+    EtcdMemberDown: {
+      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${majority}`,
+      for: "3m",
+      severity: "warning",
+      summary: `the etcd member on ${host} does not work`,
+    },
+    EtcdSpaceLow: {
+      expr: `${series("etcd_mvcc_db_total_size_in_bytes")} / ${series("etcd_server_quota_backend_bytes")} > ${fullness}`,
+      for: "10m",
+      severity: "critical",
+      summary: `etcd on ${host} uses {{ $value | humanizePercentage }} of its quota, at which it refuses all writes`,
+    },
     EtcdDiskSlow: {
       expr: `histogram_quantile(0.99, rate(${series("etcd_disk_wal_fsync_duration_seconds_bucket")}[5m])) > 0.5`,
       for: "10m",
@@ -90,6 +100,18 @@ export function componentRules(spec: NamedSpec): Rules {
       for: "5m",
       severity: "warning",
       summary: "etcd has elected {{ $value | humanize }} leaders in 15 minutes",
+    },
+  };
+}
+
+/** Its members are the user's to watch. */
+function existingEtcdRules(spec: NamedSpec): Rules {
+  return {
+    EtcdNoMajority: {
+      expr: `max(${etcdHealthOf(spec)}) == 0`,
+      for: "1m",
+      severity: "critical",
+      summary: "your etcd does not serve the API server",
     },
   };
 }

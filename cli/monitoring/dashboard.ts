@@ -21,6 +21,7 @@ const slowest = (buckets: string, by: string): string =>
 function panelsOf(spec: NamedSpec): readonly Panel[] {
   const series = seriesOf(spec);
   const balancer = managedLoadBalancerOf(spec);
+  const hasMembers = spec.etcd.topology !== "existing";
   const inProxy = `proxy="${haproxyBackend}"`;
   return [
     {
@@ -70,24 +71,28 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       legend: "{{verb}}",
       unit: "s",
     },
-    {
-      title: "etcd: size of the database",
-      expr: series("etcd_mvcc_db_total_size_in_bytes"),
-      legend: host,
-      unit: "bytes",
-    },
-    {
-      title: "etcd: slowest 1 % of the writes to disk",
-      expr: slowest(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
-      legend: host,
-      unit: "s",
-    },
-    {
-      title: "etcd: who is the leader",
-      expr: series("etcd_server_is_leader"),
-      legend: host,
-      unit: "none",
-    },
+    ...(hasMembers
+      ? [
+          {
+            title: "etcd: size of the database",
+            expr: series("etcd_mvcc_db_total_size_in_bytes"),
+            legend: host,
+            unit: "bytes",
+          },
+          {
+            title: "etcd: slowest 1 % of the writes to disk",
+            expr: slowest(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
+            legend: host,
+            unit: "s",
+          },
+          {
+            title: "etcd: who is the leader",
+            expr: series("etcd_server_is_leader"),
+            legend: host,
+            unit: "none",
+          },
+        ]
+      : []),
     {
       title: "Nodes that are not Ready",
       expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")})`,
@@ -118,12 +123,16 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       legend: host,
       unit: "s",
     },
-    {
-      title: "Age of etcd's newest backup",
-      expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")})`,
-      legend: "age",
-      unit: "s",
-    },
+    ...(hasMembers
+      ? [
+          {
+            title: "Age of etcd's newest backup",
+            expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")})`,
+            legend: "age",
+            unit: "s",
+          },
+        ]
+      : []),
   ];
 }
 

@@ -46,14 +46,15 @@ export function hostRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: `a certificate on ${host} expires in {{ $value | humanizeDuration }}`,
     },
-    ...(spec.backup.enabled && {
-      BackupTooOld: {
-        expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")}) >= ${oldBackupOf(spec) / 1000}`,
-        for: "15m",
-        severity: "warning",
-        summary: "etcd has no new backup",
-      },
-    }),
+    ...(spec.backup.enabled &&
+      spec.etcd.topology !== "existing" && {
+        BackupTooOld: {
+          expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")}) >= ${oldBackupOf(spec) / 1000}`,
+          for: "15m",
+          severity: "warning",
+          summary: "etcd has no new backup",
+        },
+      }),
     LastRunFailed: {
       expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
       for: "15m",

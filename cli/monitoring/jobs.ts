@@ -53,6 +53,14 @@ export function seriesOf({ name }: NamedSpec): SeriesOf {
   return (metric, ...matchers) => `${metric}{${[`cluster="${name}"`, ...matchers].join(",")}}`;
 }
 
+/** Series that are 1 while etcd works, and otherwise 0. Of an existing etcd, only the API server at the endpoint can tell. */
+export function etcdHealthOf(spec: NamedSpec): string {
+  const series = seriesOf(spec);
+  return spec.etcd.topology === "existing"
+    ? series("kubernetes_healthcheck", `job="${jobs.endpoint}"`, 'name="etcd"', 'type="readyz"')
+    : series("etcd_server_has_leader");
+}
+
 /** Everything of a cluster that Prometheus can read. */
 export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
   const { name, controlPlanes, kubernetes } = spec;
@@ -80,7 +88,9 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
     ...(isEnabled(spec, "proxy")
       ? [plain(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
       : []),
-    plain(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics),
+    ...(spec.etcd.topology === "existing"
+      ? []
+      : [plain(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics)]),
     ...hostJobs(spec),
   ];
 }

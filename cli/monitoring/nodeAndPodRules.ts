@@ -2,7 +2,7 @@ import { podNetworkOf } from "../../components/network/podNetwork";
 import type { NamedSpec } from "../../config/schema/spec";
 import { nodesOf } from "../../config/facts/topology";
 import { isEnabled, usesLease, type Leader } from "../status/expected";
-import { jobs, seriesOf } from "./jobs";
+import { etcdHealthOf, jobs, seriesOf } from "./jobs";
 import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
 
 /** About what pods need to start and to work: the leaders, the kubelets, the network and DNS. */
@@ -12,7 +12,7 @@ export function nodeAndPodRules(spec: NamedSpec): Rules {
     `${series("leader_election_master_status", ofJob(job), `name="${job}"`)} == 1`;
   const noLeader = (job: Leader): Rule => ({
     // Without the API nobody can be the leader.
-    expr: `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${series("etcd_server_has_leader")}) > 0 unless on () ${leading(job)}`,
+    expr: `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0 unless on () ${leading(job)}`,
     for: "2m",
     severity: "critical",
     summary: `no ${job} is the leader`,

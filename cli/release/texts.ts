@@ -39,7 +39,7 @@ export function releasePlan(spec: NamedSpec): string {
       "two small files on each host that keep Pulumi away",
     ]),
     list("Your job from now on:", [
-      "backups of etcd: no more are made",
+      spec.etcd.topology !== "existing" && "backups of etcd: no more are made",
       "renewing the control planes' certificates: kubeadm certs check-expiration",
       requestsServingCertificates(spec) &&
         "approving the kubelets' serving certificates, or `kubectl logs` fails one day: kubectl get csr",

@@ -47,6 +47,7 @@ export interface Cluster {
   readonly apiAnswers: boolean;
   /** `up`: its API server is ready. */
   readonly apiServers: readonly Part[];
+  /** None with an existing etcd. */
   readonly etcd: readonly EtcdPart[];
   /** Control planes and workers. `up`: Ready. */
   readonly nodes: readonly NodePart[];

@@ -14,6 +14,8 @@ export interface HostFacts {
     readonly down: readonly string[];
   };
   readonly apiServerReady?: boolean;
+  /** Only there with an existing etcd, if the API server passes all checks that are not about etcd. */
+  readonly readyApartFromEtcd?: true;
   /** All Nodes, if the API answers this host at the endpoint. */
   readonly nodes?: readonly NodeFacts[];
   /** The leases in kube-system. This and the next four are read from the API server on this host. */

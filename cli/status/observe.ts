@@ -72,6 +72,7 @@ function parametersFor(
   add("load-balancer", loadBalancerHostsOf(spec));
   add("control-plane", spec.controlPlanes);
   add("etcd", etcdMembersOf(spec));
+  if (spec.etcd.topology === "existing") add("existing-etcd", spec.controlPlanes);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
   const lists = ownNetwork.map(
     ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,

@@ -1,5 +1,5 @@
 import { duration } from "../duration";
-import { namesOf, type Part, type State } from "./cluster";
+import { isUp, namesOf, type Part, type State } from "./cluster";
 import type { Status } from "./status";
 
 /** Gives a text a color. */
@@ -69,6 +69,7 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
       const own = nodes.filter(({ name }) => up.some((one) => one.name === name));
       return `${namesOf(up)}: ready${versions(own)}`;
     }),
+    ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
     ...layer("etcd", etcd, "down", (up) => {
       const used = size(Math.max(...up.map(({ bytes = 0 }) => bytes)));
       const quota = up.find(({ quotaBytes }) => quotaBytes !== undefined)?.quotaBytes;
@@ -83,6 +84,12 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
       (up) => `${up.length} of ${workers.length} Ready${versions(up)}`,
     ),
   ];
+}
+
+/** An etcd without members in the stack is the user's. An API server is only ready while etcd serves it. */
+function existingEtcd(ready: readonly Part[]): string {
+  const serves = ready.length === 0 ? "" : `serves ${namesOf(ready)}; `;
+  return `${serves}its members and backups are yours, and not checked`;
 }
 
 /** Lines with a label in front of the first one. Empty ones are left out. */

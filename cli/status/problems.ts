@@ -74,7 +74,20 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
         ? []
         : [`${name} does not reach the API server of ${namesOf(missed)}, which is ready`];
     }),
-  ApiServerDown({ spec, cluster }) {
+  ApiServerDown(seen) {
+    const { spec, cluster } = seen;
+    if (spec.etcd.topology === "existing") {
+      const cutOff = withoutExistingEtcd(seen);
+      // If none is ready, EtcdNoMajority names those.
+      const isOwnFault = (one: Part): boolean =>
+        cluster.apiServers.some(isUp) || !cutOff.includes(one);
+      return cluster.apiServers
+        .filter((one) => isDown(one) && isOwnFault(one))
+        .map(
+          (one) =>
+            `the API server on ${one.name} ${cutOff.includes(one) ? "does not reach your etcd" : "is not ready"}`,
+        );
+    }
     const etcdWorks = ({ name }: Part): boolean =>
       cluster.etcd.some(
         (one) => isUp(one) && (spec.etcd.topology === "external" || one.name === name),
@@ -82,7 +95,12 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const down = cluster.apiServers.filter((one) => isDown(one) && etcdWorks(one));
     return down.map(({ name }) => `the API server on ${name} is not ready`);
   },
-  EtcdNoMajority({ answers, cluster: { etcd, apiAnswers } }) {
+  EtcdNoMajority(seen) {
+    const { answers, cluster } = seen;
+    const { etcd, apiAnswers, apiServers } = cluster;
+    const cutOff = withoutExistingEtcd(seen);
+    if (cutOff.length > 0 && !apiServers.some(isUp))
+      return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
     if (apiAnswers || etcd.some(isUp) || !etcd.some(isDown)) return [];
     const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
     return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
@@ -164,6 +182,13 @@ export function newestBackupOf(answers: Answers): Date | null | undefined {
   return [...answers.keys()].some((name) => factsOf(answers, name).newestBackup === null)
     ? null
     : undefined;
+}
+
+/** The API servers that would be ready if an existing etcd served them. Nothing else is known of such an etcd. */
+function withoutExistingEtcd({ answers, cluster }: Seen): readonly Part[] {
+  return cluster.apiServers.filter(
+    (one) => isDown(one) && factsOf(answers, one.name).readyApartFromEtcd,
+  );
 }
 
 /** A warning if etcd's majority has no member to spare. */

@@ -34,7 +34,8 @@ export type PrepareParameters =
 const workerImages = ["coredns", "kube-proxy", "pause"];
 const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
   ...workerImages,
-  ...(etcd.topology === "stacked" ? ["etcd"] : []),
+  // For an existing etcd, steps need the etcdctl in it.
+  ...(etcd.topology === "external" ? [] : ["etcd"]),
   "kube-apiserver",
   "kube-controller-manager",
   "kube-scheduler",
@@ -89,6 +90,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     CONTAINERD_CONFIG: containerdConfig(own.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
+    ...(spec.etcd.topology === "existing" && { EXISTING_ETCD: "yes" as const }),
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
     ...(role === "control-plane" &&
       requestsServingCertificates(spec) && { APPROVES_KUBELETS: "yes" as const }),

@@ -16,7 +16,7 @@ export interface Foundation {
   readonly hosts: Hosts;
   /** The endpoint answers once these are there. */
   readonly endpointReady: readonly pulumi.Resource[];
-  /** An external etcd; with stacked etcd each control plane brings its member. */
+  /** An external etcd. With stacked etcd each control plane brings its member, and an existing one has no resources. */
   readonly etcd: EtcdCluster | undefined;
 }
 

@@ -5,6 +5,7 @@ import { hasEntries, specOfHost } from "../../config/facts/ownSettings";
 import type { ControlPlaneSpec } from "../../config/schema/spec";
 import { runStep, type StepInputs } from "../engine/command";
 import { outputOf } from "../engine/printed";
+import { digestOf } from "../engine/standIns";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
@@ -45,6 +46,8 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       runsAgainFor: { RESTORED: cluster.restoreId },
       // Running API servers use their new certificate for etcd at once.
       dependsOn: [cluster.etcd?.caReplaced, cluster.etcd?.takenOver],
+      // It warns of members that this host does not reach.
+      publicOutput: cluster.spec.etcd.topology === "existing",
     });
     this.registerOutputs();
   }
@@ -56,6 +59,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   update(after: readonly remote.Command[]): remote.Command {
     const { host, cluster, settings } = this;
     const { spec, kubeadm, etcd } = cluster;
+    const etcdCas = cluster.config.etcdAccess?.authorities;
     this.updated = runStep(
       `${host.resourceName}-update`,
       "update-control-plane",
@@ -71,6 +75,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
           CONTAINERD_CONFIG: containerdConfig(specOfHost(spec, this.spec).containerd.settings),
           // Members that joined in a failed run change nothing else here if they have left the stack file again.
           REMOVED: etcd?.membersRemoved ?? "",
+          ...(etcdCas && { ETCD_CAS: pulumi.unsecret(etcdCas.apply((text) => digestOf(text))) }),
         },
         dependsOn: [...after, ...(etcd?.joined ?? [])],
         ...(kubeadm.verifiesKubelets && { publicOutput: true }),

@@ -2,6 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { encryptionFile } from "../../config/sources/controlPlaneFiles";
+import { existingEtcdParameters } from "../etcd/existingEtcd";
 import { firstAvailable } from "../hosts/host";
 import { kubeadmRenewal } from "../pki/renewal";
 import type { Cluster } from "./cluster";
@@ -78,7 +79,7 @@ export class ControlPlanes {
 
   /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/design.md#one-learner-at-a-time). */
   join(updated: remote.Command): readonly JoinedNode[] {
-    const inTurn = this.cluster.etcd === undefined;
+    const inTurn = this.cluster.spec.etcd.topology === "stacked";
     const nodes: JoinedNode[] = [];
     for (const node of this.all) {
       nodes.push(node.join([updated, inTurn ? nodes.at(-1)?.joined : undefined]));
@@ -99,7 +100,8 @@ function sharedSettings(
     );
   const secrets = {
     ...pki.controlPlaneCertificates(etcd?.apiServerClient),
-    BACKUP_SETTINGS: etcd === undefined ? backupSettings : "",
+    BACKUP_SETTINGS: spec.etcd.topology === "stacked" ? backupSettings : "",
+    ...existingEtcdParameters(spec),
     FILES: secretFiles.apply((secret) => JSON.stringify({ ...files, ...secret })),
   };
   return {

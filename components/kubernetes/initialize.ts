@@ -2,6 +2,7 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
 import { isInState } from "../engine/existingResources";
+import { existingEtcdParameters } from "../etcd/existingEtcd";
 import type { HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
@@ -35,6 +36,7 @@ export function initializeCluster(
       BALANCER: spec.loadBalancer.kind === "existing" ? "existing" : "built",
       EXISTS: isInState(`${name}-init`) || takenOver ? "yes" : "",
       ETCD_TOPOLOGY: spec.etcd.topology,
+      ...existingEtcdParameters(spec),
     },
     {
       parent: beforeJoins,

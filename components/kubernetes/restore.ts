@@ -22,7 +22,7 @@ export function restoreCluster(
   if (spec.restore === undefined) return undefined;
   // An external etcd has been restored on its own hosts.
   const stacked =
-    etcd === undefined
+    spec.etcd.topology === "stacked"
       ? prepareRestore(name, spec.restore, controlPlanes, { parent, initialized })
       : undefined;
   const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);

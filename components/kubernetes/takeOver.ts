@@ -2,6 +2,7 @@ import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
 import { isInState } from "../engine/existingResources";
+import { existingEtcdParameters } from "../etcd/existingEtcd";
 import type { HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
@@ -24,10 +25,13 @@ export function takeClusterOver(
       SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
       JOIN_RBAC: joinRbac(),
       ETCD_TOPOLOGY: spec.etcd.topology,
+      ...(spec.backup.enabled && existingEtcdParameters(spec)),
     },
     {
       parent: beforeJoins,
       dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
+      // It warns if such an etcd gives no snapshot.
+      publicOutput: spec.etcd.topology === "existing",
       // A cluster is taken over once, whatever changes later.
       options: { ignoreChanges: ["*"] },
     },

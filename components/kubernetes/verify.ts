@@ -59,6 +59,7 @@ export function verifyCluster(
         )
         .apply(joinedNodeLines),
       ETCD_MEMBERS: reconciled.etcd ? outputOf(reconciled.etcd) : "",
+      ...(spec.etcd.topology === "existing" && { EXISTING_ETCD: "yes" as const }),
     },
     {
       parent: cluster.afterJoins,

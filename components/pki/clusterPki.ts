@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
+import type { EtcdAccess } from "../../config/sources/etcdAccess";
 import type { authorityNames } from "../../config/sources/ownKeys";
 import {
   caValidityHours,
@@ -36,6 +37,8 @@ export interface ClusterPkiArgs {
   readonly encryptsSecrets: boolean;
   /** The keys that are given instead of generated. */
   readonly own: OwnIdentity;
+  /** The files for an existing etcd (secret). The cluster then has no CA for etcd. */
+  readonly etcdAccess?: pulumi.Output<EtcdAccess> | undefined;
   /** See `adoptedId`. */
   readonly adoptedId?: string | undefined;
 }
@@ -72,7 +75,7 @@ export class ClusterPki extends pulumi.ComponentResource {
    * etcd, whose client certificates give full access.
    */
   readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
-  /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. */
+  /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. That of an existing etcd has no key. */
   readonly etcdAuthority: Authority;
   readonly workerCertificates: HostCertificates<"certificates-worker">;
   readonly encryptsSecrets: boolean;
@@ -82,11 +85,13 @@ export class ClusterPki extends pulumi.ComponentResource {
   private readonly ca: Authority;
   private readonly frontProxyCa: Authority;
   private readonly serviceAccount: SigningKey;
+  private readonly existingEtcdClient: Leaf | undefined;
   private readonly certificates: Certificates;
 
   /** @param name what the logical names of all resources begin with. */
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
-    const { clusterName, endpoint, isMonitored, encryptsSecrets, own, adoptedId } = args;
+    const { clusterName, endpoint, isMonitored, encryptsSecrets, own, adoptedId, etcdAccess } =
+      args;
     super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
 
@@ -100,7 +105,13 @@ export class ClusterPki extends pulumi.ComponentResource {
     this.ca = authority("ca", "kubernetes");
     this.hasOwnCa = own.keys.has("ca");
     this.frontProxyCa = authority("front-proxy-ca", "front-proxy-ca");
-    this.etcdAuthority = authority("etcd/ca", "etcd-ca");
+    this.etcdAuthority = etcdAccess
+      ? { key: pulumi.output(""), certificate: etcdAccess.authorities }
+      : authority("etcd/ca", "etcd-ca");
+    this.existingEtcdClient = etcdAccess && {
+      key: etcdAccess.key,
+      certificate: etcdAccess.certificate,
+    };
     this.serviceAccount = signingKey(certificates, own);
     const keyName = `${name}-encryption-key`;
     // Not RandomBytes, whose id may be its value, and no id is secret.
@@ -155,7 +166,7 @@ export class ClusterPki extends pulumi.ComponentResource {
   }
 
   /**
-   * @param externalEtcdClient the API servers' certificate for an external etcd. Without it etcd is stacked, and control planes get
+   * @param externalEtcdClient the API servers' certificate for an external etcd. With stacked etcd, control planes get
    *   the key of its CA, with which kubeadm issues what the members need.
    */
   controlPlaneCertificates(
@@ -163,6 +174,7 @@ export class ClusterPki extends pulumi.ComponentResource {
   ): HostCertificates<"certificates-control-plane"> {
     const etcdClient =
       externalEtcdClient ??
+      this.existingEtcdClient ??
       this.client("etcd-client", this.etcdAuthority, { commonName: "kubeadm-ha-etcd-client" });
     const { ca, frontProxyCa, etcdAuthority, serviceAccount } = this;
     return {

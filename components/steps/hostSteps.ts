@@ -85,6 +85,8 @@ export interface HostSteps {
     KUBELET_ARGUMENTS: string;
     /** Whether the node runs a member of a stacked etcd. */
     HAS_ETCD: "yes" | "no";
+    /** Only given with an existing etcd. */
+    EXISTING_ETCD?: "yes";
     /** Whether the node is a load balancer, too. */
     HAS_LOAD_BALANCER: "yes" | "no";
     /** Only given to control planes, if kubelets request serving certificates. */

@@ -1,18 +1,26 @@
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import type { Role } from "../../config/facts/topology";
 
+/** Only given with an existing etcd. */
+export interface ExistingEtcdParameters {
+  /** Its client URLs, separated by spaces. */
+  ETCD_ENDPOINTS?: string;
+  /** What the API servers' keys begin with. */
+  ETCD_PREFIX?: string;
+}
+
 /** Kubernetes: its certificates, its nodes, and what runs in the cluster. */
 export interface KubernetesSteps {
-  "certificates-control-plane": {
+  "certificates-control-plane": ExistingEtcdParameters & {
     HOST_NAME: string;
     CA_CERTIFICATE: string;
     CA_KEY: string;
     FRONT_PROXY_CA_CERTIFICATE: string;
     FRONT_PROXY_CA_KEY: string;
     ETCD_CA_CERTIFICATE: string;
-    /** Empty with external etcd: no control plane may issue its certificates. */
+    /** Only with stacked etcd: otherwise no control plane may issue its certificates. */
     ETCD_CA_KEY: string;
-    /** For etcdctl; with external etcd also for the API server, whose certificate kubeadm issues with stacked etcd. */
+    /** For etcdctl; with external or existing etcd also for the API server, whose certificate kubeadm issues with stacked etcd. */
     ETCD_CLIENT_CERTIFICATE: string;
     ETCD_CLIENT_KEY: string;
     SERVICE_ACCOUNT_KEY: string;
@@ -20,7 +28,7 @@ export interface KubernetesSteps {
     ADMIN_KUBECONFIG: string;
     /** With the join credential. */
     JOIN_KUBECONFIG: string;
-    /** See `backupSettings`; empty with external etcd, and if backups are disabled. */
+    /** See `backupSettings`; empty unless etcd is stacked, and if backups are disabled. */
     BACKUP_SETTINGS: string;
     /** The control planes' files, secret ones too: an object in JSON with the text of each. */
     FILES: string;
@@ -31,11 +39,13 @@ export interface KubernetesSteps {
     /** With the join credential. */
     JOIN_KUBECONFIG: string;
   };
-  "take-over": Pick<
-    KubernetesSteps["init"],
-    "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC" | "ETCD_TOPOLOGY"
-  >;
-  init: {
+  /** It gets the parameters of an existing etcd only if backups are enabled. */
+  "take-over": ExistingEtcdParameters &
+    Pick<
+      KubernetesSteps["init"],
+      "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC" | "ETCD_TOPOLOGY"
+    >;
+  init: ExistingEtcdParameters & {
     HOST_NAME: string;
     ADDRESS: string;
     CLUSTER_ID: string;
@@ -166,7 +176,8 @@ export interface KubernetesSteps {
     POD_NETWORK_HELP: string;
     /** By `joinedNodeLines`. */
     NODES: string;
-    /** What `reconcile-etcd-members` printed; empty with stacked etcd. */
+    /** What `reconcile-etcd-members` printed; empty unless etcd is external. */
     ETCD_MEMBERS: string;
+    EXISTING_ETCD?: "yes";
   };
 }

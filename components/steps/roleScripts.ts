@@ -72,6 +72,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "etcd-member": etcdHosts,
   "former-etcd": etcdHosts,
   "etcd-programs": controlPlanes,
+  "existing-etcd": controlPlanes,
   "teardown-etcd": etcdHosts,
 
   // kubernetes/

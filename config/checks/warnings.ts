@@ -1,6 +1,7 @@
 import { weakenedControls } from "../profile/weakenedControls";
 import type { NamedSpec } from "../schema/spec";
 import { parseSecretFiles } from "../sources/controlPlaneFiles";
+import { etcdAccessWarnings } from "../sources/etcdAccess";
 import { ownKeysWarnings } from "../sources/ownKeys";
 import type { StackFile } from "../sources/stackFile";
 import { adviceOf } from "./advice";
@@ -18,5 +19,6 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
     ...adviceOf(spec),
     ...weakened,
     ...ownKeysWarnings(file),
+    ...(spec.etcd.topology === "existing" ? etcdAccessWarnings(file) : []),
   ];
 }

@@ -46,11 +46,12 @@ export function areImagesKnown(version: string): boolean {
  * What `kubeadm config images list` prints. Hosts ask their kubeadm; this is for a machine that has none.
  *
  * @param cluster the user's part of the ClusterConfiguration.
+ * @param withEtcd whether control planes need etcd's image: for a member, or for its etcdctl.
  */
 export function kubeadmImages(
   version: string,
   cluster: Tree,
-  isStacked: boolean,
+  withEtcd: boolean,
 ): readonly string[] {
   const [, etcd, coredns, pause] = tags.findLast(([since]) => gte(version, since)) ?? tags[0];
   const setting = (path: string, otherwise: string): string => {
@@ -72,6 +73,6 @@ export function kubeadmImages(
     ...components.map((name) => `${registry}/kube-${name}:v${version}`),
     ...(isUsed("dns") ? [`${dnsImage}:${setting("dns.imageTag", coredns)}`] : []),
     `${registry}/pause:${pause}`,
-    ...(isStacked ? [`${etcdImage}:${setting("etcd.local.imageTag", etcd)}`] : []),
+    ...(withEtcd ? [`${etcdImage}:${setting("etcd.local.imageTag", etcd)}`] : []),
   ];
 }

@@ -114,6 +114,13 @@ export const externalEtcdFiles = {
   keyFile: "/etc/kubernetes/pki/apiserver-etcd-client.key",
 } as const;
 
+/** The entries of the secret `pki` with which the API servers log in to an existing etcd. */
+export const etcdAccessFiles = {
+  authorities: "etcd/ca.crt",
+  certificate: "apiserver-etcd-client.crt",
+  key: "apiserver-etcd-client.key",
+} as const;
+
 /** The version of an external etcd: the stack file's, or the default for its Kubernetes version. */
 export function etcdVersionOf(
   { kubernetes }: Pick<Spec, "kubernetes">,

@@ -3,7 +3,9 @@ import { createPublicKey, type KeyObject, type X509Certificate } from "node:cryp
 import { z } from "zod";
 
 import type { Problem } from "../checks/problem";
-import { certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
+import { etcdAccessFiles } from "../facts/topology";
+import type { EtcdTopology } from "../schema/spec";
+import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
 import type { StackFile } from "./stackFile";
 import { settingOf } from "./stackText";
@@ -53,8 +55,12 @@ export function parseEncryptionKey(text: string | undefined): string | undefined
   return encryptionKeyIn(filesIn(text)?.[encryptionKeyFile]);
 }
 
-/** Reports keys with which a cluster would not work, or not be safe. Of an unread secret only the names count. No message contains a key. */
-export function ownKeysProblems(file: StackFile): Problem[] {
+/**
+ * Reports keys with which a cluster would not work, or not be safe. Of an unread secret only the names count. No message contains a key.
+ *
+ * @param topology `undefined` if the setting `etcd` is invalid.
+ */
+export function ownKeysProblems(file: StackFile, topology?: EtcdTopology): Problem[] {
   const isUnread = file.unreadSecrets?.includes("pki") === true;
   const files = filesIn(file.pki);
   if (files === undefined) {
@@ -63,7 +69,10 @@ export function ownKeysProblems(file: StackFile): Problem[] {
     const message = `must have a text for each file name; remove it with \`pulumi config rm pki\`, and add each file with ${setting("ca.crt")}`;
     return [{ path: "pki", message }];
   }
-  const ofEntries = [...nameProblems(Object.keys(files)), ...plainKeyProblems(file)];
+  const isExisting = topology ? topology === "existing" : etcdAccessFiles.key in files;
+  const ofEtcd = etcdNameProblems(Object.keys(files), isExisting);
+  const others = Object.keys(files).filter((one) => !etcdNames(isExisting).includes(one));
+  const ofEntries = [...ofEtcd, ...nameProblems(others), ...plainKeyProblems(file)];
   if (isUnread) return ofEntries;
   const { pairs, problems } = read(files);
   const authorities = pairs.filter(isAuthority);
@@ -87,7 +96,8 @@ export function ownKeysWarnings(file: StackFile): string[] {
     );
 }
 
-type Files = Readonly<Record<string, string>>;
+/** The texts of the secret, by the names of their files. */
+export type Files = Readonly<Record<string, string>>;
 
 interface Pair {
   readonly name: OwnKeyName;
@@ -99,7 +109,8 @@ function isAuthority(pair: Pair): pair is Required<Pair> {
   return pair.certificate !== undefined;
 }
 
-function filesIn(text = "{}"): Files | undefined {
+/** Reads the secret; `undefined` if it has not a text for each name. */
+export function filesIn(text = "{}"): Files | undefined {
   try {
     return z.record(z.string(), z.string()).safeParse(JSON.parse(text)).data;
   } catch {
@@ -107,8 +118,29 @@ function filesIn(text = "{}"): Files | undefined {
   }
 }
 
-function setting(file: string): string {
+/** The command that sets an entry of the secret, for messages. */
+export function setting(file: string): string {
   return `\`pulumi config set --secret --path '${pathOf(file)}' < FILE\``;
+}
+
+/** The entries that are none of the cluster's own keys. With an existing etcd, its CA is not the cluster's. */
+function etcdNames(isExisting: boolean): readonly string[] {
+  return [
+    etcdAccessFiles.certificate,
+    etcdAccessFiles.key,
+    ...(isExisting ? filesOf("etcd/ca") : []),
+  ];
+}
+
+function etcdNameProblems(given: readonly string[], isExisting: boolean): Problem[] {
+  const unwanted = isExisting ? ["etcd/ca.key"] : etcdNames(false);
+  const why = isExisting ? "is not needed for an existing etcd" : "is only for an existing etcd";
+  return unwanted
+    .filter((file) => given.includes(file))
+    .map((file) => ({
+      path: pathOf(file),
+      message: `${why}; remove it with \`pulumi config rm --path '${pathOf(file)}'\``,
+    }));
 }
 
 function nameProblems(given: readonly string[]): Problem[] {
@@ -138,12 +170,14 @@ function plainKeyProblems({ text, encryptedKeys }: StackFile): Problem[] {
     ([key]) => settingOf(key, text.project) === "pki",
   )?.[1];
   const entries = z.record(z.string(), z.unknown()).safeParse(written).data ?? {};
-  return [...ownKeyNames.flatMap(filesOf), encryptionKeyFile].flatMap((file) => {
-    const value = entries[file];
-    if (typeof value !== "string") return [];
-    if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
-    return [{ path: pathOf(file), message: `must be encrypted; run ${setting(file)}` }];
-  });
+  return [...ownKeyNames.flatMap(filesOf), encryptionKeyFile, etcdAccessFiles.key].flatMap(
+    (file) => {
+      const value = entries[file];
+      if (typeof value !== "string") return [];
+      if (file !== encryptionKeyFile && !value.includes("PRIVATE KEY")) return [];
+      return [{ path: pathOf(file), message: `must be encrypted; run ${setting(file)}` }];
+    },
+  );
 }
 
 function read(files: Files): { readonly pairs: Pair[]; readonly problems: Problem[] } {
@@ -183,19 +217,13 @@ function certificateOf(
   return isHigherUp ? { mistake } : { value };
 }
 
-/** The extended key usages that matter here. */
-const usages = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
-
 function mistakeOf({ name, certificate }: Required<Pair>): string | undefined {
   const { ca, validFrom, validTo } = certificate;
   // OpenSSL takes both extensions into account for this flag.
   if (!ca) {
     return "may not sign certificates; use one with the basic constraint CA:TRUE, and with keyCertSign among its key usages";
   }
-  // These are the extended ones, which also limit all that a CA issues. Node's types do not say that there may be none.
-  const allowed = certificate.keyUsage as readonly string[] | undefined;
-  const needed = name === "front-proxy-ca" ? [usages.client] : [usages.server, usages.client];
-  if (allowed && !allowed.includes(usages.any) && !needed.every((one) => allowed.includes(one))) {
+  if (!allowsUsages(certificate, name === "front-proxy-ca" ? ["client"] : ["server", "client"])) {
     return "has an extended key usage that excludes the cluster's certificates; use one without that extension, or with serverAuth and clientAuth";
   }
   if (Date.parse(validTo) < Date.now()) {

@@ -50,6 +50,19 @@ export function certificatesIn(text: string): Parsed<readonly X509Certificate[]>
   }
 }
 
+/** The extended key usages that matter here. */
+const usages = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
+
+/** Whether the extended key usages of a certificate allow all of these. Those of a CA also limit all that it issues. */
+export function allowsUsages(
+  certificate: X509Certificate,
+  needed: readonly ("server" | "client")[],
+): boolean {
+  // Node's types do not say that there may be none.
+  const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [usages.any];
+  return allowed.includes(usages.any) || needed.every((one) => allowed.includes(usages[one]));
+}
+
 function blocksIn(text: string, label: string): readonly string[] {
   return text.match(new RegExp(`-----BEGIN (${label})-----[^-]*-----END \\1-----`, "g")) ?? [];
 }

@@ -1,5 +1,6 @@
 import { backupCredentialsProblems } from "./backupCredentials";
 import { controlPlaneFilesProblems } from "./controlPlaneFiles";
+import { etcdAccessProblems } from "./etcdAccess";
 import { ownKeysProblems } from "./ownKeys";
 import { registryPasswordsProblems } from "./registryPasswords";
 import { secrecyProblems } from "../checks/secrecyProblems";
@@ -56,7 +57,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
   const found = validation.ok ? [] : validation.problems;
-  const { backup, kubernetes, registries } = settings;
+  const { backup, etcd, kubernetes, registries } = settings;
   const local = localFiles
     ? localFileProblems(settings, isRead("sshPrivateKey") ? sshPrivateKey : null)
     : [];
@@ -67,7 +68,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...found.filter(({ path }) => !misplaced.some((other) => other.path === path)),
     ...local.filter(({ path }) => !dependsOn(path, found)),
     ...secrecyProblems(file),
-    ...(backup && isRead("backupCredentials")
+    ...(backup && etcd?.topology !== "existing" && isRead("backupCredentials")
       ? backupCredentialsProblems(backup, file.backupCredentials)
       : []),
     ...(kubernetes && isRead("secretFiles")
@@ -76,7 +77,8 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...(registries && isRead("registryPasswords")
       ? registryPasswordsProblems(registries, file.registryPasswords)
       : []),
-    ...ownKeysProblems(file),
+    ...ownKeysProblems(file, etcd?.topology),
+    ...(etcd?.topology === "existing" ? etcdAccessProblems(file) : []),
   ];
   if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);
   const { spec } = validation;

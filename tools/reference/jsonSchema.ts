@@ -1,6 +1,7 @@
 import { z } from "zod";
 
 import { specSchema } from "../../config/schema/spec";
+import { etcdAccessFiles } from "../../config/facts/topology";
 import { filesOf, ownKeyNames } from "../../config/sources/ownKeys";
 
 /** The keywords of JSON Schema that the stack file's schema uses. */
@@ -91,10 +92,13 @@ export function stackFileJsonSchema(): JsonSchema {
     },
     pki: {
       description:
-        "Your own CAs and service account key for a new cluster, encrypted. `pulumi config set --secret --path 'pki[\"ca.key\"]' < FILE` writes one file.",
+        "Your own CAs and service account key for a new cluster, and the files for an existing etcd, encrypted. `pulumi config set --secret --path 'pki[\"ca.key\"]' < FILE` writes one file.",
       type: "object",
       properties: Object.fromEntries(
-        ownKeyNames.flatMap(filesOf).map((file) => [file, secret("The file's text, in PEM.")]),
+        [...ownKeyNames.flatMap(filesOf), ...Object.values(etcdAccessFiles)].map((file) => [
+          file,
+          secret("The file's text, in PEM."),
+        ]),
       ),
       additionalProperties: false,
     },

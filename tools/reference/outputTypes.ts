@@ -42,7 +42,7 @@ export const outputTypes: ReadonlyMap<string, ObjectType> = new Map(
     Health: objectType<Health>("What the last verification found.", {
       nodes: [count, "The number of nodes."],
       controlPlanes: [count, "The number of control planes."],
-      etcdMembers: [count, "The number of etcd's members."],
+      etcdMembers: [count, "The number of etcd's members; 0 with an existing etcd."],
       podNetwork: [flag, "Whether the pod network was verified."],
       verifiedAt: [text, "When it ran. It runs only when something has changed."],
       unavailable: [list(text), "Hosts that were down or in maintenance, and were not verified."],
@@ -83,7 +83,8 @@ export const outputs: readonly Property[] = [
   {
     key: "etcdEndpoints",
     type: list(text),
-    description: "Where an external etcd serves the API servers; empty with stacked etcd.",
+    description:
+      "Where an external or existing etcd serves the API servers; empty with stacked etcd.",
   },
   { key: "health", type: object("Health"), description: "What the last verification found." },
   { key: "inventory", type: object("Inventory"), description: "Hosts, roles and logins." },

@@ -28,7 +28,7 @@ export interface KubeadmCluster {
   readonly certificateNames: readonly string[];
   /** How long the certificates that kubeadm issues are valid. */
   readonly certificateValidityHours: number;
-  /** The client URLs of an external etcd; `undefined` with stacked etcd. */
+  /** The client URLs of an external or existing etcd; `undefined` with stacked etcd. */
   readonly etcdEndpoints?: readonly string[];
   /** Whether other hosts can read the components' metrics. */
   readonly isMonitored: boolean;

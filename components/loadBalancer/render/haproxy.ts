@@ -106,9 +106,9 @@ ${metricsBinds(settings.metrics, options.metricsAddress)}
 }
 
 /**
- * With external or existing etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server. With stacked
- * etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the election of a
- * new leader.
+ * With external or existing etcd, every API server uses all members, so a problem of etcd is no reason to prefer another API server.
+ * With stacked etcd, each API server uses only the member on its host, so the check includes etcd; its timeout is long enough for the
+ * election of a new leader.
  */
 const healthChecks = {
   stacked: { path: "/readyz", timeout: "2s" },

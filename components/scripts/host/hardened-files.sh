@@ -67,7 +67,7 @@ unharden_files() {
   rm -f "$UNITS/$CNI_MODES".{path,service}
   attempt systemctl daemon-reload
   for file in $(<"$HARDENED_FILES"); do forget_mode 0644 "$file"; done
-  if [[ -n ${ETCD_DATA:-} ]]; then
+  if [[ -n ${ETCD_DATA:-} && ! -f $USERS_ETCD ]]; then
     [[ ! -d $ETCD_DATA ]] || attempt chown 0:0 "$ETCD_DATA"
     remove_etcd_user
   fi

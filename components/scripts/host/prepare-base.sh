@@ -10,6 +10,8 @@ prepare_base() {
   to_baseline folder "$SCRIPTS" "$(digest_of "$SCRIPTS")"
   install -d -m 0700 "$STATE"
   if is_adoptee; then adopt_host; fi
+  # This comes before the marker, too: without it a teardown deletes /var/lib/etcd.
+  [[ -z ${EXISTING_ETCD:-} ]] || : >"$USERS_ETCD"
   write_if_changed "$MARKER" 0600 "cluster=$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"

@@ -4,6 +4,8 @@
 JOIN_CONF=$STATE/join.conf
 # This file has the cluster's id once this host is a member.
 JOINED_FILE=$STATE/joined
+# This file says that etcd is the user's. A member may run on this very node, so /var/lib/etcd is not ours.
+USERS_ETCD=$STATE/existing-etcd
 # What prepare-node has downloaded for the upgrade of a member's kubelet.
 KUBELET_PACKAGES=$STATE/kubelet-packages
 # Its name sorts first, because the first file that matches an interface decides.
@@ -76,11 +78,18 @@ kubeadm_images() {
 reset_kubeadm() {
   systemctl stop kubelet 2>>"$LOG" || true
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  run_logged kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock
-  if [[ -d /var/lib/etcd ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
+  reset_with run_logged
+  if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
   reset_network
-  rm -rf "$STATE"/{stopped-manifests,former-manifests,former-kubelet} "$BASELINES/update"
+  rm -rf "$STATE"/{stopped-manifests,former-manifests,former-kubelet,new-etcd-ca} "$BASELINES/update"
+}
+
+# reset_with RUNNER: runs `kubeadm reset`. Where it finds no cluster's settings, one of its phases empties /var/lib/etcd.
+reset_with() {
+  local skipped=()
+  [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
+  "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
 }
 
 # reload_networkd: if it runs.

@@ -39,7 +39,7 @@ replace_with_former_manifests() {
 
 # wait_for_static_pods: waits longer for etcd, which the others need, and which takes minutes to load gigabytes of data.
 wait_for_static_pods() {
-  [[ $ETCD_TOPOLOGY == external ]] || wait_until 300 "etcd" works etcd || return 1
+  [[ $ETCD_TOPOLOGY != stacked ]] || wait_until 300 "etcd" works etcd || return 1
   wait_until 150 "the static pods" static_pods_work
 }
 

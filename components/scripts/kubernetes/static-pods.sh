@@ -11,7 +11,7 @@ RENDERED=$STATE/rendered-manifests
 # static_pods: prints those of a control plane in the order in which they must end. An API server must not run without its etcd.
 static_pods() {
   printf '%s\n' kube-apiserver kube-controller-manager kube-scheduler
-  [[ $ETCD_TOPOLOGY == external ]] || echo etcd
+  [[ $ETCD_TOPOLOGY != stacked ]] || echo etcd
 }
 
 # works NAME: does this static pod serve?

@@ -1,14 +1,13 @@
 # What teardown removes from a node: Kubernetes, its network, its containers.
 
 clean_node() {
-  local ours=(/etc/kubernetes /var/lib/{kubelet,etcd,cni/results} /var/log/{pods,containers})
+  local ours=(/etc/kubernetes /var/lib/{kubelet,cni/results} /var/log/{pods,containers})
+  [[ -f $USERS_ETCD ]] || ours+=(/var/lib/etcd)
   ours+=("${NETWORK_FOLDERS[@]}")
   attempt systemctl disable --now kubelet
   unharden_files
   rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
-  if command -v kubeadm >/dev/null; then
-    attempt kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock
-  fi
+  if command -v kubeadm >/dev/null; then reset_with attempt; fi
   stop_containers
   # The kubelet creates this slice, and does not remove it.
   systemctl stop kubepods.slice 2>>"$LOG" || true

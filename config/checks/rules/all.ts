@@ -16,6 +16,11 @@ import {
   externalEtcdCountProblems,
   stackedEtcdCountProblems,
 } from "./etcd";
+import {
+  duplicateEndpointProblems,
+  existingEtcdBackupProblems,
+  existingEtcdRestoreProblems,
+} from "./existingEtcd";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
 import {
@@ -79,6 +84,9 @@ const rules: readonly Rule[] = [
   rule(["etcd", "kubernetes"], etcdVersionProblems),
   rule(["etcd"], etcdTimingProblems),
   rule(["etcd"], etcdCertificateProblems),
+  rule(["etcd"], duplicateEndpointProblems),
+  rule(["etcd", "backup"], existingEtcdBackupProblems),
+  rule(["etcd", "restore"], existingEtcdRestoreProblems),
   rule(["loadBalancer", "network", "hosts"], virtualIpProblems),
   rule(["loadBalancer", "etcd"], loadBalancerPortProblems),
   rule(["loadBalancer"], loadBalancerHostProblems),

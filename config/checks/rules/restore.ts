@@ -9,7 +9,7 @@ export function restoreHostProblems({
   controlPlanes,
   hosts,
 }: Settings<"restore" | "etcd" | "controlPlanes" | "hosts">): Problem[] {
-  if (restore?.host === undefined) return [];
+  if (restore?.host === undefined || etcd.topology === "existing") return [];
   const members = hosts.filter(({ role }) => hasEtcd(role, { etcd })).map(({ host: one }) => one);
   const host = members.find(({ name }) => name === restore.host);
   if (host !== undefined && !host.gone && !host.maintenance) return [];

@@ -120,6 +120,7 @@ const complete: SpecInput = {
 
 /** Kinds of settings that {@link complete} does not have. */
 const others: readonly SpecInput[] = [
+  { ...stackFile(), etcd: { topology: "existing", endpoints: ["https://etcd.example.com:2379"] } },
   {
     ...stackFile(),
     loadBalancer: { kind: "existing", endpoint: "api.example.com", port: 443 },

@@ -1,6 +1,7 @@
 # Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
 # A part that does not answer has no line. All are asked at the same time and have two seconds, so that this host answers in any case.
-# PARTS are load-balancer, control-plane and etcd, separated by spaces. BACKEND is the section of HAProxy's statistics; empty without one.
+# PARTS are load-balancer, control-plane, etcd and existing-etcd, separated by spaces.
+# BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
 
@@ -9,7 +10,8 @@ export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
   cat <(certificates) <(changes) <(part load-balancer load_balancer) <(part etcd etcd_member) <(part etcd backups) \
-    <(part control-plane api_server) <(part control-plane read_nodes) <(part control-plane kubernetes)
+    <(part control-plane api_server) <(part control-plane read_nodes) <(part control-plane kubernetes) \
+    <(part existing-etcd apart_from_etcd)
 }
 
 kubernetes() {
@@ -46,6 +48,10 @@ api_server() {
   local ready=false
   if api_answers "$ADDRESS:6443" /readyz; then ready=true; fi
   printf '{"apiServerReady":%s}\n' "$ready"
+}
+
+apart_from_etcd() {
+  if api_answers "$ADDRESS:6443" '/readyz?exclude=etcd&exclude=etcd-readiness'; then printf '{"readyApartFromEtcd":true}\n'; fi
 }
 
 # A member reports its status without a majority, too.

@@ -1,7 +1,7 @@
 # Makes a host ready for kubeadm: kernel settings, container runtime, packages, images.
 : "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY?}" "${KUBERNETES_KEY?}" "${PACKAGES:?}" "${SERVICES?}" "${CONTAINERD_PACKAGE:?}"
 : "${CONTAINERD_CONFIG:?}" "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
-: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}" "${ADDRESS:=}"
+: "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}" "${EXISTING_ETCD:=}" "${ADDRESS:=}"
 
 main() {
   refuse_moved_load_balancer
@@ -28,7 +28,7 @@ main() {
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
   schedule_approvals
   pull_images
-  if [[ $HAS_ETCD == yes ]]; then install_etcd_programs; fi
+  if [[ $HAS_ETCD == yes || (-n $EXISTING_ETCD && $ROLE == control-plane) ]]; then install_etcd_programs; fi
 }
 
 # refuse_moved_load_balancer: no step would remove a load balancer from the control planes, or hand its virtual IP over.

@@ -3,7 +3,7 @@
 : "${HOST_NAME:?}" "${CA_CERTIFICATE:?}" "${CA_KEY:?}" "${FRONT_PROXY_CA_CERTIFICATE:?}" "${FRONT_PROXY_CA_KEY:?}"
 : "${ETCD_CA_CERTIFICATE:?}" "${ETCD_CA_KEY?}" "${ETCD_CLIENT_CERTIFICATE:?}" "${ETCD_CLIENT_KEY:?}"
 : "${SERVICE_ACCOUNT_KEY:?}" "${SERVICE_ACCOUNT_PUBLIC_KEY:?}"
-: "${ADMIN_KUBECONFIG:?}" "${JOIN_KUBECONFIG:?}" "${BACKUP_SETTINGS?}" "${FILES:?}"
+: "${ADMIN_KUBECONFIG:?}" "${JOIN_KUBECONFIG:?}" "${BACKUP_SETTINGS?}" "${FILES:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 main() {
   local encryption
@@ -11,6 +11,7 @@ main() {
   refuse_other_encryption_key "$encryption"
   refuse_replaced_etcd_ca "$ETCD_CA_CERTIFICATE"
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
+  [[ -z $ETCD_ENDPOINTS ]] || try_etcd_access "$ETCD_CA_CERTIFICATE" "$ETCD_CLIENT_CERTIFICATE" "$ETCD_CLIENT_KEY"
   install -d -m 0700 "$PKI" "$PKI/etcd"
   write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"
   write_if_changed "$PKI/ca.key" 0600 "$CA_KEY"
@@ -30,7 +31,11 @@ main() {
   [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
-  [[ -n $ETCD_CA_KEY ]] || renew_etcd_client
+  if [[ -n $ETCD_ENDPOINTS ]]; then
+    use_etcd_access
+  elif [[ -z $ETCD_CA_KEY ]]; then
+    renew_etcd_client
+  fi
 }
 
 write_wanted_files() {

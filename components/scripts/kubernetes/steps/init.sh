@@ -1,7 +1,7 @@
 # Initializes the cluster, once: `kubeadm init` on the first control plane. This must never create a second cluster: the CA and the
 # cluster id show whether what answers at the endpoint is ours.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}"
-: "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}"
+: "${BALANCER:?}" "${EXISTS?}" "${ETCD_TOPOLOGY:?}" "${PATCHES:=}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 # This file says that `kubeadm init` has ended. What follows it may still be missing.
 KUBEADM_ENDED=$STATE/kubeadm-init-ended
@@ -70,13 +70,14 @@ initialize_cluster() {
   # kubeadm init only warns of an unknown key.
   run_or_die "kubeadm rejects the settings" "correct kubernetes in the stack file, then $RUN_AGAIN" \
     kubeadm config validate --config "$STATE/kubeadm-init.yaml"
+  [[ $ETCD_TOPOLOGY != existing ]] || refuse_used_etcd
   if kubeadm_has_run; then
     note "an initialization was interrupted here: starting again"
     reset_kubeadm
   fi
   install_pki
   write_patches
-  [[ $ETCD_TOPOLOGY == external ]] || create_etcd_data
+  [[ $ETCD_TOPOLOGY != stacked ]] || create_etcd_data
   # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
   # would come back with a second one.
   run_logged systemctl disable kubelet

@@ -15,7 +15,7 @@ main() {
     join_cluster $SECONDS
     save_joined_node
   fi
-  [[ $ETCD_TOPOLOGY == external || $ROLE == worker ]] || : >"$COMPLETE_DATA"
+  [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
   write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
   rm -f "$JOIN_CONF"
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig

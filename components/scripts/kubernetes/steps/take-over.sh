@@ -1,6 +1,6 @@
 # Makes a running cluster this stack's, once, in the place of `kubeadm init`. It runs on the first control plane, before any component is
 # restarted.
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}"
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 main() {
   local id
@@ -16,6 +16,7 @@ main() {
   [[ -z $id || $id == "$CLUSTER_ID" ]] || die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
     "go on with that stack, or run \`kubeadm-ha release\` there first"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first
+  if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
   run_logged kube apply -f - <<<"$JOIN_RBAC"
   # With the installed version in the record, kubeadm's roles stay as the user has them until the next upgrade.
   [[ -n $id ]] || create_cluster_record "$(kubeadm version -o short)"

@@ -26,6 +26,7 @@ main() {
   renew_kubelet_certificate
   # An interrupted run may have left the kubelet stopped.
   run_logged systemctl start kubelet
+  revive_with_new_etcd_ca
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
   if [[ -z $node ]]; then
@@ -122,7 +123,7 @@ render_manifests() {
   rm -rf "$RENDERED"
   install -d -m 0700 "$RENDERED"
   render "$settings" control-plane all
-  [[ $ETCD_TOPOLOGY == external ]] || render "$settings" etcd local
+  [[ $ETCD_TOPOLOGY != stacked ]] || render "$settings" etcd local
   # Up to 1.31 kubeadm writes them into new folders below the one that it is given.
   find "$RENDERED" -mindepth 2 -name '*.yaml' -exec mv -t "$RENDERED" {} +
   if [[ -f $RENDERED/etcd.yaml ]]; then keep_initial_cluster; fi
@@ -175,6 +176,7 @@ update_static_pods() {
     keep_former_manifests "${changed[@]}"
     without_kubelet replace_static_pods "$RENDERED" "${changed[@]}"
     RESTARTED=("${changed[@]}")
+    rm -f "$NEW_ETCD_CA"
   else
     install_files "$WANTED_FILES"
   fi
@@ -187,7 +189,7 @@ update_static_pods() {
 
 # has_changed NAME: succeeds if the static pod's manifest has changed, or the files that it reads.
 has_changed() {
-  ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" ||
+  ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" || [[ $1 == kube-apiserver && -f $NEW_ETCD_CA ]] ||
     { grep -qF "$USED_FILES" "$RENDERED/$1.yaml" && files_changed; }
 }
 

@@ -2,7 +2,7 @@
 # the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
 # or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
-: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}"
+: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}"
 
 main() {
   local names control_planes away
@@ -21,13 +21,14 @@ main() {
   require_cluster_works "$(pick joined-node name mode!=maintenance <<<"$NODES")"
   verify_kubelet_clients "$control_planes"
   allow_node_proofs
-  # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready.
+  # An external etcd was verified on its own hosts (reconcile-etcd-members), and by each API server that is ready. For an existing
+  # one, the latter is all that counts.
   local etcd_members=$ETCD_MEMBERS
-  if [[ -z $etcd_members ]]; then
+  if [[ -z $etcd_members && -z $EXISTING_ETCD ]]; then
     verify_etcd "$control_planes" "$away"
     etcd_members=$control_planes
   fi
-  summarize "$(wc -l <<<"$names")" "$(wc -l <<<"$control_planes")" "$(wc -l <<<"$etcd_members")"
+  summarize "$(wc -l <<<"$names")" "$(wc -l <<<"$control_planes")" "$(grep -c . <<<"$etcd_members" || true)"
 }
 
 # summarize NODES CONTROL-PLANES ETCD-MEMBERS

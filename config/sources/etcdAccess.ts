@@ -1,0 +1,109 @@
+import type { X509Certificate } from "node:crypto";
+
+import type { Problem } from "../checks/problem";
+import { etcdAccessFiles } from "../facts/topology";
+import { filesIn, pathOf, setting, type Files } from "./ownKeys";
+import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
+import type { StackFile } from "./stackFile";
+
+/** What the API servers need for an existing etcd, in PEM. Unlike the cluster's own keys, the user can replace all of it. */
+export interface EtcdAccess {
+  /** The CAs of etcd's servers. The client's certificate may be of another one. */
+  readonly authorities: string;
+  /** The client's certificate, followed by its chain if one was given. */
+  readonly certificate: string;
+  readonly key: string;
+}
+
+/** Reads it from the secret `pki`; `undefined` if a file is missing or has a mistake. */
+export function parseEtcdAccess(text: string | undefined): EtcdAccess | undefined {
+  const { authorities, chain, key } = read(filesIn(text) ?? {});
+  if (authorities.length === 0 || chain.length === 0 || key === undefined) return undefined;
+  return { authorities: authorities.join(""), certificate: chain.join(""), key };
+}
+
+/** Reports files with which no API server would reach an existing etcd. Of an unread secret only the names count. */
+export function etcdAccessProblems(file: StackFile): Problem[] {
+  const isUnread = file.unreadSecrets?.includes("pki") === true;
+  const files = filesIn(file.pki);
+  if (files === undefined || (isUnread && file.pki === undefined)) return [];
+  const missing = Object.values(etcdAccessFiles)
+    .filter((name) => files[name] === undefined)
+    .map((name) => ({
+      path: pathOf(name),
+      message: `is missing: the API servers need it for an existing etcd; run ${setting(name)}`,
+    }));
+  if (isUnread) return missing;
+  const { authorities, chain, problems } = read(files);
+  const [client] = chain;
+  // While a CA is replaced, a bundle has one that is not valid yet, or no longer.
+  const invalid = authorities.map(invalidityOf);
+  const mistakes = [
+    [etcdAccessFiles.authorities, invalid.includes(undefined) ? undefined : invalid[0]],
+    [etcdAccessFiles.certificate, client && (misuseOf(client) ?? invalidityOf(client))],
+  ] as const;
+  return [
+    ...missing,
+    ...problems,
+    ...mistakes.flatMap(([name, message]) => (message ? [{ path: pathOf(name), message }] : [])),
+  ];
+}
+
+/** Warnings of certificates in their last 60 days. Nobody but the user can renew them. */
+export function etcdAccessWarnings(file: StackFile): string[] {
+  const soon = Date.now() + 60 * 24 * 3_600_000;
+  const { authorities, chain } = read(filesIn(file.pki) ?? {});
+  const warningsOf = (name: string, certificates: readonly X509Certificate[]): string[] =>
+    certificates
+      .filter(({ validTo }) => Date.parse(validTo) < soon)
+      .slice(0, 1)
+      .map(
+        ({ validTo }) =>
+          `${pathOf(name)} has a certificate that is only valid until ${validTo}. The API servers need a valid one for your etcd, and kubeadm-ha cannot renew it.\n  fix: replace the file with ${setting(name)}, and run \`pulumi up\``,
+      );
+  return [
+    ...warningsOf(etcdAccessFiles.authorities, authorities),
+    ...warningsOf(etcdAccessFiles.certificate, chain),
+  ];
+}
+
+/** What is missing or has a mistake is left out. */
+function read(files: Files): {
+  readonly authorities: readonly X509Certificate[];
+  readonly chain: readonly X509Certificate[];
+  readonly key: string | undefined;
+  readonly problems: readonly Problem[];
+} {
+  const problems: Problem[] = [];
+  const parse = <T>(name: string, parser: (text: string) => Parsed<T>): T | undefined => {
+    const text = files[name];
+    if (text === undefined) return undefined;
+    const parsed = parser(text);
+    if ("value" in parsed) return parsed.value;
+    problems.push({ path: pathOf(name), message: parsed.mistake });
+    return undefined;
+  };
+  const authorities = parse(etcdAccessFiles.authorities, certificatesIn) ?? [];
+  const given = parse(etcdAccessFiles.certificate, certificatesIn) ?? [];
+  const key = parse(etcdAccessFiles.key, privateKeyIn);
+  const client = key && given.find((one) => one.checkPrivateKey(key));
+  if (key !== undefined && given.length > 0 && client === undefined) {
+    const message = `is not the certificate of ${etcdAccessFiles.key}; set a pair`;
+    problems.push({ path: pathOf(etcdAccessFiles.certificate), message });
+  }
+  // Go takes the first certificate of a file for that of the key.
+  const chain = client ? [client, ...given.filter((one) => one !== client)] : [];
+  return { authorities, chain, key: key && privateKeyText(key), problems };
+}
+
+function misuseOf(client: X509Certificate): string | undefined {
+  return allowsUsages(client, ["client"])
+    ? undefined
+    : "is not for clients; use one with clientAuth among its extended key usages";
+}
+
+function invalidityOf({ validFrom, validTo }: X509Certificate): string | undefined {
+  if (Date.parse(validTo) < Date.now()) return `has expired on ${validTo}; set a renewed one`;
+  if (Date.parse(validFrom) <= Date.now()) return undefined;
+  return `is not valid before ${validFrom}; wait until then, or correct this machine's clock`;
+}
