@@ -10,6 +10,7 @@ const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^npx kubeadm-ha backup (list )?--stack prod$/, "stacked/lostControlPlanes"],
   [/^npx kubeadm-ha backup rehearse --stack prod$/, "guards/secondRestore"],
   [/^pulumi up$/, "faults/restore"],
+  [/^npx kubeadm-ha adopt --stack prod$/, "adoption/lostState"],
   [/^pulumi stack import --file state.json$/, "faults/oldState"],
   [/^pulumi config set --secret backupCredentials < backup.env$/, "stacked/lostControlPlanes"],
   [/^restic dump latest \/NAME-\S+ --path \/NAME-\S+ > \S+$/, "stacked/lostControlPlanes"],

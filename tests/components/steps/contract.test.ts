@@ -82,7 +82,7 @@ it("every step has a script, and every script is installed on the hosts of some 
   expect(missing.sort()).toEqual(
     [
       ...ofInspections,
-      ...["digest-settings", "read-files", "read-object"],
+      ...["digest-settings", "read-files", "read-identity", "read-object"],
       ...["read-node", "try-drop-ins"],
       "check-registries",
       "configure-registries",

@@ -1,4 +1,5 @@
 import { installedStep } from "../../../components/steps/stepCommand";
+import { ecdsaKey, entriesOf, issue } from "../../support/companyPki";
 import { plan, type Plan } from "../../support/product";
 import type { Registration } from "../../support/registrations";
 import { agent, stackFile } from "../../support/stackFile";
@@ -12,6 +13,11 @@ const more = {
   monitoring: { scrapers: ["192.168.1.40"] },
   metricsServer: true,
   profile: "hardened" as const,
+};
+/** The keys of a cluster that is taken over, except that of its etcd's CA. */
+const pki = {
+  ...{ ...entriesOf("ca", issue("/CN=ca")), ...entriesOf("front-proxy-ca", issue("/CN=proxy")) },
+  "sa.key": ecdsaKey(),
 };
 /** What the commands in commands/ run, beside steps that Pulumi runs, too. */
 const ofCommands = [
@@ -33,6 +39,8 @@ function commandsOf({ inputs }: Registration): string[] {
 it("the documented sudo rule allows exactly the commands that the product runs", async () => {
   const plans: Plan[] = [];
   for (const shape of shapes) plans.push(await plan(stackFile(shape, { ...agent, ...more })));
+  const adopting = stackFile({ etcd: 3 }, { ...agent, adopt: { clusterId: "00000000000000c1" } });
+  plans.push(await plan(adopting, { secrets: { pki: JSON.stringify(pki) } }));
   const commands = [
     ...plans.flatMap((one) => [...one.commands.values()].flatMap(commandsOf)),
     ...ofCommands.map((step) => installedStep(step, "admin").replace("sudo -n ", "/usr/bin/")),
