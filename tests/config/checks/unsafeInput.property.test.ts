@@ -125,6 +125,7 @@ const others: readonly SpecInput[] = [
     ...stackFile(),
     loadBalancer: { kind: "existing", endpoint: "api.example.com", port: 443 },
     network: { cni: { plugin: "none" } },
+    adopt: { clusterId: "5f0c3a9be1d27c46", hosts: { cp1: "9d41c07be2a85f13" } },
   },
   { ...stackFile(), loadBalancer: { kind: "nginx", hosts: hosts("lb", 1, 10), port: 6443 } },
   {
