@@ -96,8 +96,9 @@ export interface HighlyAvailableClusterArgs {
   /**
    * Your own CAs and service account key for a new cluster, in PEM, by the names of kubeadm's files: `ca.crt`,
    * `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They cannot change
-   * later: see kubeadm-ha/docs/certificates.md. Default: generated ones. An existing etcd needs `etcd/ca.crt` without
-   * its key, `apiserver-etcd-client.crt` and `apiserver-etcd-client.key`, which can change.
+   * later: see kubeadm-ha/docs/certificates.md. Default: generated ones. After a state was lost, `encryption.key` has
+   * the key for Secrets. An existing etcd needs `etcd/ca.crt` without its key, `apiserver-etcd-client.crt` and
+   * `apiserver-etcd-client.key`, which can change.
    */
   readonly pki?: Input<Readonly<Record<string, Input<string>>>>;
 }

@@ -2,6 +2,7 @@ import { z } from "zod";
 
 import { specSchema } from "../../config/schema/spec";
 import { etcdAccessFiles } from "../../config/facts/topology";
+import { encryptionKeyFile } from "../../config/sources/encryptionKey";
 import { filesOf, ownKeyNames } from "../../config/sources/ownKeys";
 
 /** The keywords of JSON Schema that the stack file's schema uses. */
@@ -94,12 +95,15 @@ export function stackFileJsonSchema(): JsonSchema {
       description:
         "Your own CAs and service account key for a new cluster, and the files for an existing etcd, encrypted. `pulumi config set --secret --path 'pki[\"ca.key\"]' < FILE` writes one file.",
       type: "object",
-      properties: Object.fromEntries(
-        [...ownKeyNames.flatMap(filesOf), ...Object.values(etcdAccessFiles)].map((file) => [
-          file,
-          secret("The file's text, in PEM."),
-        ]),
-      ),
+      properties: {
+        ...Object.fromEntries(
+          [...ownKeyNames.flatMap(filesOf), ...Object.values(etcdAccessFiles)].map((file) => [
+            file,
+            secret("The file's text, in PEM."),
+          ]),
+        ),
+        [encryptionKeyFile]: secret("The key for Secrets, in base64, after a state was lost."),
+      },
       additionalProperties: false,
     },
   };

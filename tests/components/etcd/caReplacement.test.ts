@@ -45,7 +45,9 @@ it("installs the certificates that the ordinary steps want", () => {
   for (const name of ["SERVER_KEY", "PEER_CERTIFICATE", "CLIENT_KEY", "ETCD_CA_CERTIFICATE"]) {
     expect(of("etcd2-reissued-certificates")[name]).toBe(of("etcd2-certificates")[name]);
   }
-  expect(of("cp1-reissued-certificates")["CLIENT_KEY"]).toBe(of("cp1-certificates")["ETCD_CLIENT_KEY"]);
+  expect(of("cp1-reissued-certificates")["CLIENT_KEY"]).toBe(
+    of("cp1-certificates")["ETCD_CLIENT_KEY"],
+  );
 });
 
 it("has no step in a new cluster, nor with the key of etcd's CA", async () => {

@@ -18,7 +18,12 @@ const leaves = ({ certificate, key }: Issued) => ({
   ...{ PEER_CERTIFICATE: certificate, PEER_KEY: key },
 });
 
-function steps(host: () => Sandbox, HOST_NAME: string, ADDRESS: string, ROLE: "etcd" | "control-plane") {
+function steps(
+  host: () => Sandbox,
+  HOST_NAME: string,
+  ADDRESS: string,
+  ROLE: "etcd" | "control-plane",
+) {
   const common = { HOST_NAME, ROLE, ETCD_CA_CERTIFICATE: current.certificate };
   return {
     trust: (FORMER: "keep" | "drop", GONE = "") =>
@@ -95,7 +100,11 @@ describe("a member", () => {
 
   it("is left alone before it has joined", () => {
     host.delete(used, "/var/lib/etcd/member");
-    expect([trust("keep"), reissue(leaf), trust("drop")]).toEqual([succeeded, succeeded, succeeded]);
+    expect([trust("keep"), reissue(leaf), trust("drop")]).toEqual([
+      succeeded,
+      succeeded,
+      succeeded,
+    ]);
     expect([host.has(used), host.etcd.service()]).toEqual([false, []]);
   });
 
@@ -134,7 +143,11 @@ describe("a control plane", () => {
   it("restarts its API server once, when it trusts both CAs", () => {
     expect(trust("keep")).toEqual(succeeded);
     expect([host.read(ca), host.started()]).toEqual([both, ["kube-apiserver"]]);
-    expect([reissue(leaf), trust("drop"), trust("keep")]).toEqual([succeeded, succeeded, succeeded]);
+    expect([reissue(leaf), trust("drop"), trust("keep")]).toEqual([
+      succeeded,
+      succeeded,
+      succeeded,
+    ]);
     expect([host.read(ca), host.started()]).toEqual([current.certificate, ["kube-apiserver"]]);
     expect(host.read(`${client}.crt`)).toBe(leaf.certificate);
     expect([host.read(`${client}.key`), host.mode(`${client}.key`)]).toEqual([leaf.key, "600"]);

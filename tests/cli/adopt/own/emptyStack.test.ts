@@ -32,7 +32,8 @@ function withStack(types: readonly string[] | undefined): string[] {
     if (args[1] !== "export") {
       commands.push(args.join(" "));
       writeFileSync(`Pulumi.${args[2]}.yaml`, "encryptionsalt: new\n");
-    } else if (types === undefined) return Promise.reject(new Failure("no stack named 'prod' found"));
+    } else if (types === undefined)
+      return Promise.reject(new Failure("no stack named 'prod' found"));
     return Promise.resolve(
       JSON.stringify({ deployment: { resources: types?.map((type) => ({ type })) } }),
     );

@@ -26,7 +26,8 @@ const ofControlPlane = {
   ...Object.fromEntries(Object.entries(pki).map(([name, text]) => [`pki/${name}`, text])),
   "pki/apiserver.crt": issue("/CN=api", { days: 360 }).certificate,
   "api-server": "    image: registry.example.com/kube-apiserver:v1.37.2\n",
-  nodes: "cp1 192.168.1.21 m/192.168.1.21/1 control-plane\nw1 192.168.1.101 m/192.168.1.101/1 worker\n",
+  nodes:
+    "cp1 192.168.1.21 m/192.168.1.21/1 control-plane\nw1 192.168.1.101 m/192.168.1.101/1 worker\n",
 };
 
 function settingsOf(shape: Partial<Shape> = {}, more: Partial<SpecInput> = {}): StackSettings {
@@ -81,9 +82,9 @@ describe("the hosts and the stack file", () => {
     expect(check({}, settingsOf({ workers: 0 }))).toEqual([
       expect.stringMatching(/^obstacle w1: .*would remove this node/),
     ]);
-    expect(check({ etcd1: { texts: { "etcd-members": "etcd4 192.168.1.34 -\n" } } }, external)).toEqual([
-      expect.stringMatching(/^obstacle etcd4: .*would remove this etcd member/),
-    ]);
+    expect(
+      check({ etcd1: { texts: { "etcd-members": "etcd4 192.168.1.34 -\n" } } }, external),
+    ).toEqual([expect.stringMatching(/^obstacle etcd4: .*would remove this etcd member/)]);
     const workers = hosts("w", 1, 100).map((one) => ({ ...one, gone: true }));
     expect(check({}, settingsOf({}, { workers }))).toEqual([]);
   });
@@ -101,7 +102,8 @@ describe("the hosts and the stack file", () => {
 
   it("accept only the section of the last restore", () => {
     const settings = settingsOf({}, { restore: { from: "latest", reason: "March" } });
-    const restored = (text: string) => check({ cp2: { texts: { restored: `${text}\n` } } }, settings);
+    const restored = (text: string) =>
+      check({ cp2: { texts: { restored: `${text}\n` } } }, settings);
     expect(restored(restoreId(settings.spec.restore))).toEqual([]);
     expect(restored("0123456789abcdef")).toEqual([expect.stringMatching(/^obstacle .*`restore`/)]);
   });
@@ -126,7 +128,11 @@ describe("the keys", () => {
   });
 
   it("lack the CA of an external etcd, unless the stack file has it", () => {
-    expect(keys({}, {}, external)).toEqual({ added: ofKubernetes, lacksEtcdCa: true, findings: [] });
+    expect(keys({}, {}, external)).toEqual({
+      added: ofKubernetes,
+      lacksEtcdCa: true,
+      findings: [],
+    });
     expect(keys(pki, {}, external)).toEqual({ added: {}, lacksEtcdCa: false, findings: [] });
   });
 
@@ -144,7 +150,12 @@ describe("the keys", () => {
       { cp1: { texts: { encryption: encryptionConfiguration(key) } } },
       stacked,
     ],
-    ["differ in /etc/kubernetes/pki/sa.key", {}, { cp2: { texts: { "pki/sa.key": "x" } } }, stacked],
+    [
+      "differ in /etc/kubernetes/pki/sa.key",
+      {},
+      { cp2: { texts: { "pki/sa.key": "x" } } },
+      stacked,
+    ],
   ])("are refused: %s", (message, given, changes, settings) => {
     expect(lines(keys(given, changes, settings).findings)).toEqual([
       expect.stringContaining(message),
@@ -169,7 +180,10 @@ describe("the first run restarts", () => {
   });
 
   it.each([
-    ["the certificates are renewed", { "pki/apiserver.crt": issue("/CN=api", { days: 200 }).certificate }],
+    [
+      "the certificates are renewed",
+      { "pki/apiserver.crt": issue("/CN=api", { days: 200 }).certificate },
+    ],
     ["changes to Kubernetes 1.37.2", { "api-server": "image: kube-apiserver:v1.37.20\n" }],
     ["begins to encrypt Secrets", { encryption: encryptionConfiguration(key) }],
   ])("a control plane: %s", (message, texts) => {
