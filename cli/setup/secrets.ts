@@ -4,7 +4,7 @@ import path from "node:path";
 
 import { isMap, isScalar, parse, parseDocument, stringify } from "yaml";
 
-import type { Tree } from "../../components/text/merge";
+import { without, type Tree } from "../../config/schema/fragments/tree";
 import { runPulumi } from "../pulumi";
 
 /** Entries of a stack's secrets, such as `pki`: by the secret's name, and then by their own. */
@@ -18,7 +18,7 @@ export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
 export async function withSecrets(text: string, stack: string, secrets: Secrets): Promise<string> {
   if (Object.keys(secrets).length === 0) return text;
   const document = parseDocument(text);
-  const { config: _, ...encryption } = document.toJS() as Tree;
+  const encryption = without(document.toJS() as Tree, "config");
   const { config = {}, ...used } = await encrypted(encryption, stack, secrets);
   // Pulumi chooses a salt if the file has none.
   for (const [key, value] of Object.entries(used)) if (!document.has(key)) document.set(key, value);

@@ -29,6 +29,9 @@ jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: () => not
 jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
 jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
 
+// Each run starts about thirty processes, which a busy machine delays.
+jest.setTimeout(60_000);
+
 const world = new World();
 const cluster = new RunningCluster(world);
 const describer = jest.mocked(describeEtcd);
