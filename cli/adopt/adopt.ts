@@ -54,7 +54,7 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
     showFindings(merged(obstacles));
     throw refusal(merged(obstacles).length, false);
   }
-  const description = await describeCluster(cluster, overrides);
+  const description = await describeCluster(cluster, overrides, options.etcdCaKey);
   const text = stackFileText(description, logins, overrides);
   const file = plannedStackFile(text, stack, description.secrets);
   const isChecked = isDescribable && description.isComplete;
@@ -88,8 +88,10 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
 }
 
 function adoptByStackFile(options: AdoptOptions): Promise<void> {
-  const { stack, configFile, ssh, sshKey, sshAgent, jump, settings, set } = options;
-  if ([ssh, sshKey, sshAgent, jump, settings, set].some((option) => option !== undefined)) {
+  const { stack, configFile, ssh, sshKey, sshAgent, jump, settings, set, etcdCaKey } = options;
+  if (
+    [ssh, sshKey, sshAgent, jump, settings, set, etcdCaKey].some((option) => option !== undefined)
+  ) {
     throw new Failure(
       "without a host, the logins and the settings are those of the stack file\n  fix: name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
     );

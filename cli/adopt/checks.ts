@@ -67,6 +67,9 @@ function problemsOf(file: StackFile, { files }: WholeDescription): readonly Prob
 function invalid({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
   const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
   if (key === undefined) {
+    const isSet = ({ kind, fix }: Finding): boolean =>
+      kind === "obstacle" && fix?.includes(`--set ${path}=`) === true;
+    if (findings.some(isSet)) return [];
     const fix =
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
     return [obstacle([], `the stack file would be invalid at ${path}: ${message}`, fix)];

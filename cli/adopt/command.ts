@@ -34,6 +34,10 @@ export function createCommand(): Command {
       repeated,
     );
   return withSetupOptions(command)
+    .option(
+      "--etcd-ca-key <file>",
+      "the key of an external etcd's CA (default: the one beside the CA's certificate on a host)",
+    )
     .option("--accept-losses", "write the files even if the takeover would end some settings")
     .option("-y, --yes", "accept all proposals, and host keys that known_hosts does not have")
     .action((host: string | undefined, options: AdoptOptions) => adopt(host, options));

@@ -33,11 +33,13 @@ export interface WholeDescription extends Required<Description> {
 /**
  * Runs all describers. One that fails gives an obstacle, and the others go on.
  *
+ * @param etcdCaKey the option `--etcd-ca-key`.
  * @throws Failure if root's commands do not run on all nodes.
  */
 export async function describeCluster(
   cluster: FoundCluster,
   overrides: Overrides,
+  etcdCaKey: string | undefined,
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
   const parts: Description[] = [describeBasics(cluster, overrides)];
@@ -58,7 +60,7 @@ export async function describeCluster(
   };
   await withProgress("reading the nodes", readNodes());
   // It may log in to further hosts, and ask whether to trust them.
-  await add(describeEtcd(cluster));
+  await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
   const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
   await add(describeIdentity(hosts, digests));
 

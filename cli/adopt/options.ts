@@ -4,5 +4,6 @@ import type { SetupOptions } from "../setup/options";
 export interface AdoptOptions extends SetupOptions {
   readonly configFile?: string;
   readonly ssh?: readonly string[];
+  readonly etcdCaKey?: string;
   readonly acceptLosses?: boolean;
 }

@@ -33,6 +33,20 @@ export interface InspectionSteps {
     PATCHES: string;
   };
   "read-certificates": { HOST_NAME: string };
+  "read-etcd-service": { HOST_NAME: string };
+  "ask-etcd": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    /** The paths on the host with which a client logs in. */
+    CA_FILE: string;
+    CERTIFICATE_FILE: string;
+    KEY_FILE: string;
+  };
+  "resolve-names": {
+    HOST_NAME: string;
+    /** DNS names, separated by spaces. */
+    NAMES: string;
+  };
   "describe-host": {
     HOST_NAME: string;
     ADDRESS: string;

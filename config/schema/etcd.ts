@@ -20,7 +20,14 @@ const wildcardName = z
   .string()
   .refine((text) => text.startsWith("*.") && dnsName.safeParse(text.slice(2)).success);
 
-const externalEtcd = z.strictObject({
+/** What a server certificate can be for. */
+export const serverName = z.union(
+  [ipv4, dnsName, wildcardName],
+  "must be an IPv4 address, or a DNS name in lowercase",
+);
+
+/** etcd on dedicated hosts. */
+export const externalEtcd = z.strictObject({
   topology: topology("external"),
   hosts: z
     .array(host)
@@ -97,12 +104,7 @@ const externalEtcd = z.strictObject({
           "How long before their expiry `pulumi up` renews the certificates, in hours; less than `validityHours`.",
         ),
       serverNames: z
-        .array(
-          z.union(
-            [ipv4, dnsName, wildcardName],
-            "must be an IPv4 address, or a DNS name in lowercase",
-          ),
-        )
+        .array(serverName)
         .default([])
         .describe(
           "Further names and addresses in every member's server certificate, for clients that do not use the members' addresses.",

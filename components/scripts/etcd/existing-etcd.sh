@@ -49,11 +49,11 @@ last_etcd_error() {
   printf '%.400s' "${reason:-$(tail -n 1 "$LOG")}"
 }
 
-# use_etcd_access: gives a running API server the files in $PKI/etcd. It reads the client's pair at each handshake, and repeats one that
-# falls between the two files.
+# use_etcd_access: gives a running API server the files in $PKI/etcd, also for an external etcd of ours. It reads the client's pair at each
+# handshake, and repeats one that falls between the two files. One that is being taken over may still read other paths.
 use_etcd_access() {
   local folder=/etc/kubernetes/pki part
-  [[ -f $MANIFESTS/kube-apiserver.yaml ]] || return 0
+  [[ -f $MANIFESTS/kube-apiserver.yaml || -f $folder/apiserver-etcd-client.crt ]] || return 0
   if ! cmp -s "$PKI/etcd/ca.crt" "$folder/etcd/ca.crt"; then
     : >"$NEW_ETCD_CA"
     DRAFT='' write_file "$folder/etcd/ca.crt" 0600 <"$PKI/etcd/ca.crt" || true

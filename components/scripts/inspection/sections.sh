@@ -21,3 +21,9 @@ section() {
     ((PIPESTATUS[0] != 124 && PIPESTATUS[0] != 137)) || printf '(ended after 15 s)\n'
   done
 }
+
+# part NAME COMMAND...: unlike `section`, it leaves errors out and cuts nothing off, because a program reads the output.
+part() {
+  printf '\036%s\n' "$1"
+  "${@:2}" 2>/dev/null || true
+}

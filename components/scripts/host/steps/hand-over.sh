@@ -44,7 +44,7 @@ refuse_work_under_way() {
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
   [[ ! -e $IN_MAINTENANCE ]] || die "its maintenance has not ended" "$RUN_MAINTENANCE_AGAIN, then $RUN_AGAIN"
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
-  for file in "$STATE"/{cordoned,containerd-restart,renewing-certificates,new-etcd-ca,etcd-image,former-{manifests,kubelet,etcd}} \
+  for file in "$STATE"/{cordoned,containerd-restart,renewing-certificates,new-etcd-ca,etcd-image,former-{manifests,kubelet,etcd/files}} \
     "$STATE"/stopped-manifests/*.yaml /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf; do
     [[ ! -e $file ]] || die "a run has not finished its work here ($file)" \
       "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md), then $RUN_AGAIN"

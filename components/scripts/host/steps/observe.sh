@@ -9,9 +9,9 @@
 export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
-  cat <(certificates) <(changes) <(part load-balancer load_balancer) <(part etcd etcd_member) <(part etcd backups) \
-    <(part control-plane api_server) <(part control-plane read_nodes) <(part control-plane kubernetes) \
-    <(part existing-etcd apart_from_etcd)
+  cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
+    <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
+    <(for_part existing-etcd apart_from_etcd)
 }
 
 kubernetes() {
@@ -28,8 +28,8 @@ changes() {
   fi
 }
 
-# part NAME COMMAND: runs the command if this host has that part.
-part() {
+# for_part NAME COMMAND: runs the command if this host has that part.
+for_part() {
   [[ " $PARTS " != *" $1 "* ]] || "$2"
 }
 

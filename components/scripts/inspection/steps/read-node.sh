@@ -16,12 +16,6 @@ imports = [\"$DROP_INS/*.toml\"]"
   fi
 }
 
-# part NAME COMMAND...: unlike `section`, it leaves errors out and cuts nothing off, because a program reads the output.
-part() {
-  printf '\036%s\n' "$1"
-  "${@:2}" 2>/dev/null || true
-}
-
 # facts: prints `kind value` a line.
 facts() {
   local name file

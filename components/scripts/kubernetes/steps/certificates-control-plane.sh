@@ -31,11 +31,7 @@ main() {
   [[ -z $encryption ]] || DRAFT='' write_if_changed "$WANTED_FILES/$ENCRYPTION_FILE" 0600 "$encryption"
   wait_for_clock "$PKI/ca.crt"
   wait_for_clock "$PKI/etcd/client.crt"
-  if [[ -n $ETCD_ENDPOINTS ]]; then
-    use_etcd_access
-  elif [[ -z $ETCD_CA_KEY ]]; then
-    renew_etcd_client
-  fi
+  [[ -n $ETCD_CA_KEY ]] || use_etcd_access
 }
 
 write_wanted_files() {
@@ -45,13 +41,4 @@ write_wanted_files() {
   while read -r name; do
     write_file "$WANTED_FILES/$name" 0600 < <(jq -j --arg name "$name" '.[$name]' <<<"$FILES")
   done < <(jq -r --arg encryption "$ENCRYPTION_FILE" 'keys[] | select(. != $encryption)' <<<"$FILES")
-}
-
-# A running API server reads its certificate for an external etcd at each handshake, so a renewed one needs no restart.
-renew_etcd_client() {
-  local file=/etc/kubernetes/pki/apiserver-etcd-client part
-  [[ -f $file.crt ]] && ! cmp -s "$PKI/etcd/client.crt" "$file.crt" || return 0
-  note "renewing the API server's certificate for etcd"
-  # A renewed certificate has the same key, so the pair matches at every moment.
-  for part in key crt; do DRAFT='' write_file "$file.$part" 0600 <"$PKI/etcd/client.$part" || true; done
 }

@@ -1,0 +1,46 @@
+# shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
+# Prints the etcd service of this host as it runs, for `kubeadm-ha adopt` (cli/adopt/etcd/service.ts), or nothing if there is none.
+: "${HOST_NAME:?}"
+
+main() {
+  find_etcd_service || return 0
+  part unit echo "$ETCD_PROCESS_UNIT"
+  part definition systemctl cat "$ETCD_PROCESS_UNIT"
+  part arguments tr '\0' '\n' <"$ETCD_PROCESS/cmdline"
+  part variables etcd_variables
+  part configuration etcd_configuration_file
+  part folder readlink "$ETCD_PROCESS/cwd"
+  part data etcd_data_folder
+  part addresses hostname -I
+  part hindrances list_hindrances
+}
+
+# list_hindrances: prints what on this host keeps our service from taking the place of this one, each in a line.
+list_hindrances() {
+  local system path data target=/var/lib/etcd
+  # shellcheck disable=SC1091
+  system=$(. /etc/os-release && printf '%s %s' "$ID" "$VERSION_ID")
+  is_supported_system "$system" || echo "runs $system, and supported are $(supported_systems)"
+  [[ ! -e /etc/kubernetes/kubelet.conf ]] || echo "is also a node of Kubernetes"
+  for path in /etc/etcd{,/pki} "$target"; do
+    [[ ! -L $path ]] || echo "has a link at $path, where kubeadm-ha needs a folder"
+  done
+  # Our releases are in such folders, and those of other versions are deleted.
+  for path in /opt/etcd/v*; do
+    [[ ! -e $path ]] || is_bare_release "$path" || echo "has $path, which kubeadm-ha would take for a release of its own"
+  done
+  data=$(etcd_data_folder)
+  if [[ -z $data ]]; then
+    echo "has an etcd process whose data cannot be found"
+  elif [[ ! $data -ef $target && -e $target/member ]]; then
+    echo "has its data in $data, and other ones in $target"
+  else
+    [[ -e $target ]] || target=/var/lib
+    [[ $(findmnt -no TARGET -T "$data/member") == "$(findmnt -no TARGET -T "$target")" ]] ||
+      echo "has its data in $data, on another file system than /var/lib/etcd"
+  fi
+}
+
+is_bare_release() {
+  [[ $(cd "$1" && echo *) == "etcd etcdctl etcdutl" ]]
+}
