@@ -61,7 +61,11 @@ const complete: SpecInput = {
     heartbeatIntervalMs: 100,
     electionTimeoutMs: 1000,
     service: { LimitNOFILE: "20000" },
-    certificates: { validityHours: 26280, earlyRenewalHours: 8760, serverNames: ["etcd.example.com"] },
+    certificates: {
+      validityHours: 26280,
+      earlyRenewalHours: 8760,
+      serverNames: ["etcd.example.com"],
+    },
   },
   workers: [
     {
