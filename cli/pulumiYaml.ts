@@ -40,7 +40,8 @@ const schema = FAILSAFE_SCHEMA.extend({
     scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
     scalar("bool", /^(?:true|True|TRUE|false|False|FALSE)$/, (text) => /^t/i.test(text)),
     scalar("int", integer, numberOf),
-    scalar("float", float, numberOf),
+    // Go keeps what is too large as a text, and so Pulumi writes an id such as 12e4567890123456 without quotes.
+    scalar("float", float, (text) => (Number.isFinite(numberOf(text)) ? numberOf(text) : text)),
     scalar("timestamp", time, timeOf),
     scalar("merge", /^<<$/, (text) => text),
   ],
