@@ -9,8 +9,8 @@ import { warningsIn } from "../../components/steps/warnings";
 import { specOfHost } from "../../config/facts/ownSettings";
 import { hostEntriesOf, hostsOf } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
-import { cannotConnect, type Access, type Connections } from "../setup/connections";
-import { forAll } from "../setup/forAll";
+import { cannotConnect, type Access, type Connections } from "./connections";
+import { forAll } from "./forAll";
 
 /** What the preflights have said. Each text names its host. */
 export interface Findings {

@@ -5,6 +5,7 @@ import path from "node:path";
 import { isMap, isScalar, parse, parseDocument, stringify } from "yaml";
 
 import { without, type Tree } from "../../config/schema/fragments/tree";
+import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";
 
 /** Entries of a stack's secrets, such as `pki`: by the secret's name, and then by their own. */
@@ -13,7 +14,7 @@ export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
 /**
  * The text of a stack file with further secrets, which Pulumi has encrypted. The stack must exist. No file of the project changes.
  *
- * @throws Failure with Pulumi's message.
+ * @throws Failure
  */
 export async function withSecrets(text: string, stack: string, secrets: Secrets): Promise<string> {
   if (Object.keys(secrets).length === 0) return text;
@@ -28,6 +29,11 @@ export async function withSecrets(text: string, stack: string, secrets: Secrets)
     : [];
   for (const [key, entries] of Object.entries(config as Record<string, Tree>)) {
     const name = keys.includes(key) ? key : key.slice(key.lastIndexOf(":") + 1);
+    if (typeof document.getIn(["config", name, "secure"]) === "string") {
+      throw new Failure(
+        `the secret ${name} is encrypted as a whole, so no entry can be added; nothing was changed\n  fix: save what \`pulumi config get ${name}\` prints, remove the secret, and set each entry with \`pulumi config set --secret --path\``,
+      );
+    }
     for (const [entry, value] of Object.entries(entries)) {
       document.setIn(["config", name, entry], value);
     }

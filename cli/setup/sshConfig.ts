@@ -1,7 +1,7 @@
 import { hostOrAddress, linuxUser } from "../../config/schema/values";
 import { Failure } from "../failure";
 import { runSsh } from "../sshClient";
-import { jumpIn } from "../setup/jumpOption";
+import { jumpIn } from "./jumpOption";
 import { targetText, type Target } from "./target";
 
 /** An SSH server with what the user's configuration of ssh says about it. */

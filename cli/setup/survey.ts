@@ -4,14 +4,14 @@ import { linuxUser, localPath, machineAddress, port } from "../../config/schema/
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import type { SshResult } from "../sshClient";
-import { cannotConnect, type Access, type Connections } from "../setup/connections";
-import { factsScript, parseFacts, type Facts } from "../setup/facts";
-import { forAll } from "../setup/forAll";
-import { trustedKeys } from "../setup/hostKeys";
-import { keyText, loginKeys, type LoginKey } from "../setup/loginKeys";
-import type { Overrides } from "../setup/overrides";
-import type { Questions } from "../setup/questions";
-import { resolveTarget, type Server } from "../setup/sshConfig";
+import { cannotConnect, type Access, type Connections } from "./connections";
+import { factsScript, parseFacts, type Facts } from "./facts";
+import { forAll } from "./forAll";
+import { trustedKeys } from "./hostKeys";
+import { keyText, loginKeys, type LoginKey } from "./loginKeys";
+import type { Overrides } from "./overrides";
+import type { Questions } from "./questions";
+import { resolveTarget, type Server } from "./sshConfig";
 import { targetText, type Target, type WantedHost } from "./target";
 
 /** A host after the first login. */

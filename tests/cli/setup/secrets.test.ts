@@ -1,0 +1,24 @@
+import { withSecrets } from "../../../cli/setup/secrets";
+import { World } from "../init/world";
+
+jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());
+
+const world = new World();
+const secrets = { pki: { "etcd/ca.key": "key\n" } };
+
+it.each(["pki", "kubeadm-ha:pki"])("adds to %s, and keeps the rest of the file", async (key) => {
+  const own = `# Mine.\nconfig:\n  id: "12e4567890123456"\n\n  ${key}:\n    sa.key:\n      secure: old\n`;
+  const salt = "# Keep it.\nencryptionsalt: v1:salt\n";
+  expect(await withSecrets(own + salt, "prod", secrets)).toBe(
+    `${own}    etcd/ca.key:\n      secure: ${btoa("key\n")}\n${salt}`,
+  );
+  expect(world.read("calls")).toMatch(
+    /^config set --secret --raw --stack prod .*etcd\/ca.key.?\]\n$/,
+  );
+});
+
+it("refuses a secret that is encrypted as a whole", async () => {
+  await expect(
+    withSecrets("config:\n  pki:\n    secure: all\nencryptionsalt: v1:salt\n", "prod", secrets),
+  ).rejects.toThrow("the secret pki is encrypted as a whole");
+});
