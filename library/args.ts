@@ -595,8 +595,8 @@ export interface ControlPlaneArgs {
   readonly containerdSettings?: Readonly<Record<string, unknown>>;
   /**
    * Only for control planes: run your pods on this one too. This removes the taint
-   * `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers. Default:
-   * `false`.
+   * `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers, unless
+   * `labels` has it. Default: `false`.
    */
   readonly schedulable?: boolean;
   /**

@@ -127,7 +127,7 @@ export const controlPlane = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      "Only for control planes: run your pods on this one too. This removes the taint `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers.",
+      "Only for control planes: run your pods on this one too. This removes the taint `node-role.kubernetes.io/control-plane` and the label that excludes the Node from external load balancers, unless `labels` has it.",
     )
     .meta({ examples: [true] }),
   ...controlPlaneSettings,

@@ -30,17 +30,20 @@ export interface Containerd extends Reading {
 
 /** What `containerd.settings` needs so that our configuration means the same as this node's. Its drop-ins stay, so they are left out. */
 export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
+  // If the drop-ins cannot be read beside our file, `dropInObstacles` says why.
   const [now, defaults, withDropIns] = ["now", "defaults", "drop-ins"].map((name) =>
     readDump(inventory.part(`containerd-${name}`)),
   );
-  if (now === undefined || defaults === undefined || withDropIns === undefined) {
+  if (now === undefined || defaults === undefined) {
     const unread = obstacle(
-      `containerd is missing, or cannot read ${file} or a file in ${dropIns}`,
+      `containerd is missing, or cannot read ${file} or what that imports`,
       "`containerd config dump` on the host says why",
     );
     return { leaves: [], remarks: [unread], ofRegistries: [], readsOurFolder: false };
   }
-  const kept = [...changed(withDropIns.cri, defaults.cri), ...changedOthers(withDropIns, defaults)];
+  const kept = withDropIns
+    ? [...changed(withDropIns.cri, defaults.cri), ...changedOthers(withDropIns, defaults)]
+    : [];
   const ours = readDump(containerdConfig({}))?.cri ?? [];
   const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
   const own = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, kept));

@@ -4,7 +4,7 @@ import type { FoundNode } from "../foundCluster";
 /** The kinds of facts that components/scripts/inspection/steps/read-node.sh prints. */
 type Fact =
   | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
-  | ("resolver" | "proxy" | "driver" | "edited");
+  | ("logins" | "resolver" | "proxy" | "driver" | "edited");
 
 /** What a node has said about itself. */
 export interface Inventory {

@@ -65,7 +65,27 @@ export async function describeRegistries(
   const rewritten = naming(moved, (list) =>
     note(`the settings registries and mirror.images write containerd's files for ${list}`),
   );
-  return { ...settingsOf(common), findings: [...findings, ...about([], rewritten)] };
+  const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
+  const limited = naming(limitedLogins(common, hasOwnLogins), (list) =>
+    loss(
+      `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
+      'see "Who gets a login" in kubeadm-ha/docs/registries.md, or give the pods imagePullSecrets',
+    ),
+  );
+  return {
+    ...settingsOf(common),
+    findings: [...findings, ...about([], [...rewritten, ...limited])],
+  };
+}
+
+/** The registries whose logins the kubelet does not get, or that collide with the user's file of logins. */
+function limitedLogins(common: ReadonlyMap<string, Access>, hasOwnLogins: boolean): string[] {
+  const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) => mirrors.map(hostOf));
+  const isLimited = (host: string, { mirrors }: Access): boolean =>
+    hasOwnLogins || mirrors !== undefined || mirrorHosts.includes(host) || common.has(anyRegistry);
+  return [...common].flatMap(([host, access]) =>
+    access.username !== undefined && isLimited(host, access) ? [host] : [],
+  );
 }
 
 function commonAccess(sources: readonly (readonly Source[])[]): Map<string, Access> {

@@ -23,12 +23,20 @@ export function systemRemarks(inventory: Inventory): Remark[] {
     ...naming(inventory.facts("unit"), (list) =>
       note(`these files of systemd stay yours, and a new machine lacks them: ${list}`),
     ),
+    ...naming(inventory.facts("logins"), (list) =>
+      note(`the kubelet's logins in ${list} stay yours, and a new machine lacks them`),
+    ),
     ...proxyRemarks(inventory.facts("proxy")),
   ];
 }
 
 function proxyRemarks(users: readonly string[]): Remark[] {
-  if (users.length !== 1) return [];
+  if (users.length === 0) return [];
+  if (users.length === 2) {
+    return [
+      note("containerd also gets the HTTP proxy of /etc/environment, in lowercase variables"),
+    ];
+  }
   return [
     users.includes("host")
       ? loss(

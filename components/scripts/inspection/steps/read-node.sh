@@ -30,6 +30,9 @@ facts() {
       [[ $file != /etc/* || ${file##*/} == kubeadm-ha* ]] || echo "unit $file"
     done
   done
+  for file in /var/lib/kubelet/config.json /.docker/config.json; do
+    [[ ! -f $file ]] || grep -q 'Written by kubeadm-ha' "$file" || echo "logins $file"
+  done
   echo "kill-mode $(property containerd KillMode)"
   awk 'NR > 1 { print "swap", $1 }' /proc/swaps
   [[ -e /sys/fs/cgroup/cgroup.controllers ]] || echo "cgroup v1"

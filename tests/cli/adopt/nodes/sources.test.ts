@@ -169,7 +169,14 @@ describe("the registries in containerd's own file", () => {
     });
     expect(found.files?.["h.example.com-ca.crt"]).toMatch(/^-----BEGIN CERTIFICATE/);
     expect(JSON.stringify(found)).not.toContain("hunter2");
-    expect(troubles(found)).toEqual([]);
+    expect(troubles(found)).toEqual([text("login to docker.io, h.example.com moves")]);
+  });
+
+  it("keep a login without limits, unless the kubelet has its own", async () => {
+    const all = node({ configs: { "h.example.com": { auth } } });
+    expect(troubles(await described({ all }))).toEqual([]);
+    const w1 = { facts: ["logins /var/lib/kubelet/config.json"] };
+    expect(troubles(await described({ all, w1 }))).toEqual([text("login to h.example.com")]);
   });
 
   it.each([
