@@ -22,11 +22,12 @@ interface Access {
   readonly password?: string;
 }
 
-/** A folder, which stays, or a section of containerd's configuration, which ends. */
+/** A file in the folder of registries, or a section of containerd's configuration. */
 interface Source {
   readonly registry: string;
   readonly place: string;
-  readonly stays: boolean;
+  /** A section ends with the takeover, and so does a file of an earlier stack. */
+  readonly kind: "file" | "former" | "section";
   /** `undefined` if `registries` cannot say it. */
   readonly access: Access | undefined;
 }
@@ -44,15 +45,21 @@ export async function describeRegistries(
   const common = commonAccess(sources);
   const findings = nodes.flatMap(([{ host }], i) => {
     const left = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
-    const places = (stays: boolean): string[] =>
-      left.filter((one) => one.stays === stays).map(({ place }) => place);
+    const places = (kind: Source["kind"]): string[] =>
+      left.filter((one) => one.kind === kind).map(({ place }) => place);
     return about(
       [host.name],
       [
-        ...naming(places(true), (list) =>
+        ...naming(places("file"), (list) =>
           note(`these files of registries stay yours, and a new machine lacks them: ${list}`),
         ),
-        ...naming(places(false), (list) =>
+        ...naming(places("former"), (list) =>
+          loss(
+            `an earlier stack has written ${list}, which this one may remove`,
+            "add its registries and mirror.images to the stack file before `pulumi up`",
+          ),
+        ),
+        ...naming(places("section"), (list) =>
           loss(
             `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
             `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
@@ -149,7 +156,8 @@ function folders(inventory: Inventory): Source[] {
     const registry = folder.replace(/_(\d+)_$/, ":$1");
     const text = inventory.files.get(place) ?? "";
     const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
-    return { registry, place, stays: true, access: mirrors && { mirrors } };
+    const kind = text.startsWith("# Written by kubeadm-ha") ? "former" : "file";
+    return { registry, place, kind, access: mirrors && { mirrors } };
   });
 }
 
@@ -166,7 +174,7 @@ async function sections(inventory: Inventory, { ofRegistries }: Containerd): Pro
       .replace(/^https:\/\/|\/$/g, "")
       .replace(/^registry-1\.docker\.io$/, "docker.io");
     const place = `registry.${section}."${key}"`;
-    return { registry: name === "*" ? anyRegistry : name, place, stays: false, access };
+    return { registry: name === "*" ? anyRegistry : name, place, kind: "section", access };
   };
   const cas = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
   const paths = cas.filter((path) => /^\/[^*\n]+$/.test(path));

@@ -125,6 +125,13 @@ describe("the files of registries", () => {
     expect(JSON.stringify(found)).not.toContain("hunter2");
   });
 
+  it("are a loss if an earlier stack has written them, and they cannot be read back", async () => {
+    const file = `# Written by kubeadm-ha for the setting registries.\n${plain}ca = "/ca.crt"`;
+    expect(troubles(await described({ all: node({ "quay.io": file }) }))).toEqual([
+      text("an earlier stack"),
+    ]);
+  });
+
   it("stay the user's if only one node has them", async () => {
     expect((await described({ w1: node({ "quay.io": plain }) })).settings).toEqual({});
   });
