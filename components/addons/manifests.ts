@@ -5,6 +5,7 @@ import { nodesOf } from "../../config/facts/topology";
 import { readManifest, withoutSecretData } from "../../config/sources/manifest";
 import { runStep } from "../engine/command";
 import { isInState } from "../engine/existingResources";
+import { Part } from "../engine/part";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "../kubernetes/cluster";
 import { caValidityHours, Certificates } from "../pki/certificates";
@@ -76,17 +77,4 @@ function metricsServer(
   return pulumi
     .output({ ...leaf, caCertificate: ca.certificate })
     .apply((tls) => metricsServerManifest(nodes, tls));
-}
-
-/** A resource that only exists in the state. Its type is a part of URNs, and must not change. */
-class Part extends pulumi.ComponentResource {
-  constructor(
-    type: string,
-    name: string,
-    inputs: pulumi.Inputs,
-    opts: pulumi.ComponentResourceOptions,
-  ) {
-    super(`kubeadm-ha:index:${type}`, name, inputs, opts);
-    this.registerOutputs();
-  }
 }

@@ -1,8 +1,9 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { withProfile } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
+import { Part } from "../engine/part";
 import type { EtcdCluster } from "../etcd/etcdCluster";
 import { restoreId } from "../etcd/restoreId";
 import type { Hosts } from "../hosts/hosts";
@@ -36,14 +37,6 @@ export interface Cluster extends Foundation {
   readonly afterJoins: pulumi.Resource;
 }
 
-/** Groups steps in Pulumi's display. Its type is a part of their URNs, and must not change. */
-class Stage extends pulumi.ComponentResource {
-  constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
-    super(`kubeadm-ha:index:${type}`, name, {}, opts);
-    this.registerOutputs();
-  }
-}
-
 /** Begins a Kubernetes cluster. Nothing runs on a host yet. */
 export function clusterOn(
   name: string,
@@ -57,7 +50,7 @@ export function clusterOn(
     spec,
     kubeadm: { ...kubeadmCluster(spec), encryptsSecrets: foundation.pki.encryptsSecrets },
     restoreId: restoreId(spec.restore),
-    beforeJoins: new Stage("ClusterInitialization", name, opts),
-    afterJoins: new Stage("ClusterVerification", name, opts),
+    beforeJoins: new Part("ClusterInitialization", name, {}, opts),
+    afterJoins: new Part("ClusterVerification", name, {}, opts),
   };
 }
