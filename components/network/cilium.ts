@@ -1,10 +1,9 @@
-import { createHash } from "node:crypto";
-
 import { endpointOf } from "../../config/facts/topology";
 import type { CniSpec, Spec } from "../../config/schema/spec";
 import { merge, type Tree } from "../text/merge";
 import { yamlDocuments } from "../text/yaml";
 import chart from "./ciliumChart.json";
+import { configurationAnnotation } from "./configurationAnnotation";
 
 /** `network.cni` with `plugin: cilium`. */
 export type CiliumSpec = Extract<CniSpec, { plugin: "cilium" }>;
@@ -42,9 +41,7 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
     objects.find(({ kind }) => kind === "ConfigMap")?.data ?? {},
     configurationOf(cilium, spec),
   );
-  // Cilium reads its configuration only when it starts: this annotation replaces the pods when the configuration changes.
-  const digest = createHash("sha256").update(JSON.stringify(data)).digest("hex").slice(0, 16);
-  const annotated = { metadata: { annotations: { "kubeadm-ha/configuration": digest } } };
+  const annotated = { metadata: { annotations: configurationAnnotation(JSON.stringify(data)) } };
   const workload = (object: ChartObject, image: string): Tree =>
     merge(object, {
       spec: { template: { ...annotated, spec: containersOf(object, image, spec) } },

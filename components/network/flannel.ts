@@ -1,7 +1,6 @@
-import { createHash } from "node:crypto";
-
 import type { CniSpec } from "../../config/schema/spec";
 import { yamlDocuments } from "../text/yaml";
+import { configurationAnnotation } from "./configurationAnnotation";
 
 const namespace = "kube-flannel";
 const labels = { app: "flannel", tier: "node" };
@@ -58,7 +57,7 @@ export function flannelManifest(
       metadata: { name: "kube-flannel-cfg", namespace, labels },
       data: configuration,
     },
-    daemonSet(flannel, cluster, digest(json(configuration))),
+    daemonSet(flannel, cluster, json(configuration)),
   ]);
 }
 
@@ -88,7 +87,7 @@ function accessRules(): object[] {
 function daemonSet(
   flannel: Extract<CniSpec, { plugin: "flannel" }>,
   cluster: FlannelCluster,
-  configurationDigest: string,
+  configuration: string,
 ): object {
   return {
     apiVersion: "apps/v1",
@@ -100,8 +99,7 @@ function daemonSet(
       template: {
         metadata: {
           labels,
-          // flanneld reads its configuration only when it starts: this annotation replaces the pods when the configuration changes.
-          annotations: { "kubeadm-ha/configuration": configurationDigest },
+          annotations: configurationAnnotation(configuration),
         },
         spec: {
           hostNetwork: true,
@@ -192,8 +190,4 @@ function fieldRef(name: string, fieldPath: string): object {
 
 function json(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
-}
-
-function digest(text: string): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
