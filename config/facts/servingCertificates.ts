@@ -3,8 +3,12 @@ import type { Spec } from "../schema/spec";
 /** The settings that decide about the kubelets' serving certificates. */
 type Deciding = Pick<Spec, "kubernetes" | "metricsServer" | "profile">;
 
-/** Whether the kubelets serve with certificates of the cluster's CA. */
-export function hasServingCertificates({ kubernetes, metricsServer, profile }: Deciding): boolean {
+/** Whether the stack file wants the kubelets to serve with certificates of the cluster's CA. */
+export function wantsServingCertificates({
+  kubernetes,
+  metricsServer,
+  profile,
+}: Deciding): boolean {
   return kubernetes.kubeletServingCertificates ?? (metricsServer || profile === "hardened");
 }
 
@@ -13,7 +17,7 @@ export function hasServingCertificates({ kubernetes, metricsServer, profile }: D
  * user's own settings keep the kubelets from asking, or give them another certificate.
  */
 export function requestsServingCertificates(spec: Deciding): boolean {
-  if (!hasServingCertificates(spec)) return false;
+  if (!wantsServingCertificates(spec)) return false;
   const { kubelet, kubeletArguments } = spec.kubernetes;
   const argument = kubeletArguments["rotate-server-certificates"];
   if (argument !== undefined) return argument === "true";

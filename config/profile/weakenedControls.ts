@@ -9,7 +9,10 @@ import {
   specOfHost,
   type Entry,
 } from "../facts/ownSettings";
-import { hasServingCertificates, requestsServingCertificates } from "../facts/servingCertificates";
+import {
+  requestsServingCertificates,
+  wantsServingCertificates,
+} from "../facts/servingCertificates";
 import { hostEntriesOf } from "../facts/topology";
 import { valueAt } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
@@ -140,7 +143,7 @@ function servingCertificateWarnings(spec: Spec): Weakening[] {
   );
   if (hasOwnCa || requestsServingCertificates(spec)) return [];
   const id = "1.2.5, 4.2.9";
-  if (!hasServingCertificates(spec))
+  if (!wantsServingCertificates(spec))
     return [warning("kubernetes.kubeletServingCertificates", id, "it must be true")];
   const fix = "remove it, or give the API servers the argument kubelet-certificate-authority";
   return [warning("The kubelet's own serverTLSBootstrap or tlsCertFile", id, fix)];
