@@ -1,5 +1,5 @@
 import { clusterStatus } from "../../../lab/pulumi";
-import { expectPodNetwork } from "../support/cluster/podNetwork";
+import { askServer, expectPodNetwork } from "../support/cluster/podNetwork";
 import { eventually } from "../support/eventually";
 import { failureOf } from "../support/messages/stepFailure";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
@@ -34,11 +34,6 @@ kind: NetworkPolicy
 metadata: {name: server}
 spec: {podSelector: {matchLabels: {role: server}}, policyTypes: [Ingress], ingress: ${ingress}}
 `;
-
-async function askServer(from: string): Promise<string> {
-  const address = await pair.kubectl("get pod server -o jsonpath={.status.podIP}");
-  return pair.kubectl(`exec ${from} -- /web get http://${address}:8080/`);
-}
 
 const agents = (): Promise<string> =>
   pair.kubectl("-n kube-system get pods -l k8s-app=cilium -o name");
@@ -77,14 +72,16 @@ it("pods reach each other and Services, and a hostPort works", async () => {
 
 it("a NetworkPolicy blocks, and allows the pods that it names", async () => {
   const blocked = (from: string): Promise<void> =>
-    eventually(30, () => expect(askServer(from)).rejects.toThrow(/deadline exceeded|timeout/i));
-  expect(await askServer("stranger")).toMatch(/^server /);
+    eventually(30, () =>
+      expect(askServer(pair, from)).rejects.toThrow(/deadline exceeded|timeout/i),
+    );
+  expect(await askServer(pair, "stranger")).toMatch(/^server /);
   await pair.kubectl("apply -f -", { input: policy("[]") });
   await blocked("friend");
   await pair.kubectl("apply -f -", {
     input: policy("[{from: [{podSelector: {matchLabels: {role: friend}}}]}]"),
   });
-  expect(await eventually(30, () => askServer("friend"))).toMatch(/^server /);
+  expect(await eventually(30, () => askServer(pair, "friend"))).toMatch(/^server /);
   await blocked("stranger");
 });
 
@@ -100,7 +97,7 @@ it("another MTU replaces the agents, and reaches a pod that already runs", async
   expect((await agents()).split("\n").filter((name) => !before.includes(name))).toHaveLength(2);
   const route = 'nsenter --target "$(pgrep -of "^/web serve")" --net ip route show default';
   await eventually(30, async () => expect(await pair.outputOf("w1", route)).toContain("mtu 1350"));
-  expect(await askServer("friend")).toMatch(/^server /);
+  expect(await askServer(pair, "friend")).toMatch(/^server /);
 });
 
 it("the change to flannel is refused, and Cilium keeps running", async () => {
@@ -115,5 +112,5 @@ it("the change to flannel is refused, and Cilium keeps running", async () => {
   });
   expect(await agents()).toBe(before);
   expect(await pair.kubectl("get namespace kube-flannel --ignore-not-found -o name")).toBe("");
-  expect(await askServer("friend")).toMatch(/^server /);
+  expect(await askServer(pair, "friend")).toMatch(/^server /);
 });

@@ -2,6 +2,7 @@ import { clusterStatus } from "../../../lab/pulumi";
 import { expectBenchmarkPasses } from "../support/cluster/benchmark";
 import { auditLog, hardened, runPrivileged, storedSecret } from "../support/cluster/hardening";
 import { nodes } from "../support/cluster/nodes";
+import { askServer } from "../support/cluster/podNetwork";
 import { eventually } from "../support/eventually";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectNoDrift } from "../support/hosts/drift";
@@ -55,15 +56,10 @@ spec:
   ingress: [{from: [{podSelector: {matchLabels: {role: friend}}}]}]
 `;
 
-async function askServer(from: string): Promise<string> {
-  const address = await three.kubectl("get pod server -o jsonpath={.status.podIP}");
-  return three.kubectl(`exec ${from} -- /web get http://${address}:8080/`);
-}
-
 async function expectPolicy(): Promise<void> {
-  expect(await eventually(90, () => askServer("friend"))).toMatch(/^server /);
+  expect(await eventually(90, () => askServer(three, "friend"))).toMatch(/^server /);
   await eventually(30, () =>
-    expect(askServer("stranger")).rejects.toThrow(/deadline exceeded|timeout/i),
+    expect(askServer(three, "stranger")).rejects.toThrow(/deadline exceeded|timeout/i),
   );
 }
 

@@ -4,9 +4,9 @@ import {
   auditLog,
   hardened,
   runPrivileged,
-  sandboxImage,
   storedSecret,
 } from "../support/cluster/hardening";
+import { sandboxImage } from "../support/cluster/sandboxImage";
 import { containerStarts } from "../support/cluster/staticPods";
 import { eventually } from "../support/eventually";
 import { expectNoDrift } from "../support/hosts/drift";

@@ -1,6 +1,7 @@
 import yaml from "js-yaml";
 
 import { pulumi } from "../../../lab/pulumi";
+import { storedSecret } from "../support/cluster/hardening";
 import { runsWith } from "../support/cluster/staticPods";
 import { eventually } from "../support/eventually";
 import { pulumiFiles } from "../support/suite/pulumiFiles";
@@ -48,17 +49,6 @@ async function writeAgain(): Promise<void> {
   );
 }
 
-/** How etcd has stored a Secret. */
-async function storedSecret(): Promise<string> {
-  const pki = "/var/lib/kubeadm-ha/pki/etcd";
-  const access = `--cacert=${pki}/ca.crt --cert=${pki}/client.crt --key=${pki}/client.key`;
-  const get = "get --print-value-only /registry/secrets/default/password";
-  return pair.outputOf(
-    "cp1",
-    `/usr/local/lib/kubeadm-ha/etcdctl --endpoints=https://127.0.0.1:2379 ${access} ${get} | head -c 40 | tr -c '[:print:]' .`,
-  );
-}
-
 beforeAll(async () => {
   pair.writeStackFile(settings);
   await pair.freshHosts();
@@ -72,7 +62,9 @@ afterAll(() => pair.removeHosts());
 
 describe("encryption at rest, with a secret file", () => {
   it("is on from the beginning, as is an argument of the kubelet", async () => {
-    expect(await storedSecret()).toMatch(/^k8s:enc:secretbox:v1:key1:/);
+    expect(await storedSecret(pair, "cp1", "default", "password")).toMatch(
+      /^k8s:enc:secretbox:v1:key1:/,
+    );
     expect(await pair.outputOf("cp1", `stat -c %a ${folder}/encryption.yaml`)).toBe("600");
     expect(await runsWith(pair, "cp1", "kubelet", "--v=3")).toBe(true);
   });
@@ -81,7 +73,9 @@ describe("encryption at rest, with a secret file", () => {
     await encryptWith(secretbox("key2", "key1"), identity);
     await pair.pulumiUp();
     await writeAgain();
-    expect(await storedSecret()).toMatch(/^k8s:enc:secretbox:v1:key2:/);
+    expect(await storedSecret(pair, "cp1", "default", "password")).toMatch(
+      /^k8s:enc:secretbox:v1:key2:/,
+    );
     await encryptWith(secretbox("key2"), identity);
     await pair.pulumiUp();
     const password = "get secret password -o jsonpath='{.data.password}'";

@@ -1,3 +1,4 @@
+import { sandboxImage } from "../support/cluster/sandboxImage";
 import { eventually } from "../support/eventually";
 import { powerOff, powerOn } from "../support/faults/machines";
 import { expectSurvival } from "../support/faults/trials";
@@ -54,10 +55,7 @@ describe("a cluster of three machines", () => {
   });
 
   it("runs users' pods, and load balancers of Services may use its nodes", async () => {
-    const image = await three.outputOf(
-      "cp1",
-      "sed -n 's/.*sandbox_image = //p' /etc/containerd/config.toml | tr -d '\"'",
-    );
+    const image = await sandboxImage(three);
     const labels = { app: "web" };
     const spread = {
       maxSkew: 1,

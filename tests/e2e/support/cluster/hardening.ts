@@ -1,5 +1,6 @@
 import type { Edit } from "../suite/stackFile";
 import type { Suite } from "../suite/suite";
+import { sandboxImage } from "./sandboxImage";
 
 /** Switches the hardened profile on. */
 export const hardened: Edit = ({ config }) => {
@@ -13,14 +14,6 @@ export const auditLog = "/var/log/kubeadm-ha/audit/audit.log";
 export async function runPrivileged(suite: Suite, namespace: string, name: string): Promise<void> {
   const image = await sandboxImage(suite);
   await suite.kubectl(`-n ${namespace} run ${name} --image=${image} --privileged`);
-}
-
-/** The image of a pod that does nothing. */
-export function sandboxImage(suite: Suite): Promise<string> {
-  return suite.outputOf(
-    "cp1",
-    `sed -n 's/.*sandbox_image = //p' /etc/containerd/config.toml | tr -d '"'`,
-  );
 }
 
 /** The status with which a control plane's API server answers a request without a credential. */

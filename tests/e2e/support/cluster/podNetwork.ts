@@ -43,3 +43,9 @@ export async function expectPodNetwork(suite: Suite, nodeCount: number): Promise
   }
   await suite.kubectl("delete daemonset,service web --wait=false");
 }
+
+/** What the pod `server` answers to another pod. Both run the lab's web server. */
+export async function askServer(suite: Suite, from: string): Promise<string> {
+  const address = await suite.kubectl("get pod server -o jsonpath={.status.podIP}");
+  return suite.kubectl(`exec ${from} -- /web get http://${address}:8080/`);
+}

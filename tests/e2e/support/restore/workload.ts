@@ -1,12 +1,10 @@
+import { sandboxImage } from "../cluster/sandboxImage";
 import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
 
 /** Creates a Deployment with two pods, and waits until they are available. @param on the control plane that is asked. */
 export async function deploy(suite: Suite, name: string, on = "cp1"): Promise<void> {
-  const image = await suite.outputOf(
-    on,
-    "sed -n 's/.*sandbox_image = //p' /etc/containerd/config.toml | tr -d '\"'",
-  );
+  const image = await sandboxImage(suite, on);
   await suite.kubectl(`create deployment ${name} --image=${image} --replicas=2`, { on });
   await expectAvailable(suite, name, on);
 }
