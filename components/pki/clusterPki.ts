@@ -125,10 +125,14 @@ export class ClusterPki extends pulumi.ComponentResource {
     const keys = [this.ca, this.frontProxyCa, this.etcdAuthority, this.serviceAccount];
     const identity = keys.flatMap(({ resource }) => resource ?? []);
     const hasOwnKeys = own.keys.size > 0;
-    const keepers = { ...own.digests, ...(adoptedId !== undefined && { clusterId: adoptedId }) };
+    const keepers = {
+      ...own.digests,
+      ...(adoptedId !== undefined && { clusterId: adoptedId }),
+      ...(etcdAccess && { etcd: "existing" }),
+    };
     const id = new random.RandomId(
       `${name}-id`,
-      { byteLength: 8, ...((hasOwnKeys || own.encryptionKey) && { keepers }) },
+      { byteLength: 8, ...((hasOwnKeys || (own.encryptionKey ?? etcdAccess)) && { keepers }) },
       { ...permanent, dependsOn: password ? [...identity, password] : identity },
     );
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);

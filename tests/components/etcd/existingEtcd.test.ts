@@ -75,19 +75,19 @@ describe("another topology", () => {
       () => ({}),
       { project: "site", stack: "test", inState: Object.keys(outputsInState), outputsInState },
     );
-  const generated = { "cluster-id": {}, "cluster-etcd-ca": {} };
-  const given = { "cluster-id": { keepers: { "etcd/ca.key": "digest" } } };
+  const ofExisting = () => ({
+    "cluster-id": created.find(({ name }) => name === "cluster-id")!.inputs,
+  });
 
-  it.each<[EtcdTopology, State, string]>([
-    ["existing", generated, "to"],
-    ["existing", given, "to"],
-    ["stacked", { "cluster-id": {} }, "from"],
-  ])("is refused: %s for %j", async (topology, state, word) => {
-    await expect(check(topology, state)).rejects.toThrow(`cannot change ${word} existing`);
+  it("is refused in both directions", async () => {
+    await expect(check("existing", { "cluster-id": {} })).rejects.toThrow(
+      "cannot change to existing",
+    );
+    await expect(check("stacked", ofExisting())).rejects.toThrow("cannot change from existing");
   });
 
   it("is not seen in an unchanged stack", async () => {
-    await expect(check("existing", { "cluster-id": {} })).resolves.toBeDefined();
-    await expect(check("external", given)).resolves.toBeDefined();
+    await expect(check("existing", ofExisting())).resolves.toBeDefined();
+    await expect(check("external", { "cluster-id": {} })).resolves.toBeDefined();
   });
 });
