@@ -11,6 +11,7 @@ main() {
   rm -f "$ETCD_START"
   local id entry=
   if awaits_takeover; then take_over_member; fi
+  convert_etcd_member
   id=$(member_id)
   # With its data in place a member can only return to its own cluster.
   if [[ -n $id ]]; then start_if_down; fi

@@ -6,7 +6,7 @@
 RELEASES=/opt/etcd
 
 main() {
-  if is_adoptee; then remember_former_etcd; fi
+  if is_adoptee && ! has_first_format; then remember_former_etcd; fi
   prepare_base
   # shellcheck disable=SC2086 # a list of names
   install_without_start "$SERVICES" $PACKAGES

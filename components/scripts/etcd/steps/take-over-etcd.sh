@@ -12,7 +12,8 @@ main() {
   ETCD_HOSTS=$MEMBERS
   wait_until 90 "a majority of etcd" find_healthy_member || die_without_majority
   id=$(etcd_record cluster)
-  if [[ -n $id ]]; then
+  # A record of format 1 has other identities, and is replaced.
+  if [[ -n $id ]] && ! is_former_id "$id"; then
     refuse_another_etcd
     note "already taken over: etcd has the record"
     return
