@@ -65,7 +65,8 @@ const [signature, secret] = [
   "1b47061264138c4ac30d75fd1eb44270",
 ];
 
-function revealed(value: unknown): unknown {
+/** A value of an exported state with its secrets as plain values. */
+export function revealed(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealed);
   if (typeof value !== "object" || value === null) return value;
   const fields = value as Record<string, unknown>;

@@ -20,6 +20,7 @@ import type { Finding } from "../description";
 import { linesOf } from "../report";
 import { effectsOf } from "./effects";
 import { ensureEmptyStack, findStack, type LostStack } from "./emptyStack";
+import { digestsOf, etcdCaOf, firstFormatFindings, readFormerState } from "./firstFormat";
 import { readIdentities } from "./hostIdentity";
 import { keysOf } from "./keys";
 import { clusterIdOf, ownerFindings, reinstalledFindings } from "./owner";
@@ -36,7 +37,10 @@ export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
 export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
   const stack = findStack(options);
   const { reference, name, fileName } = stack;
-  await ensureEmptyStack(stack);
+  const former =
+    (await ensureEmptyStack(stack)) === "first format"
+      ? await readFormerState(reference)
+      : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
   const settings = validated(stackFile);
   refuseMaintenance(settings);
@@ -54,9 +58,12 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     );
   }
   const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
-  const keys = keysOf(settings.spec, given, hosts);
+  const ofState = etcdCaOf(former, settings.spec);
+  const found = keysOf(settings.spec, { ...ofState, ...given }, hosts);
+  const keys = { ...found, added: { ...ofState, ...found.added } };
   const findings = [
     ...ownerFindings(settings, clusterId, hosts),
+    ...firstFormatFindings(settings.spec, clusterId, former, hosts),
     ...keys.findings,
     ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
   ];
@@ -73,9 +80,14 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   });
 
   const secrets: Secrets = Object.keys(keys.added).length > 0 ? { pki: keys.added } : {};
-  const whole = withSecrets(withClusterId(text, stack, clusterId), reference, secrets);
+  const whole = withSecrets(
+    withAdopt(text, stack, clusterId, digestsOf(hosts)),
+    reference,
+    secrets,
+  );
   writeFileSync(fileName, await withProgress("encrypting the keys", whole));
   report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
+  sayNext(stack, former !== undefined);
 }
 
 function validated(file: StackFile): StackSettings {
@@ -96,20 +108,29 @@ function refuseMaintenance({ spec }: StackSettings): void {
   );
 }
 
-function withClusterId(text: string, { project }: LostStack, clusterId: string): string {
+function withAdopt(
+  text: string,
+  { project }: LostStack,
+  clusterId: string,
+  digests: ReadonlyMap<string, string>,
+): string {
   const document = parseDocument(text);
   const config = document.get("config");
   const keys = isMap(config)
     ? config.items.map(({ key }) => String(isScalar(key) && key.value))
     : [];
   const key = keys.find((one) => settingOf(one, project.name) === "adopt") ?? "adopt";
-  // Pulumi would take some ids for numbers.
-  const id = Object.assign(new Scalar(clusterId), { type: Scalar.QUOTE_DOUBLE });
-  document.setIn(["config", key, "clusterId"], id);
+  // Pulumi would take some ids and digests for numbers.
+  const quoted = (value: string): Scalar =>
+    Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE });
+  document.setIn(["config", key, "clusterId"], quoted(clusterId));
+  for (const [name, digest] of digests) {
+    document.setIn(["config", key, "hosts", name], quoted(digest));
+  }
   return document.toString({ lineWidth: 0 });
 }
 
-function report({ reference, fileName }: LostStack, id: string, all: readonly Finding[]): void {
+function report({ fileName }: LostStack, id: string, all: readonly Finding[]): void {
   const listOf = (kind: Finding["kind"]): string[] =>
     all.filter((one) => one.kind === kind).flatMap(linesOf);
   const [restarts, notes] = [listOf("restart"), listOf("note")];
@@ -120,8 +141,15 @@ function report({ reference, fileName }: LostStack, id: string, all: readonly Fi
     "It also applies whatever the stack file, or this release of kubeadm-ha, has changed since the last run.",
   );
   if (notes.length > 0) say("Notes:", ...notes);
+}
+
+function sayNext({ reference }: LostStack, hasFormerState: boolean): void {
   say(
-    "Never use a copy of the former state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
+    hasFormerState
+      ? "Do not run `pulumi destroy` now: the stack still has its former state, which would erase the hosts. Save that state, and give it up."
+      : "Never use a copy of the former state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
   );
-  say("Next:", `  pulumi up --stack ${reference}`, `  kubeadm-ha backup --stack ${reference}`);
+  const givingUp = ["pulumi stack export --file former-state.json", "pulumi state delete --all"];
+  const commands = [...(hasFormerState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
+  say("Next:", ...commands.map((command) => `  ${command} --stack ${reference}`));
 }

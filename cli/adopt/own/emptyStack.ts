@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import { isOfFirstFormat } from "../../../components/urns";
 import { Failure } from "../../failure";
 import { fileOfStack, projectAt, selectedStack, stackOfFile, stacksOf } from "../../project";
 import type { Project } from "../../project";
@@ -53,9 +54,10 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
 /**
  * Creates the stack if Pulumi does not know it, because only then it decrypts the file's secrets.
  *
- * @throws Failure if it has resources.
+ * @returns whether it has a state of format 1, which is of no use but for its keys.
+ * @throws Failure if it has other resources.
  */
-export async function ensureEmptyStack(stack: LostStack): Promise<void> {
+export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "first format"> {
   const { reference } = stack;
   const exported = await runPulumi(["stack", "export", "--stack", reference]).catch(
     (error: unknown) => {
@@ -63,11 +65,12 @@ export async function ensureEmptyStack(stack: LostStack): Promise<void> {
       throw error;
     },
   );
-  if (exported === undefined) return createStack(stack);
-  const { deployment } = JSON.parse(exported) as Exported;
+  if (exported === undefined) return createStack(stack).then(() => "empty");
+  const resources = (JSON.parse(exported) as Exported).deployment?.resources ?? [];
+  if (resources.some(({ urn = "" }) => isOfFirstFormat(urn))) return "first format";
   // A run that has failed at once leaves only Pulumi's own.
-  const { length } = (deployment?.resources ?? []).filter(({ type }) => !/^pulumi:/.test(type));
-  if (length === 0) return;
+  const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));
+  if (length === 0) return "empty";
   throw new Failure(
     `the stack ${reference} has a state with ${length} resources; nothing was changed\n` +
       "  fix: if `pulumi up` works, there is nothing to rebuild. If the state is of no use, as that of a run whose hosts have all refused it,\n" +
@@ -78,7 +81,9 @@ export async function ensureEmptyStack(stack: LostStack): Promise<void> {
 }
 
 interface Exported {
-  readonly deployment?: { readonly resources?: readonly { readonly type: string }[] | null } | null;
+  readonly deployment?: {
+    readonly resources?: readonly { readonly type: string; readonly urn?: string }[] | null;
+  } | null;
 }
 
 /** `pulumi stack init` writes the stack's usual file anew, without its comments. So that file is put back. */

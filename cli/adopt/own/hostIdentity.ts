@@ -5,6 +5,7 @@ import { forAll } from "../../setup/forAll";
 import type { Stack } from "../../stack";
 import { StackHosts } from "../../stackHosts";
 import { sectionsIn } from "../../support/sections";
+import { withNewId } from "./firstFormat";
 
 /** Whose a host is. */
 export interface Marker {
@@ -47,7 +48,8 @@ export function readIdentities(
         );
       });
     const texts = sectionsIn(printed);
-    return { ...entry, marker: markerIn(texts.get("marker")), texts };
+    const host = { ...entry, marker: markerIn(texts.get("marker")), texts };
+    return withNewId(host);
   });
 }
 

@@ -119,8 +119,9 @@ function recordedIn(
   const lines = hosts.flatMap(({ texts }) => texts.get(record)?.split("\n") ?? []);
   return new Map(
     lines.flatMap((line) => {
+      // Format 1 has the role before the address.
       const [, name, address = "", generation = "1"] =
-        /^([a-z0-9-]+) ([\d.]+)(?: \S*\/(\d+))?(?: |$)/.exec(line) ?? [];
+        /^([a-z0-9-]+) (?:[a-z-]+ )?([\d.]+)(?: \S*\/(\d+))?(?: |$)/.exec(line) ?? [];
       return name === undefined
         ? []
         : [[name, { address, generation: Number(generation) }] as const];

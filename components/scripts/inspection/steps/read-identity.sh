@@ -5,7 +5,7 @@
 export KUBECONFIG=$STATE_FOLDER/admin.conf KUBECACHEDIR=/run/kubeadm-ha/kubectl
 
 main() {
-  local file
+  local file client=client
   optional marker "cat $STATE_FOLDER/marker"
   optional restored "cat $STATE_FOLDER/restored"
   # A host that never got its keys has none of the cluster's in this folder.
@@ -17,10 +17,22 @@ main() {
     optional nodes "kubectl --server=https://$ADDRESS:6443 --request-timeout=10s \
       get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-ha | jq -r .data.members"
   fi
-  if [[ -f /etc/etcd/pki/client.key ]]; then
-    optional etcd-members "/usr/local/bin/etcdctl --endpoints=https://$ADDRESS:2379 --cacert=/etc/etcd/pki/ca.crt \
-      --cert=/etc/etcd/pki/client.crt --key=/etc/etcd/pki/client.key get kubeadm-ha/members --print-value-only --consistency=s"
+  if [[ -f /usr/local/lib/kubeadm-ha/run ]]; then
+    describe_first_format
+    client=health
   fi
+  if [[ -f /etc/etcd/pki/$client.key ]]; then
+    optional etcd-members "/usr/local/bin/etcdctl --endpoints=https://$ADDRESS:2379 --cacert=/etc/etcd/pki/ca.crt \
+      --cert=/etc/etcd/pki/$client.crt --key=/etc/etcd/pki/$client.key get kubeadm-ha/members --print-value-only --consistency=s"
+  fi
+}
+
+# describe_first_format: for a host that has the scripts of commit 07d14c2 (cli/adopt/own/firstFormat.ts).
+describe_first_format() {
+  optional first-format "echo $(settings_digest)"
+  optional member "cat $STATE_FOLDER/{joined,etcd-member}"
+  optional edited "find /etc/kubernetes/manifests/{kube-{apiserver,controller-manager,scheduler},etcd}.yaml /etc/default/kubelet \
+    /var/lib/kubelet/{config.yaml,kubeadm-flags.env} -newer $STATE_FOLDER/joined"
 }
 
 # optional NAME COMMAND: a section that is empty if the command fails.
