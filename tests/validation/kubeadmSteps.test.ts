@@ -80,7 +80,7 @@ it.each(versions)(
       `kubeadm init phase control-plane all --config /kubeadm.yaml
     source /parameters
     source <(grep -v '^: ' ${scriptsPath}/steps/update-control-plane.sh | sed '1i ETCD_TOPOLOGY=stacked VERIFY_KUBELETS=')
-    write_patches
+    write_patches "$PATCHES"
     render_manifests
     kubeadm init phase kubelet-start --config "$OWN_SETTINGS_FILE"`,
     );

@@ -4,14 +4,14 @@
 # Its path is also in kubeadm's configuration (components/kubernetes/render/ownSettings.ts).
 PATCHES_FOLDER=$STATE/patches
 
-# write_patches: fills the folder from PATCHES, an object in JSON with the patch of each file.
+# write_patches OBJECT: fills the folder from an object in JSON with the patch of each file. An empty text means no patches.
 write_patches() {
   local name
   rm -rf "$PATCHES_FOLDER"
-  [[ -n $PATCHES ]] || return 0
+  [[ -n $1 ]] || return 0
   install -d -m 0700 "$PATCHES_FOLDER"
-  for name in $(jq -r 'keys[]' <<<"$PATCHES"); do
-    jq --arg name "$name" '.[$name]' <<<"$PATCHES" >"$PATCHES_FOLDER/$name"
+  for name in $(jq -r 'keys[]' <<<"$1"); do
+    jq --arg name "$name" '.[$name]' <<<"$1" >"$PATCHES_FOLDER/$name"
   done
 }
 

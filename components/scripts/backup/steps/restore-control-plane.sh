@@ -47,7 +47,7 @@ start_control_plane() {
   # This is a new machine. Everything that kubeadm would create in the cluster is already in etcd's data.
   install_pki
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
-  write_patches
+  write_patches "$PATCHES"
   : >"$KUBEADM_RUNS"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
   rm -f "$KUBEADM_RUNS"

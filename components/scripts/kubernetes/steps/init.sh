@@ -76,7 +76,7 @@ initialize_cluster() {
     reset_kubeadm
   fi
   install_pki
-  write_patches
+  write_patches "$PATCHES"
   [[ $ETCD_TOPOLOGY != stacked ]] || create_etcd_data
   # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
   # would come back with a second one.

@@ -82,7 +82,7 @@ join_cluster() {
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
-  write_patches
+  write_patches "$PATCHES"
   # After an interrupted `kubeadm init` it is disabled.
   run_logged systemctl enable kubelet
   note "kubeadm join"

@@ -38,7 +38,7 @@ main() {
   # Its static pods cannot restart without etcd.
   return_to_etcd
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
-  write_patches
+  write_patches "$PATCHES"
   render_manifests
   update_kubeadm_rbac
   add_certificate_names "$SETTINGS_FILE"

@@ -6,6 +6,6 @@ main() {
   undo_kubelet_edits
   follow_profile
   run_logged systemctl start kubelet
-  write_patches
+  write_patches "$PATCHES"
   update_node
 }
