@@ -58,7 +58,9 @@ export async function buildByHand(suite: Suite, how: ByHand = {}): Promise<void>
     install -d -o admin -g admin /home/admin/.kube
     install -m 0600 -o admin -g admin /etc/kubernetes/admin.conf /home/admin/.kube/config`,
   );
-  const input = flannel.replace("value: ENDPOINT", `value: ${endpoint}`);
+  const input = flannel
+    .replace("value: ENDPOINT", `value: ${endpoint}`)
+    .replace(/ +annotations:\n +kubeadm-ha.*\n/, "");
   await suite.kubectl("apply -f -", { on: first, input });
 
   const [asControlPlane, asWorker] = printed.replaceAll("\\\n", "").match(/kubeadm join .*/g) ?? [];
