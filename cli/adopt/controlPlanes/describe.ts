@@ -4,6 +4,7 @@ import type { KubeadmCluster } from "../../../components/kubernetes/render/kubea
 import { merge, type Tree } from "../../../components/text/merge";
 import { staticPods } from "../../../config/facts/ownSettings";
 import { valueAt } from "../../../config/schema/fragments/tree";
+import { controlPlaneFilesPath } from "../../../config/sources/controlPlaneFiles";
 import { Failure, Unreachable } from "../../failure";
 import type { Describer, Description } from "../description";
 import type { FoundCluster, FoundHost } from "../foundCluster";
@@ -14,11 +15,12 @@ import {
   reportRenewals,
   type Certified,
 } from "./certificates";
-import { moveFiles, refuseUnequalEncryption, reportMovedFiles, StackFiles } from "./files";
+import { encryptionKeys } from "./encryption";
+import { moveFiles, reportMovedFiles, StackFiles } from "./files";
 import { Findings, type Report } from "./findings";
 import { imageSettings, withRenderedImage } from "./images";
-import { intentOf, withDerivedProbes, type Intent } from "./intent";
-import { reportLosses, restartReasons } from "./proof";
+import { intentOf, withDerivedProbes } from "./intent";
+import { reportOutcome, type Change } from "./proof";
 import { certificateSettings, recordedSettings, reportUnusedRecord } from "./record";
 import { frameOf, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
@@ -44,12 +46,8 @@ interface Plane extends Certified {
   readonly renderer: Renderer;
   /** Its manifests without any of the user's settings. */
   readonly plain: Rendering;
-}
-
-/** One of a control plane's static pods, before and after the takeover. */
-interface Change {
-  readonly running: Manifest;
-  readonly intent: Intent;
+  /** What it has in the folder of the stack's files, by path. */
+  readonly folder: ReadonlyMap<string, string>;
 }
 
 /**
@@ -116,7 +114,16 @@ async function readPlane(
       `the manifests were compared with those of kubeadm ${installed}; the takeover installs ${version}, which may restart further components`,
     );
   }
-  return { host, report, running, renderer, plain, certificates: await certificatesOf(host) };
+  const folder = await host.readFiles([`${controlPlaneFilesPath}/*`]);
+  return {
+    host,
+    report,
+    running,
+    renderer,
+    plain,
+    folder,
+    certificates: await certificatesOf(host),
+  };
 }
 
 async function describePlanes(
@@ -140,8 +147,9 @@ async function describePlanes(
   const running = planes.flatMap((plane) => plane.running);
   reportUnusedRecord(cluster, running, report);
   files.reportUnequal(report);
-  refuseUnequalEncryption(
+  const pki = encryptionKeys(
     intended.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
+    planes.map(({ folder }) => folder),
     report,
   );
 
@@ -191,7 +199,13 @@ async function describePlanes(
       };
       const rendering = await plane.renderer.render(shared, own);
       const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
-      reportOutcome(plane.changes, rendering, renewed, planes.length === 1, plane.report);
+      const getsFiles = files.reportReplacing(plane.folder, plane.report);
+      reportOutcome(
+        plane.changes,
+        rendering,
+        { renewed, getsFiles, isAlone: planes.length === 1 },
+        plane.report,
+      );
       if (Object.keys(own).length > 0) {
         plane.report(
           "note",
@@ -201,11 +215,10 @@ async function describePlanes(
       return [plane.host.name, own] as const;
     }),
   );
-  const secretFiles = files.of("secret");
   return {
     settings: filled({ kubernetes: shared }),
-    entries: Object.fromEntries(entries.filter(([, own]) => Object.keys(own).length > 0)),
-    ...(Object.keys(secretFiles).length > 0 && { secrets: { secretFiles } }),
+    entries: filled(Object.fromEntries(entries)),
+    secrets: filled({ secretFiles: files.of("secret"), pki }),
   };
 }
 
@@ -227,7 +240,7 @@ async function changesOf(
       intent: withPortableVolumes(moved, manifest, usual, report),
     });
   }
-  await reportMovedFiles(host, sources, report);
+  reportMovedFiles(sources, report);
   return changes;
 }
 
@@ -240,34 +253,4 @@ function followingKubeadm(
   const [usual, rendered] = [plain.of(intent.component), rendering.of(intent.component)];
   const derived = withDerivedProbes(withFilesVolume(intent, rendered), usual, rendered);
   return { running, intent: withRenderedImage(derived, rendered, report) };
-}
-
-/** Reports what a control plane loses with the whole stack file, and what restarts there. */
-function reportOutcome(
-  changes: readonly Change[],
-  rendering: Rendering,
-  renewed: readonly Component[],
-  isAlone: boolean,
-  report: Report,
-): void {
-  const restarts = new Map(
-    changes.map(({ running, intent }) => {
-      const rendered = rendering.of(intent.component);
-      const reasons = [
-        ...restartReasons(running, intent, rendered, reportLosses(intent, rendered, report)),
-        ...(renewed.includes(intent.component) ? ["its certificate is renewed"] : []),
-      ];
-      return [intent.component, reasons] as const;
-    }),
-  );
-  const apiServer = restarts.get("kube-apiserver");
-  if (apiServer?.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
-  for (const [component, reasons] of restarts) {
-    if (reasons.length === 0) continue;
-    const outage =
-      isAlone && component === "kube-apiserver"
-        ? ["with one control plane, the API is down meanwhile"]
-        : [];
-    report("restart", `${component}: ${[...reasons, ...outage].join("; ")}`);
-  }
 }

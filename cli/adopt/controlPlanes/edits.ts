@@ -19,7 +19,13 @@ const mergeKeys = new Map([
   ["hostAliases", "ip"],
 ]);
 
-/** A Pod in which those lists are objects, by that field. What is `null`, and `readOnly: false`, is left out. */
+/** Values that kubeadm adds or leaves out as it likes. */
+const silent = new Map<string, unknown>([
+  ["readOnly", false],
+  ["resources", {}],
+]);
+
+/** A Pod in which those lists are objects, by that field. Fields that say nothing are left out. */
 export function keyed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) {
     const [items, key] = [value.map((item) => keyed(item)), mergeKeys.get(name)];
@@ -29,7 +35,7 @@ export function keyed(value: unknown, name = ""): unknown {
   if (!isTree(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key, inner]) => inner !== null && !(key === "readOnly" && inner === false))
+      .filter(([key, inner]) => inner !== null && !isDeepStrictEqual(inner, silent.get(key)))
       .map(([key, inner]) => [key, keyed(inner, key)]),
   );
 }

@@ -1,7 +1,6 @@
 // Moves the files that components read into the stack, so that a control plane which is added later gets them.
 import { posix } from "node:path";
 
-import { encryptionArgument } from "../../../components/kubernetes/render/encryption";
 import { controlPlaneFilesPath, encryptionFile } from "../../../config/sources/controlPlaneFiles";
 import type { FoundHost } from "../foundCluster";
 import type { Report } from "./findings";
@@ -47,6 +46,27 @@ export class StackFiles {
     return Object.fromEntries(
       [...this.texts].filter(([, text]) => isPublicFile(text) === (kind === "plain")),
     );
+  }
+
+  /**
+   * Reports what a host loses when its folder gets exactly these files.
+   *
+   * @param folder what it has there now, by path.
+   * @returns whether the folder changes.
+   */
+  reportReplacing(folder: ReadonlyMap<string, string>, report: Report): boolean {
+    const isKept = (path: string): boolean =>
+      this.texts.get(posix.basename(path)) === folder.get(path);
+    const others = [...folder.keys()].filter((path) => !isKept(path));
+    for (const path of others) {
+      if (this.names.has(path) || posix.basename(path) === encryptionFile) continue;
+      report(
+        "loss",
+        `${path} is deleted, because that folder is for the stack's files`,
+        "move it to another folder if anything needs it",
+      );
+    }
+    return others.length > 0 || folder.size < this.texts.size;
   }
 
   /** Names the files that are not the same on all hosts. */
@@ -141,40 +161,14 @@ async function replaced(
   return result + text.slice(done);
 }
 
-/** Names the files that have moved, and those that the takeover deletes because they are in their new folder. */
-export async function reportMovedFiles(
-  host: FoundHost,
-  sources: readonly string[],
-  report: Report,
-): Promise<void> {
+/** Names the files of a host that the components no longer read. */
+export function reportMovedFiles(sources: readonly string[], report: Report): void {
   const moved = [...new Set(sources)].filter(
     (path) => posix.dirname(path) !== controlPlaneFilesPath,
   );
-  if (moved.length > 0) {
-    report(
-      "note",
-      `the components read copies of these files from kubernetes.files and the secret secretFiles, so change them there from now on: ${moved.join(", ")}`,
-    );
-  }
-  for (const path of (await host.readFiles([`${controlPlaneFilesPath}/*`])).keys()) {
-    if (sources.includes(path)) continue;
-    report(
-      "loss",
-      `${path} is deleted, because that folder is for the stack's files`,
-      "move it to another folder if anything needs it",
-    );
-  }
-}
-
-/** An API server without the others' keys cannot read Secrets, so all must get one file from the stack. */
-export function refuseUnequalEncryption(pods: readonly StaticPod[], report: Report): void {
-  const apiServers = pods.filter(({ component }) => component === "kube-apiserver");
-  const paths = new Set(apiServers.map(({ flags }) => flags.get(encryptionArgument)?.at(-1) ?? ""));
-  const [path = ""] = paths;
-  if (paths.size === 1 && (path === "" || path.startsWith(`${controlPlaneFilesPath}/`))) return;
+  if (moved.length === 0) return;
   report(
-    "obstacle",
-    `the API servers do not all have the same readable file as --${encryptionArgument}, so a control plane that is added later might not read Secrets`,
-    "finish the change of keys, and give all control planes the same file",
+    "note",
+    `the components read copies of these files from kubernetes.files and the secret secretFiles, so change them there from now on: ${moved.join(", ")}`,
   );
 }

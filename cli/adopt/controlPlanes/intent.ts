@@ -13,7 +13,7 @@ export interface Intent extends StaticPod {
 }
 
 /** The flags with which an API server reaches etcd. */
-export const etcdFlags = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
+const etcdFlags = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
 
 /** The flags that the steps on hosts need as kubeadm sets them. */
 const fixedFlags: Partial<Record<Component, readonly string[]>> = {
@@ -77,8 +77,8 @@ export function intentOf(
   if (component === "kube-apiserver") {
     const grace = "shutdown-watch-termination-grace-period";
     if (!flags.has(grace)) follow(grace, `it gets --${grace}, with which it ends in seconds`);
-    if (!isStacked)
-      for (const name of etcdFlags) follow(name, `--${name} follows the stack file's etcd`);
+    if (isStacked) reportOtherEtcd(running, plain, report);
+    else for (const name of etcdFlags) follow(name, `--${name} follows the stack file's etcd`);
     if (/^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "")) {
       report(
         "loss",
@@ -129,6 +129,27 @@ function fixOf(component: Component, flag: string): string {
 
 const moveData =
   "on one control plane after the other: stop etcd, move its data to /var/lib/etcd or mount their disk there, and correct etcd.yaml";
+
+/** Backups and restores take the member on the same host for the API server's etcd. */
+function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): void {
+  const [servers = "", usual] = [running, plain].map((one) => flagOf(one, "etcd-servers"));
+  if (servers === usual) return;
+  const own = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
+    (host) => `https://${host}:2379`,
+  );
+  if (servers.split(",").some((server) => own.includes(server))) {
+    report(
+      "note",
+      "kube-apiserver keeps its own --etcd-servers: correct that list when you replace a control plane",
+    );
+    return;
+  }
+  report(
+    "obstacle",
+    "kube-apiserver does not use the etcd on its host, although kubeadm's record has a stacked one",
+    `add ${usual} to --etcd-servers, or describe your etcd as etcd.external in the ConfigMap kubeadm-config`,
+  );
+}
 
 /** A volume can put another folder behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
 function refuseOtherFolders(running: StaticPod, plain: StaticPod, report: Report): void {

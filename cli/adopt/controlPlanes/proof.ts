@@ -2,26 +2,76 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { staticPods } from "../../../config/facts/ownSettings";
+import { controlPlaneFilesPath } from "../../../config/sources/controlPlaneFiles";
 import type { Report } from "./findings";
 import type { Intent } from "./intent";
+import type { Rendering } from "./rendering";
 import type { Manifest } from "./running";
 import { differencesOf } from "./settings";
-import type { StaticPod } from "./staticPod";
+import type { Component, StaticPod } from "./staticPod";
 
 /** Repeated flags whose order has no meaning. */
 const unordered = ["service-account-key-file", "oidc-required-claim"];
 
+/** A patch sets these, and kubeadm then leaves them out where they are the default. */
+const omitted = [false, 0, []];
+
+/** One of a control plane's static pods, before and after the takeover. */
+export interface Change {
+  readonly running: Manifest;
+  readonly intent: Intent;
+}
+
+/** What restarts a control plane's static pods apart from their manifests. */
+export interface Circumstances {
+  /** Those whose certificates are renewed. */
+  readonly renewed: readonly Component[];
+  /** Whether the folder of the stack's files changes. */
+  readonly getsFiles: boolean;
+  readonly isAlone: boolean;
+}
+
+/** Reports what a control plane loses with the whole stack file, and what restarts there. */
+export function reportOutcome(
+  changes: readonly Change[],
+  rendering: Rendering,
+  { renewed, getsFiles, isAlone }: Circumstances,
+  report: Report,
+): void {
+  const restarts = new Map(
+    changes.map(({ running, intent }) => {
+      const rendered = rendering.of(intent.component);
+      const reasons = [
+        ...restartReasons(running, intent, rendered, reportLosses(intent, rendered, report)),
+      ];
+      if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
+        reasons.push(`${controlPlaneFilesPath} changes`);
+      if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
+      return [intent.component, reasons] as const;
+    }),
+  );
+  const apiServer = restarts.get("kube-apiserver") ?? [];
+  if (apiServer.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
+  if (apiServer.length > 0 && isAlone)
+    apiServer.push("with one control plane, the API is down meanwhile");
+  for (const [component, reasons] of restarts) {
+    if (reasons.length > 0) report("restart", `${component}: ${reasons.join("; ")}`);
+  }
+}
+
 type Loss = readonly [what: string, fix: string];
 
 /** Reports each field that the stack file does not reproduce. It names no value, which may be secret. @returns whether there is one. */
-export function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): boolean {
+function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): boolean {
   const names = new Set([...intent.flags.keys(), ...rendered.flags.keys()]);
   const losses = [
     ...[...names].flatMap((name) => flagLosses(name, intent, rendered)),
-    ...differencesOf(intent, rendered).map(({ path }): Loss => [
-      `does not keep ${path.join(".")} of its manifest`,
-      "correct this field in the manifest, or remove it",
-    ]),
+    ...differencesOf(intent, rendered)
+      .filter(({ value }) => !omitted.some((one) => isDeepStrictEqual(one, value)))
+      .map(({ path }): Loss => [
+        `does not keep ${path.join(".")} of its manifest`,
+        "correct this field in the manifest, or remove it",
+      ]),
   ];
   for (const [what, fix] of losses) report("loss", `${intent.component} ${what}`, fix);
   return losses.length > 0;
@@ -46,7 +96,7 @@ function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[
 }
 
 /** Why the update replaces a manifest; nothing if it has the same text. */
-export function restartReasons(
+function restartReasons(
   running: Manifest,
   intent: Intent,
   rendered: Manifest,

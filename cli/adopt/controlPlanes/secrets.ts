@@ -30,7 +30,7 @@ function looksSecret(name: string, value: string): boolean {
 /** The fields of an edit whose values look like secrets. */
 function secretFieldsOf({ path, value }: Edit): readonly string[] {
   if (typeof value === "string") {
-    const name = path.at(path.at(-3) === "env" ? -2 : -1) ?? "";
+    const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
     return looksSecret(name, value) ? [path.join(".")] : [];
   }
   // A flag and its value may be two items of a command.

@@ -137,8 +137,9 @@ export function unknownKeysOf(extras: readonly Extra[], version: string): readon
 }
 
 /** A section without the keys that have nothing. */
-export function filled(section: Readonly<Record<string, object | undefined>>): Tree {
-  return Object.fromEntries(
-    Object.entries(section).filter(([, value = {}]) => Object.keys(value).length > 0),
-  );
+export function filled<T extends Readonly<Record<string, object>>>(
+  section: T,
+): Readonly<Record<string, T[keyof T]>> {
+  const entries = Object.entries(section) as [string, T[keyof T]][];
+  return Object.fromEntries(entries.filter(([, value]) => Object.keys(value).length > 0));
 }

@@ -43,8 +43,12 @@ const lists = [
 /** The Pod in a manifest; `undefined` if the text has none. */
 export function podIn(text: string): Tree | undefined {
   try {
-    // Kubernetes reads YAML 1.1, and takes the last of two equal keys.
-    const pod: unknown = parse(text, { version: "1.1", uniqueKeys: false, logLevel: "error" });
+    // Kubernetes reads YAML 1.1 without its dates, and takes the last of two equal keys.
+    const pod: unknown = parse(text, {
+      ...{ version: "1.1", uniqueKeys: false, logLevel: "error" },
+      customTags: (tags) =>
+        tags.filter((one) => valueAt(one, "tag") !== "tag:yaml.org,2002:timestamp"),
+    });
     return isTree(pod) && pod["kind"] === "Pod" ? pod : undefined;
   } catch {
     return undefined;

@@ -47,12 +47,9 @@ export function withPortableVolumes(
       // The product mounts this folder itself.
       const isReplaced =
         posix.resolve(mountPath) === controlPlaneFilesPath || (brought(mount) && !needed.has(name));
-      if (isReplaced && mount.isPlain) {
-        return changed(
-          result,
-          { volumeMounts: { [mountPath]: null } },
-          isShared(intent, name) ? {} : { [name]: null },
-        );
+      if (isReplaced) {
+        const rest = changed(result, { volumeMounts: { [mountPath]: null } });
+        return isMounted(rest, name) ? rest : changed(rest, {}, { [name]: null });
       }
       if (!written.has(name) && name !== "flexvolume-dir") {
         report(
@@ -68,14 +65,13 @@ export function withPortableVolumes(
     }, intent);
 }
 
-/** Whether another container of the pod mounts a volume. */
-function isShared({ component, pod }: StaticPod, volume: string): boolean {
-  return Object.entries({
+/** Whether any container of the pod mounts a volume. */
+function isMounted({ pod }: StaticPod, volume: string): boolean {
+  return Object.values({
     ...treeAt(pod, "spec.containers"),
     ...treeAt(pod, "spec.initContainers"),
   })
-    .filter(([name]) => name !== component)
-    .flatMap(([, container]) => Object.values(treeAt(container, "volumeMounts")))
+    .flatMap((container) => Object.values(treeAt(container, "volumeMounts")))
     .some((mount) => valueAt(mount, "name") === volume);
 }
 
