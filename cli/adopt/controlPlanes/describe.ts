@@ -1,29 +1,18 @@
-import { minor, valid } from "semver";
-
 import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
 import { merge, type Tree } from "../../../components/text/merge";
-import { staticPods } from "../../../config/facts/ownSettings";
 import { valueAt } from "../../../config/schema/fragments/tree";
-import { controlPlaneFilesPath } from "../../../config/sources/controlPlaneFiles";
-import { Failure, Unreachable } from "../../failure";
 import type { Describer, Description } from "../description";
-import type { FoundCluster, FoundHost } from "../foundCluster";
-import { isStacked } from "../record";
-import {
-  certificateNameSettings,
-  certificatesOf,
-  reportRenewals,
-  type Certified,
-} from "./certificates";
+import type { FoundCluster } from "../foundCluster";
+import { certificateNameSettings, reportRenewals } from "./certificates";
 import { encryptionKeys } from "./encryption";
 import { moveFiles, reportMovedFiles, StackFiles } from "./files";
 import { Findings, type Report } from "./findings";
 import { imageSettings, withRenderedImage } from "./images";
 import { intentOf, withDerivedProbes } from "./intent";
+import { readPlanes, type Plane, type Planes } from "./planes";
 import { reportOutcome, type Change } from "./proof";
 import { certificateSettings, recordedSettings, reportUnusedRecord } from "./record";
-import { frameOf, Renderer, type Rendering } from "./rendering";
-import { runningManifests, type Manifest } from "./running";
+import type { Rendering } from "./rendering";
 import { reportSecrets } from "./secrets";
 import {
   beyond,
@@ -36,19 +25,7 @@ import {
   podEditsOf,
   unknownKeysOf,
 } from "./settings";
-import { flagOf, type Component } from "./staticPod";
 import { withFilesVolume, withPortableVolumes } from "./volumes";
-
-/** A control plane as it runs. */
-interface Plane extends Certified {
-  readonly report: Report;
-  readonly running: readonly Manifest[];
-  readonly renderer: Renderer;
-  /** Its manifests without any of the user's settings. */
-  readonly plain: Rendering;
-  /** What it has in the folder of the stack's files, by path. */
-  readonly folder: ReadonlyMap<string, string>;
-}
 
 /**
  * Describes the control planes' static pods, the files that they read, and their certificates. The manifests count, and not kubeadm's
@@ -58,78 +35,14 @@ interface Plane extends Certified {
 export const describeControlPlanes: Describer = async (cluster) => {
   const findings = new Findings();
   const recorded = recordedSettings(cluster, findings.about());
-  const stacked = isStacked(cluster.configuration);
-  const components = (Object.keys(staticPods) as Component[]).filter(
-    (one) => stacked || one !== "etcd",
-  );
-  const manifests = await Promise.all(
-    cluster.controlPlanes.map((host) =>
-      runningManifests(host, components, findings.about(host.name)),
-    ),
-  );
-  const [apiServer] = manifests[0] ?? [];
-  const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
-  const frame = frameOf(cluster, stacked ? undefined : servers);
-  const planes = await Promise.all(
-    cluster.controlPlanes.map(
-      async (host, i) =>
-        manifests[i] &&
-        manifests[0] &&
-        readPlane(host, manifests[i], frame, findings.about(host.name)),
-    ),
-  );
-  // What one control plane lacks would seem to be the others' own settings.
-  if (!planes.every((plane) => plane !== undefined))
-    return { settings: {}, findings: findings.all };
-  const description = await describePlanes(cluster, planes, frame, recorded, findings.about());
-  return { ...description, findings: findings.all };
+  const read = await readPlanes(cluster, findings);
+  const description = read && (await describePlanes(cluster, read, recorded, findings.about()));
+  return { settings: {}, ...description, findings: findings.all };
 };
-
-async function readPlane(
-  host: FoundHost,
-  running: readonly Manifest[],
-  frame: KubeadmCluster,
-  report: Report,
-): Promise<Plane | undefined> {
-  const version = frame.kubernetesVersion;
-  const fix = `install kubeadm ${version} there`;
-  const renderer = new Renderer(host, frame);
-  const plain = await renderer.render({}).catch((error: unknown) => {
-    if (!(error instanceof Failure) || error instanceof Unreachable) throw error;
-    report("obstacle", error.message.replace(`${host.name}: `, ""), `correct that, or ${fix}`);
-  });
-  if (plain === undefined) return undefined;
-  const installed = plain.kubeadmVersion;
-  if (!valid(installed) || minor(installed) !== minor(version)) {
-    report(
-      "obstacle",
-      `kubeadm has the version ${installed}, and the cluster ${version}`,
-      `finish the upgrade, or ${fix}`,
-    );
-    return undefined;
-  }
-  if (installed !== version) {
-    report(
-      "note",
-      `the manifests were compared with those of kubeadm ${installed}; the takeover installs ${version}, which may restart further components`,
-    );
-  }
-  const folder = await host.readFiles([`${controlPlaneFilesPath}/*`]);
-  return {
-    host,
-    report,
-    running,
-    renderer,
-    plain,
-    folder,
-    certificates: await certificatesOf(host),
-  };
-}
 
 async function describePlanes(
   cluster: FoundCluster,
-  planes: readonly Plane[],
-  frame: KubeadmCluster,
+  { planes, frame }: Planes,
   recorded: Tree,
   report: Report,
 ): Promise<Omit<Description, "findings">> {
