@@ -83,7 +83,7 @@ it("every step has a script, and every script is installed on the hosts of some 
     [
       ...ofInspections,
       ...["digest-settings", "read-files", "read-identity", "read-object"],
-      ...["read-node", "try-drop-ins"],
+      ...["read-certificates", "read-node", "render-manifests", "try-drop-ins"],
       ...["ask-etcd", "read-etcd-service", "resolve-names"],
       "check-registries",
       "configure-registries",
