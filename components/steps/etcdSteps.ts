@@ -34,7 +34,13 @@ export interface EtcdSteps {
     PEER_CERTIFICATE?: string;
     PEER_KEY?: string;
   };
-  "take-over-etcd": Pick<EtcdMemberParameters, "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "MEMBERS">;
+  "take-over-etcd": {
+    HOST_NAME: string;
+    ADDRESS: string;
+    CLUSTER_ID: string;
+    /** The wanted members, by `hostLines`. */
+    MEMBERS: string;
+  };
   "check-etcd-members": {
     HOST_NAME: string;
     CLUSTER_ID: string;
