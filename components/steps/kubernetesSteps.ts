@@ -40,11 +40,15 @@ export interface KubernetesSteps {
     JOIN_KUBECONFIG: string;
   };
   /** It gets the parameters of an existing etcd only if backups are enabled. */
-  "take-over": ExistingEtcdParameters &
-    Pick<
-      KubernetesSteps["init"],
-      "HOST_NAME" | "ADDRESS" | "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC" | "ETCD_TOPOLOGY"
-    >;
+  "take-over": ExistingEtcdParameters & {
+    HOST_NAME: string;
+    ADDRESS: string;
+    CLUSTER_ID: string;
+    /** As for `init`. */
+    SETTINGS: string;
+    JOIN_RBAC: string;
+    ETCD_TOPOLOGY: EtcdTopology;
+  };
   init: ExistingEtcdParameters & {
     HOST_NAME: string;
     ADDRESS: string;
