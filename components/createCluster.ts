@@ -81,7 +81,7 @@ export async function createCluster(
     },
     opts,
   );
-  const isAdopted = adopted !== undefined;
+  const { isAdopted } = pki;
   const hosts = await Hosts.create(name, { config, clusterId: pki.clusterId, isAdopted, ...opts });
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
   const endpointReady = loadBalancer.configured;

@@ -170,7 +170,13 @@ export class EtcdCluster extends pulumi.ComponentResource {
       `${name}-restore`,
       "restore-etcd",
       host.target,
-      { ...this.member(host), MEMBERS: this.wanted(), FROM: restore.from, RESTORE: this.restoreId },
+      {
+        ...this.member(host),
+        MEMBERS: this.wanted(),
+        FROM: restore.from,
+        RESTORE: this.restoreId,
+        ...(args.pki.isAdopted && { ADOPTED: "yes" as const }),
+      },
       { parent: this, dependsOn: restore.prepared },
     );
   }

@@ -7,6 +7,7 @@ import type { Cluster } from "./cluster";
 import { wantedMembers } from "./members";
 import { initConfiguration } from "./render/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "./render/ownSettings";
+import { recordParameters } from "./takeOver";
 
 /**
  * Brings one control plane back on restored data, if the stack file asks for a restore. The others join it afterwards.
@@ -40,6 +41,7 @@ export function restoreCluster(
       MEMBERS: wantedMembers(cluster),
       FROM: spec.restore.from,
       RESTORE: cluster.restoreId,
+      ...(cluster.pki.isAdopted && recordParameters(cluster)),
     },
     {
       parent,

@@ -1,6 +1,6 @@
 import type { remote } from "@pulumi/command";
 
-import { runStep } from "../engine/command";
+import { runStep, type StepInputs } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { existingEtcdParameters } from "../etcd/existingEtcd";
 import type { HostWithSecrets } from "../hosts/host";
@@ -8,11 +8,25 @@ import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
 import { joinRbac } from "./render/joinRbac";
 
+/** What a step needs to give a cluster the record and the roles that `init` would have. */
+export function recordParameters({
+  spec,
+  kubeadm,
+  pki,
+}: Cluster): Pick<StepInputs<"take-over">, "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC"> {
+  return {
+    CLUSTER_ID: pki.clusterId,
+    SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
+    JOIN_RBAC: joinRbac(),
+  };
+}
+
 /** With the setting `adopt`, takes a backup of the running cluster and records it as this stack's. */
 export function takeClusterOver(
-  { name, spec, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
+  cluster: Cluster,
   { host, secretsInstalled }: HostWithSecrets,
 ): remote.Command | undefined {
+  const { name, spec, etcd, endpointReady, beforeJoins } = cluster;
   // The step stays, so that the removal of the section is no change.
   if (spec.adopt === undefined && !isInState(`${name}-take-over`)) return undefined;
   return runStep(
@@ -21,9 +35,7 @@ export function takeClusterOver(
     host.target,
     {
       ADDRESS: host.address,
-      CLUSTER_ID: pki.clusterId,
-      SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
-      JOIN_RBAC: joinRbac(),
+      ...recordParameters(cluster),
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...(spec.backup.enabled && existingEtcdParameters(spec)),
     },

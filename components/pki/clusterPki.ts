@@ -64,6 +64,8 @@ const joinerName = "kubeadm-ha-joiner";
 export class ClusterPki extends pulumi.ComponentResource {
   /** Random, hexadecimal; hosts and the cluster's record carry it. */
   readonly clusterId: pulumi.Output<string>;
+  /** Whether the stack has taken the cluster over, or is about to. */
+  readonly isAdopted: boolean;
   /** The Kubernetes CA's certificate (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
   /** That CA was given, so it may be an intermediate one. */
@@ -135,6 +137,7 @@ export class ClusterPki extends pulumi.ComponentResource {
       { byteLength: 8, ...((hasOwnKeys || (own.encryptionKey ?? etcdAccess)) && { keepers }) },
       { ...permanent, dependsOn: password ? [...identity, password] : identity },
     );
+    this.isAdopted = adoptedId !== undefined;
     this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
     // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
     const after = hasOwnKeys ? [id] : [];

@@ -52,6 +52,8 @@ export interface OperationSteps {
     MEMBERS: string;
     FROM: string;
     RESTORE: string;
+    /** Only given for a cluster that was taken over. */
+    ADOPTED?: "yes";
   };
   "restore-control-plane": {
     HOST_NAME: string;
@@ -66,6 +68,10 @@ export interface OperationSteps {
     RESTORE: string;
     /** See `patchesParameter`. */
     PATCHES?: string;
+    /** These three are as in `take-over`, and only given for a cluster that was taken over. */
+    CLUSTER_ID?: string;
+    SETTINGS?: string;
+    JOIN_RBAC?: string;
   };
   observe: {
     HOST_NAME: string;

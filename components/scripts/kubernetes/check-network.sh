@@ -14,8 +14,15 @@ refuse_other_networks() {
     found=$(kube -n "$namespace" get daemonset "$daemon" --ignore-not-found -o 'jsonpath={.metadata.name} {.spec.template.metadata.annotations}')
     [[ -n $found && ($NETWORK_PLUGIN != none || $found == *kubeadm-ha/configuration*) ]] || continue
     ! is_left_to_user "$namespace/$daemon" || continue
+    [[ $NETWORK_PLUGIN != none ]] || ! network_came_with_cluster || continue
     refuse_network "$name is the cluster's pod network, and the stack file has another one, or none" "$name" "$removal"
   done < <(pick pod-network 'name namespace daemon removal' <<<"$OTHER_NETWORKS")
+}
+
+# network_came_with_cluster: succeeds if the stack has taken the cluster over, and has never applied a pod network. One that was released
+# before still has our annotation.
+network_came_with_cluster() {
+  [[ $(cluster_record adopted) == yes && -z $(recorded_objects pod-network) ]]
 }
 
 # refuse_unknown_network: before flannel or Cilium is first installed, looks on this node for the configuration of any other pod network.

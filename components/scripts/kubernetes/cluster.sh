@@ -31,13 +31,23 @@ recorded_id() {
   kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o 'jsonpath={.data.clusterId}'
 }
 
-# create_cluster_record RBAC-VERSION: creates it with CLUSTER_ID and SETTINGS, and without members.
+# create_cluster_record RBAC-VERSION [--from-literal=FIELD=TEXT]: creates it with CLUSTER_ID and SETTINGS, and without members.
 create_cluster_record() {
   kube -n kube-system create configmap kubeadm-ha --dry-run=client -o yaml \
     --from-literal=clusterId="${CLUSTER_ID:?}" --from-literal=settings="${SETTINGS:?}" --from-literal=members= \
-    --from-literal=kubeadmRbac="$1" >"$STATE/record.yaml"
+    --from-literal=kubeadmRbac="$1" "${@:2}" >"$STATE/record.yaml"
   run_logged kube apply -f "$STATE/record.yaml"
   rm -f "$STATE/record.yaml"
+}
+
+# record_adopted_cluster: gives a cluster what `init` would have, unless it has a record. One of format 1 has other columns and settings,
+# and is replaced. With the installed version in the record, kubeadm's roles stay as the user has them until the next upgrade.
+record_adopted_cluster() {
+  local id
+  id=$(recorded_id)
+  [[ -z $id ]] || is_former_id "$id" || return 0
+  run_logged kube apply -f - <<<"${JOIN_RBAC:?}"
+  create_cluster_record "$(kubeadm version -o short)" --from-literal=adopted=yes
 }
 
 # write_cluster_record FIELD TEXT: sends the text through a file, because the members of a large cluster are too long for an argument.

@@ -6,7 +6,7 @@ import { killDuringUp } from "../support/faults/interruption";
 import { wipe } from "../support/faults/machines";
 import { differences, notAllowed, type Allowed } from "../support/hosts/hostDifferences";
 import { takeSnapshots, type Snapshots } from "../support/hosts/hostSnapshot";
-import { deploy } from "../support/restore/workload";
+import { deploy, write, written } from "../support/restore/workload";
 import { suite } from "../support/suite/suites";
 import { expectUpgraded, kubernetesVersion } from "../support/upgrade";
 import { startWriter } from "../support/writes/writer";
@@ -176,5 +176,23 @@ describe("the adopted cluster", () => {
     expect(await stack.stackOutput("health")).toMatchObject({ nodes: 5, etcdMembers: 3 });
     expect((await nodes(cluster)).get("cp2")?.uid).not.toBe(before);
     await expectEdits();
+  });
+
+  it("is restored from the snapshot of before the takeover, without the section adopt", async () => {
+    await write(cluster, "later");
+    await adoption.config("rm", "adopt");
+    const restore = {
+      from: "/var/lib/kubeadm-ha/before-adoption/etcd.db",
+      reason: "a test",
+      evenIfHealthy: "true",
+    };
+    const values = Object.entries(restore).flatMap(([key, value]) => [
+      "--plaintext",
+      `restore.${key}=${value}`,
+    ]);
+    await adoption.config("set-all", "--path", ...values);
+    await stack.pulumiUp();
+    expect(await written(cluster)).toEqual([]);
+    await expectUpgraded(cluster, "1.31.4");
   });
 });

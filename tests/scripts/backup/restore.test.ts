@@ -77,6 +77,14 @@ describe("an external etcd", () => {
     expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1e9);
   });
 
+  it("of an adopted cluster gets its record again from a snapshot of before the takeover", () => {
+    snapshot(7);
+    etcd.setRecord("cluster", "");
+    expect(fetch({ EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
+    expect(restore({ ADOPTED: "yes" })).toMatchObject({ code: 0, stderr: "" });
+    expect(etcd.record("cluster")).toBe("c1");
+  });
+
   it("is not said to be restored from another snapshot for the same reason", () => {
     snapshot(7);
     restoreAt(1.8e15, "r1");

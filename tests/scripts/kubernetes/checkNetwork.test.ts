@@ -95,6 +95,14 @@ describe("flannel", () => {
     expect(check(none)).toEqual(refused("flannel is the cluster's pod network"));
   });
 
+  it("is the user's in a cluster that was released and taken over, until the stack applies it", () => {
+    markAsOurs();
+    cluster.setRecord("adopted", "yes");
+    expect(check(none)).toEqual(checked);
+    cluster.setRecord("objects.pod-network", "Namespace - default kube-flannel");
+    expect(check(none)).toEqual(refused("flannel is the cluster's pod network"));
+  });
+
   it("may have the user's Cilium on top", () => {
     installCilium();
     expect(check(flannel)).toEqual(checked);

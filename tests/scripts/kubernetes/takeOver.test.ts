@@ -47,8 +47,10 @@ it("keeps a snapshot, and records the cluster", () => {
   expect(machine.inode(`${state}/before-adoption/etcd.db`)).toBe(
     machine.inode(`${state}/snapshots/${snapshot}`),
   );
-  const fields = ["clusterId", "settings", "kubeadmRbac"].map((field) => cluster.record(field));
-  expect(fields).toEqual(["c1", "name=kubernetes", "v1.37.2"]);
+  const fields = ["clusterId", "settings", "kubeadmRbac", "adopted"].map((field) =>
+    cluster.record(field),
+  );
+  expect(fields).toEqual(["c1", "name=kubernetes", "v1.37.2", "yes"]);
   expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
 });
 

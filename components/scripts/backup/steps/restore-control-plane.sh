@@ -2,6 +2,8 @@
 # started. An external etcd was restored before, and then a control plane is only started if none is left.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}"
+# These are only given for a cluster that was taken over.
+: "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
 
 KUBEADM_RUNS=$STATE/kubeadm-restore
 
@@ -34,6 +36,8 @@ restore_control_plane() {
   wait_until 180 "the API through the load balancer" api_answers "$ENDPOINT" /readyz ||
     die "the Kubernetes API does not answer through the load balancer at $ENDPOINT" \
       "check the load balancer's journal, and journalctl -u kubelet on this host"
+  # The snapshot may be older than the takeover.
+  [[ -z $JOIN_RBAC ]] || record_adopted_cluster
   record_settings
   update_kubeadm_rbac
   accept_replaced_machines

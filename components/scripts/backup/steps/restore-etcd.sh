@@ -2,7 +2,7 @@
 # Restores one member of an external etcd, which becomes a cluster of one that the others join. MEMBERS lists the wanted members in the
 # layout `member`. FROM is restore.from, and RESTORE identifies the restore.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
-: "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}"
+: "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${ADOPTED:=}"
 
 main() {
   ETCD_HOSTS=$MEMBERS
@@ -23,6 +23,7 @@ restore_member() {
   wait_until 300 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data:
 $(last_errors)" "journalctl -u etcd"
   HEALTHY_MEMBER=$ADDRESS
+  [[ -z $ADOPTED ]] || record_older_snapshot
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
@@ -31,4 +32,13 @@ $(last_errors)" "journalctl -u etcd"
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
   write_etcd_record restored "$RESTORE"
+}
+
+# record_older_snapshot: one from before the takeover has no record, or one of format 1.
+record_older_snapshot() {
+  local id
+  id=$(etcd_record cluster)
+  [[ -z $id ]] || is_former_id "$id" || return 0
+  write_etcd_record members ""
+  write_etcd_record cluster "$CLUSTER_ID"
 }

@@ -11,15 +11,12 @@ main() {
     die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
   id=$(recorded_id)
-  # A record of format 1 has other columns and settings, and is replaced.
-  if is_former_id "$id"; then id=''; fi
-  [[ -z $id || $id == "$CLUSTER_ID" ]] || die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
-    "go on with that stack, or run \`kubeadm-ha release\` there first"
+  [[ -z $id || $id == "$CLUSTER_ID" ]] || is_former_id "$id" ||
+    die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
+      "go on with that stack, or run \`kubeadm-ha release\` there first"
   [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
-  run_logged kube apply -f - <<<"$JOIN_RBAC"
-  # With the installed version in the record, kubeadm's roles stay as the user has them until the next upgrade.
-  [[ -n $id ]] || create_cluster_record "$(kubeadm version -o short)"
+  record_adopted_cluster
 }
 
 # refuse_other_keys: the updates copy the stack's keys over kubeadm's, which would break the cluster if they were others.
