@@ -83,7 +83,8 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   );
   showResult(project, stack, "take the cluster over");
   say(
-    `Read ${stack.fileName} first; it has the cluster's keys, encrypted. \`pulumi preview\` shows the steps, and \`kubeadm-ha status\` the cluster afterwards.`,
+    `Before that, read ${stack.fileName}, which has the cluster's keys encrypted, and run \`pulumi preview\`.`,
+    "Afterwards, run `kubeadm-ha status` and `kubeadm-ha backup`.",
   );
 }
 
