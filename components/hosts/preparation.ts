@@ -54,7 +54,11 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
     case "worker":
       return {
         step: "prepare-node",
-        inputs: { ...base, ...nodeParameters(role, host, config.spec) },
+        inputs: {
+          ...base,
+          ...nodeParameters(role, host, config.spec),
+          ...(base.ADOPT !== undefined && { ADDRESS: host.address }),
+        },
       };
   }
 }
@@ -99,9 +103,8 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
 
 function baseParameters({ host, role, config, clusterId }: HostArgs) {
   const { spec, aptKey } = config;
-  const adopt = adoptParameter(spec, host.name);
   return {
-    ...("ADOPT" in adopt && { ...adopt, ADDRESS: host.address }),
+    ...adoptParameter(spec, host.name),
     HOST_NAME: host.name,
     ROLE: role,
     CLUSTER_ID: clusterId,

@@ -71,7 +71,7 @@ export function inspectionProgram(step: InspectionStep): string {
     "etcd-service",
     "settings-digest",
     "containerd-drop-ins",
-    ...(step === "read-etcd-service" ? ["debian"] : []),
+    ...(step === "read-etcd-service" || step === "read-node" ? ["debian"] : []),
   ];
   return `${[...shared, step].map(script).join("")}main; exit\n`;
 }

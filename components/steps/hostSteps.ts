@@ -91,6 +91,8 @@ export interface HostSteps {
     HAS_LOAD_BALANCER: "yes" | "no";
     /** Only given to control planes, if kubelets request serving certificates. */
     APPROVES_KUBELETS?: "yes";
+    /** Only given with `ADOPT`. */
+    ADDRESS?: string;
   };
   teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
   claim: { CLUSTER_ID: string };
@@ -116,8 +118,6 @@ export interface AdoptParameter {
 }
 
 interface PrepareBaseParameters extends AdoptParameter {
-  /** Only given with `ADOPT`. */
-  ADDRESS?: string;
   HOST_NAME: string;
   ROLE: Role;
   CLUSTER_ID: string;

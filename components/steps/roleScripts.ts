@@ -55,6 +55,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "registry-client": nodes,
   containerd: nodes,
   kernel: nodes,
+  "adopted-node": nodes,
   "node-network": nodes,
   "node-packages": nodes,
   images: nodes,

@@ -21,11 +21,6 @@ convert_first_format() {
 convert_node_files() {
   # The settings must be in one of the two files at every boot.
   [[ ! -f /etc/sysctl.d/90-kubeadm-ha.conf ]] || mv -f /etc/sysctl.d/90-kubeadm-ha.conf "$SYSCTLS"
-  # Swap was commented out of /etc/fstab, which today's teardown would not undo.
-  if grep -qs '^#kubeadm-ha# ' /etc/fstab; then
-    DRAFT='' turn_swap_off
-    DRAFT='' write_if_changed /etc/fstab 0644 "$(sed 's/^#kubeadm-ha# //' /etc/fstab)"
-  fi
   # With an empty list, settings that somebody has added to containerd's configuration are refused instead of dropped.
   [[ -f $OUR_KEYS ]] || install -m 0600 /dev/null "$OUR_KEYS"
   # The API server has its own copy.

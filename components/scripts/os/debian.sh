@@ -55,6 +55,26 @@ removal_command() {
   printf 'apt-get purge %s' "$1"
 }
 
+# --- Questions of `kubeadm-ha adopt`. They write nothing, not even apt's cache.
+
+# package_sources: prints the lines of the host's own sources.
+package_sources() {
+  grep -hs '^[^#]' /etc/apt/sources.list{,.d/*.{list,sources}}
+}
+
+# package_origins NAME: prints a line for each version of the package, with its source.
+package_origins() {
+  apt-cache -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= madison "$1"
+}
+
+# package_keys: prints the path and the content of each key that a source names. A key may be binary, so it is in base64.
+package_keys() {
+  local file
+  for file in $(package_sources | grep -oiP 'signed-by(=|: *)\K/[^] ,]+' | sort -u); do
+    echo "$file $(base64 -w 0 "$file")"
+  done
+}
+
 # --- Repositories
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.

@@ -66,6 +66,7 @@ const hosts: Role[][] = [
 const branchOnRole = [
   ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
   ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd", "drift"],
+  ...["trust-etcd-ca", "certificates-reissued"],
 ];
 const sharedWith = (step: string): string[] =>
   hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));
@@ -108,7 +109,15 @@ it.each([
   // Of prepare-base.sh it only runs refuse_another_owner, and of lock.sh nothing that waits.
   [
     "configure-registries",
-    ["wait_until", "install_scripts", "write_hosts_entries", "use_proxy", "trust_mirror", "waited"],
+    [
+      "wait_until",
+      "install_scripts",
+      "adopt_host",
+      "write_hosts_entries",
+      "use_proxy",
+      "trust_mirror",
+      "waited",
+    ],
   ],
 ] as const)("%s brings every function that it calls", (step, unused) => {
   const { defines, calls } = parse(registryProgram(step));

@@ -14,7 +14,7 @@ const clusterProof = ["cluster-proof", "network-proof"];
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
-  "prepare-node": ["kubelet", "containerd", "node-packages", "images"],
+  "prepare-node": ["kubelet", "containerd", "node-packages", "images", "adopted-node"],
   join: ["join-control-plane"],
   "check-members": ["check-upgrade", "check-network", "check-pod-security"],
   "update-control-plane": [
@@ -120,6 +120,7 @@ describe.each([...typed.keys()])("%s", (step) => {
       "members",
       "etcdctl",
       "restore",
+      "adoptee",
     ];
     const files = [...(partsOf[step] ?? []), "prepare-base", "etcd-member", ...common, step];
     const body = files

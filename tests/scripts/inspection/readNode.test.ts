@@ -11,7 +11,7 @@ beforeEach(() => {
   machine = new Sandbox();
   machine.stub(
     "dpkg-query",
-    'case ${!#} in containerd.io) echo "config-files ${!#}" ;; kubectl) exit 1 ;; *) echo "installed ${!#}" ;; esac',
+    "case ${!#} in containerd.io) echo config-files ;; kubectl) exit 1 ;; *) echo installed ;; esac",
   );
   machine.stub(
     "systemctl",

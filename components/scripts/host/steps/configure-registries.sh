@@ -1,6 +1,6 @@
 # Writes the files of `registries`, and removes those that are no longer wanted. containerd reads them at each pull, and the kubelet
 # every five minutes, so nothing restarts.
-: "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${FILES?}"
+: "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${FILES?}" "${ADOPT:=}"
 
 main() {
   local path mode text wanted=()

@@ -10,9 +10,9 @@ main() {
   part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
   part containerd-drop-ins containerd_dump /dev/stdin <<<"version = 2
 imports = [\"$DROP_INS/*.toml\"]"
-  if ! apt_sources | grep -q 'pkgs\.k8s\.io'; then
-    part apt-origins apt-cache -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= madison kubeadm
-    part apt-keys apt_keys
+  if ! package_sources | grep -q 'pkgs\.k8s\.io'; then
+    part apt-origins package_origins kubeadm
+    part apt-keys package_keys
   fi
 }
 
@@ -20,7 +20,7 @@ imports = [\"$DROP_INS/*.toml\"]"
 facts() {
   local name file
   for name in kubeadm kubelet kubectl containerd containerd.io; do
-    dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$name" | sed -n 's/^installed /package /p'
+    if is_installed "$name"; then echo "package $name"; fi
   done
   for name in kubeadm kubelet kubectl containerd; do
     if file=$(command -v "$name"); then echo "program $file"; fi
@@ -66,16 +66,4 @@ command_of() {
 # containerd_dump FILE: prints all settings, whatever the file's version is and whatever it imports.
 containerd_dump() {
   containerd -l fatal -c "$1" config dump
-}
-
-apt_sources() {
-  grep -hs '^[^#]' /etc/apt/sources.list{,.d/*.{list,sources}}
-}
-
-# apt_keys: prints the path and the content of each key that a source names. A key may be binary, so it is in base64.
-apt_keys() {
-  local file
-  for file in $(apt_sources | grep -oiP 'signed-by(=|: *)\K/[^] ,]+' | sort -u); do
-    echo "$file $(base64 -w 0 "$file")"
-  done
 }

@@ -4,7 +4,7 @@
 
 main() {
   local id
-  is_set_up && joined_before || die "this host is no member of a cluster, so there is nothing to take over" \
+  { is_set_up && joined_before; } || die "this host is no member of a cluster, so there is nothing to take over" \
     "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
   refuse_other_keys
   wait_until 60 "the API" recorded_id ||
