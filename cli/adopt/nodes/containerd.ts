@@ -234,7 +234,10 @@ function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Remark[] {
       obstacle(`containerd would lose ${list}, and with that its running containers`, intoDropIn),
     ),
     ...naming(lost.filter((leaf) => !isVital(leaf)).map(pathOf), (list) =>
-      loss(`these settings of containerd end, because they are not the CRI's: ${list}`, intoDropIn),
+      loss(
+        `these settings of containerd end, because containerd.settings cannot have them: ${list}`,
+        intoDropIn,
+      ),
     ),
     ...naming(
       leaves.filter(isRoot).map(({ value }) => String(value)),

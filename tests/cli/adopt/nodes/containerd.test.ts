@@ -98,7 +98,9 @@ describe("settings outside the CRI's section", () => {
   it("are a loss, except for those of plugins that are gone", async () => {
     const plugins = { "io.containerd.gone.v1.plugin": { level: 1 } };
     const found = await described({ w1: running(guideDump({}, { ...others, plugins })) });
-    expect(troubles(found)).toEqual([expect.stringMatching(/^w1: .* the CRI's: metrics.address$/)]);
+    expect(troubles(found)).toEqual([
+      expect.stringMatching(/^w1: .* cannot have them: metrics.address$/),
+    ]);
   });
 
   it("stay if a drop-in has them", async () => {
@@ -135,4 +137,64 @@ it.each([
   expect(said(await described({ w1: { facts: [`proxy ${user}`] } }), kind)).toContainEqual(
     text(words),
   );
+});
+
+describe("containerd 2", () => {
+  const defaults = dump({}, "containerd-2.2.toml");
+  const node = (images: object, runtime: object = {}, files = {}): FakeNode => {
+    const runtimes = { runc: { options: { SystemdCgroup: true } } };
+    const plugins = {
+      "io.containerd.cri.v1.images": images,
+      "io.containerd.cri.v1.runtime": { containerd: { runtimes }, ...runtime },
+    };
+    const now = dump({ plugins }, "containerd-2.2.toml");
+    return {
+      parts: {
+        "containerd-now": now,
+        "containerd-defaults": defaults,
+        "containerd-drop-ins": defaults,
+      },
+      files,
+    };
+  };
+
+  it("needs no setting with its defaults", async () => {
+    const found = await described({ all: node({}) });
+    expect([found.settings, troubles(found)]).toEqual([{}, []]);
+  });
+
+  it("has its settings under the keys of version 2", async () => {
+    const images = {
+      snapshotter: "zfs",
+      max_concurrent_downloads: 9,
+      pinned_images: { sandbox: "a/b:1" },
+    };
+    const found = await described({
+      all: node(images, { enable_cdi: false, cni: { bin_dirs: ["/a"] } }),
+    });
+    expect(found.settings.containerd.settings).toEqual({
+      ...{
+        containerd: { snapshotter: "zfs" },
+        max_concurrent_downloads: 9,
+        sandbox_image: "a/b:1",
+      },
+      ...{ enable_cdi: false, cni: { bin_dir: "/a" } },
+    });
+  });
+
+  it("keeps several folders of programs, and Docker's folder of registries if that has files", async () => {
+    const cni = { bin_dirs: ["/a", "/b"] };
+    const found = await described({
+      all: node({}, { cni }, { "/etc/docker/certs.d/h/ca.crt": "" }),
+    });
+    expect(found.settings.containerd.settings).toEqual({
+      cni: { ...cni, bin_dir: null },
+      registry: { config_path: "/etc/containerd/certs.d:/etc/docker/certs.d" },
+    });
+  });
+
+  it("loses a setting that version 2 has no key for", async () => {
+    const found = await described({ all: node({ use_local_image_pull: true }) });
+    expect(said(found, "loss")).toEqual([text("images.use_local_image_pull")]);
+  });
 });
