@@ -104,7 +104,7 @@ function refuseMaintenance({ spec }: StackSettings): void {
   if (names.length === 0) return;
   throw new Failure(
     `a state cannot be rebuilt while hosts are in maintenance: ${names.join(", ")}; nothing was changed\n` +
-      "  fix: bring them back and remove `maintenance: true`, or replace it with `gone: true` and add new hosts later",
+      "  fix: bring them back and remove `maintenance: true`, or switch them off for good and set `gone: true` instead",
   );
 }
 
