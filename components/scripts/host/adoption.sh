@@ -13,6 +13,8 @@ adopt_host() {
       write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
       ;;
   esac
+  # Without this file, a member that is down for a moment would count as one with half of its data, and join etcd again.
+  if [[ $ROLE == control-plane && -f $MANIFESTS/etcd.yaml ]] && [[ -d ${COMPLETE_DATA%/*} ]]; then : >"$COMPLETE_DATA"; fi
   if has_first_format; then convert_first_format; fi
   sync "$STATE"
 }

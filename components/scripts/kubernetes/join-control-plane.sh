@@ -63,6 +63,7 @@ return_to_etcd() {
   find_stacked_etcd
   id=$(member_ids "$ADDRESS")
   entry=$(own_entry "$id")
+  [[ -n $entry ]] || refuse_other_peer_url
   if [[ $entry == voter ]] && { [[ -f $COMPLETE_DATA ]] || serves "$ADDRESS"; }; then
     # An interrupted run may have left the static pods stopped.
     if compgen -G "$STOPPED_MANIFESTS/*.yaml" >/dev/null; then start_static_pods etcd kube-apiserver; fi
@@ -78,6 +79,15 @@ return_to_etcd() {
       "see that all members are healthy, then $RUN_AGAIN; a large database needs several runs"
   start_static_pods kube-apiserver
   wait_until 180 "the API server" api_answers "$ADDRESS:6443" /readyz || die "the API server does not start" "journalctl -u kubelet"
+}
+
+# refuse_other_peer_url: a member of a cluster that is being taken over may work under another URL, for example after a restore by hand.
+# It must not be taken for one that was removed.
+refuse_other_peer_url() {
+  if was_adopted && [[ ! -d $BASELINES/update ]] && serves "$ADDRESS"; then
+    die "etcd does not know this host's member as https://$ADDRESS:2380; the member was not changed" \
+      "run \`etcdctl member update ID --peer-urls=https://$ADDRESS:2380\` (kubeadm-ha/docs/etcd.md), then $RUN_AGAIN"
+  fi
 }
 
 join_etcd_again() {

@@ -118,9 +118,11 @@ probe_pod() {
 }
 
 # sandbox_image: prints the one image that every node has. It is read from containerd's configuration, which may be the former one after a
-# failed update.
+# failed update. A node that is being taken over still has the user's, which need not name one.
 sandbox_image() {
-  sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' /etc/containerd/config.toml
+  local file=$CONTAINERD_TOML
+  if [[ -f $WANTED_CONTAINERD_TOML ]] && ! is_ours "$file"; then file=$WANTED_CONTAINERD_TOML; fi
+  sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' "$file"
 }
 
 # own_pods: prints a line for each pod of this node: its phase, its name, and why it has failed.

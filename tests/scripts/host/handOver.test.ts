@@ -341,6 +341,14 @@ describe("after a takeover that has failed", () => {
     expect(handOver("check").stderr).toContain("its owner is: nobody");
   });
 
+  it("accepts a node that has failed its proof, once it has its former settings back", () => {
+    host.write(`${state}/before-adoption/configuration.tar`, "");
+    host.write(`${state}/former-kubelet/config.yaml`, "maxPods: 77\n");
+    expect(handOver("check").stderr).toContain("a run has not finished its work here");
+    host.write("/var/lib/kubelet/config.yaml", "maxPods: 77\n");
+    perform("check");
+  });
+
   it("accepts a cluster without a record, and keeps the host's former configuration", () => {
     host.delete("/record");
     expect(handOver("check-cluster").code).toBe(1);

@@ -62,6 +62,12 @@ describe("a control plane's teardown", () => {
     expect(host.has("/home/admin/.kube")).toBe(false);
   });
 
+  it("keeps the one that the user had before a takeover", () => {
+    host.write("/var/lib/kubeadm-ha/before-adoption/configuration.tar", "");
+    expect(host.teardown().code).toBe(0);
+    expect(host.has(file)).toBe(true);
+  });
+
   it("keeps a kubeconfig that also has another cluster", () => {
     const merged = kubeconfig("our CA\n", "another");
     host.write(file, merged);

@@ -46,9 +46,17 @@ refuse_work_under_way() {
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
   for file in "$STATE"/{cordoned,containerd-restart,renewing-certificates,new-etcd-ca,etcd-image,former-{manifests,kubelet,etcd/files}} \
     "$STATE"/stopped-manifests/*.yaml /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf; do
-    [[ ! -e $file ]] || die "a run has not finished its work here ($file)" \
+    [[ ! -e $file ]] || has_former_settings "$file" || die "a run has not finished its work here ($file)" \
       "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md), then $RUN_AGAIN"
   done
+}
+
+# has_former_settings FILE: succeeds for the copies of an adopted node that has its own settings back. No run may be able to finish there.
+has_former_settings() {
+  local files
+  [[ $1 == "$STATE/former-kubelet" ]] && was_adopted || return 1
+  mapfile -t files < <(node_files)
+  ! differs_from_former "${files[@]}"
 }
 
 # hold_claim: the deletion of the claim's resource cannot remove a folder (launch/claim.sh), and no teardown runs after it has failed.

@@ -39,6 +39,7 @@ main() {
   return_to_etcd
   write_if_changed "$SETTINGS_FILE" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"
+  if was_adopted; then add_missing_keys; fi
   render_manifests
   update_kubeadm_rbac
   add_certificate_names "$SETTINGS_FILE"
@@ -66,6 +67,12 @@ main() {
 leave_to_join() {
   note "$1"
   unset BASELINE
+}
+
+# add_missing_keys: a control plane that was taken over may lack a CA's key, with which kubeadm is about to issue certificates.
+add_missing_keys() {
+  local original copy
+  while read -r original copy; do [[ -e $copy ]] || run_logged install -D -m 0600 "$original" "$copy"; done < <(key_copies)
 }
 
 # remove_former_kubeconfig: deletes that of a login user who no longer gets one.
