@@ -1,3 +1,4 @@
+import { idAfterFirstFormat } from "../../../cli/adopt/own/firstFormat";
 import { backupSettings } from "../../../components/etcd/render/backup";
 import { joinRbac } from "../../../components/kubernetes/render/joinRbac";
 import { backup } from "../../../config/schema/backup";
@@ -29,9 +30,9 @@ beforeEach(() => {
 });
 afterEach(() => machine.remove());
 
-const takeOver = (): Outcome =>
+const takeOver = (CLUSTER_ID = "c1"): Outcome =>
   machine.step("take-over", {
-    ...{ HOST_NAME: "cp1", ADDRESS, CLUSTER_ID: "c1", SETTINGS: "name=kubernetes" },
+    ...{ HOST_NAME: "cp1", ADDRESS, CLUSTER_ID, SETTINGS: "name=kubernetes" },
     ...{ JOIN_RBAC: joinRbac(), ETCD_TOPOLOGY: "stacked" },
   });
 
@@ -79,4 +80,13 @@ it.each(["ca", "front-proxy-ca", "etcd/ca", "sa"])("refuses another %s.key", (na
 it("changes nothing without a snapshot", () => {
   machine.write("/etcd/damaged", "");
   expectRefused("the new snapshot of etcd is damaged");
+});
+
+it("replaces the record of format 1, whose members would look like replaced machines", () => {
+  const CLUSTER_ID = idAfterFirstFormat("c0");
+  machine.write(`${state}/joined`, `${CLUSTER_ID}\n`);
+  cluster.setRecord("clusterId", "c0");
+  cluster.setRecord("members", `cp1 control-plane ${ADDRESS} unchecked/${ADDRESS}/1`);
+  expect(takeOver(CLUSTER_ID)).toEqual(succeeded);
+  expect([cluster.record("clusterId"), cluster.record("members")]).toEqual([CLUSTER_ID, ""]);
 });
