@@ -115,9 +115,9 @@ export function firstFormatFindings(
     ...inTurn(
       withRole("control-plane"),
       2,
-      spec.etcd.topology === "stacked" ? "etcd and the API server" : "the API server",
+      `${spec.etcd.topology === "stacked" ? "etcd, " : ""}the API server, the controller manager and the scheduler`,
     ),
-    ...restart(nodes, "containerd and the kubelet, but not their containers"),
+    ...restart(nodes, "containerd and the kubelet, but not your pods"),
     ...restart(
       spec.network.cni.plugin === "flannel" ? nodes : [],
       "flannel, one node after the other; it then uses the interface with the node's address",

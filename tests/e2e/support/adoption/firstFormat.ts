@@ -105,12 +105,16 @@ export function testWayFromFirstFormat(cluster: Suite, shape: Edit): void {
   it("the manual's commands bring the cluster to today's code", async () => {
     // Positive control of the search.
     expect(await onAll(formerFiles)).not.toContain("");
+    await cluster.outputOf("w1", "touch /etc/default/kubelet");
     const commands = commandsBelow("docs/updating.md", "From commit 07d14c2");
     const printed = await followIn(
       today,
       commands.map((command) => command.replace(/\bprod\b/g, stack)),
     );
     copyFileSync(path.join(today.folder, stackFile), cluster.lab.stackFile);
+    expect(printed.match(/\w+: changed after the join.*/g)).toEqual([
+      expect.stringMatching(/^w1: .*: \/etc\/default\/kubelet$/),
+    ]);
     expect(printed).toMatch(new RegExp(`^${stack} is healthy `, "m"));
     expect(today.read(stackFile)).not.toContain("PRIVATE KEY");
     expect((await onAll(formerFiles)).filter(Boolean)).toEqual([]);
