@@ -76,7 +76,7 @@ export interface OperationSteps {
   observe: {
     HOST_NAME: string;
     ADDRESS: string;
-    /** What the host has: `load-balancer`, `control-plane` and `etcd`, separated by spaces. */
+    /** What the host has: `load-balancer`, `control-plane`, `etcd` and `existing-etcd`, separated by spaces. */
     PARTS: string;
     /** The section of HAProxy's statistics; empty without HAProxy. */
     BACKEND: string;
