@@ -56,7 +56,7 @@ use_etcd_access() {
   [[ -f $MANIFESTS/kube-apiserver.yaml || -f $folder/apiserver-etcd-client.crt ]] || return 0
   if ! cmp -s "$PKI/etcd/ca.crt" "$folder/etcd/ca.crt"; then
     : >"$NEW_ETCD_CA"
-    DRAFT='' write_file "$folder/etcd/ca.crt" 0600 <"$PKI/etcd/ca.crt" || true
+    DRAFT='' write_file "$folder/etcd/ca.crt" "$(mode_of_copy "$folder/etcd/ca.crt")" <"$PKI/etcd/ca.crt" || true
   fi
   for part in key crt; do DRAFT='' write_file "$folder/apiserver-etcd-client.$part" 0600 <"$PKI/etcd/client.$part" || true; done
 }

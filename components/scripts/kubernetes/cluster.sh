@@ -134,7 +134,7 @@ install_pki() {
   local original copy
   mkdir -p /etc/kubernetes/pki/etcd
   install_files "$WANTED_FILES"
-  while read -r original copy; do install -m 0600 "$original" "$copy"; done < <(key_copies)
+  while read -r original copy; do install -m "$(mode_of_copy "$copy")" "$original" "$copy"; done < <(key_copies)
 }
 
 # key_copies: prints a line for each of those keys, with its path in our folder and in kubeadm's. With an external etcd, control planes

@@ -70,7 +70,8 @@ describe("the preparation", () => {
 
   it("marks a member, keeps its configuration, and leaves all restarts to its update", () => {
     const ADOPT = makeMember(host);
-    for (const _ of ["first", "again"]) expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
+    expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
+    expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
     expect(host.read(`${state}/joined`)).toBe("c1\n");
     expect([host.read(containerd), restarts()]).toEqual([ownSettings, []]);
     expect(host.read(`${state}/containerd-wanted.toml`)).toContain("Written by kubeadm-ha");

@@ -37,6 +37,15 @@ describe("the first update", () => {
     expect(keys).toEqual(["our ca.key\n", "its own\n"]);
   });
 
+  it("leaves etcd's CA readable for an etcd of the user on the same host", () => {
+    const record = `main() { for file in "$PKI"/{,etcd/}ca.crt; do to_baseline file "$file"; done; }`;
+    expect(host.bash(`HOST_NAME=cp1 BASELINE=certificates; ${record}; run_step test`).code).toBe(0);
+    host.write(`${state}/existing-etcd`, "");
+    expect(host.update()).toEqual(succeeded);
+    const modes = ["ca.crt", "etcd/ca.crt"].map((name) => host.mode(`/etc/kubernetes/pki/${name}`));
+    expect(modes).toEqual(["600", "644"]);
+  });
+
   it("proves the control plane with our sandbox image, which the user's configuration need not name", () => {
     host.write("/etc/containerd/config.toml", "version = 3\n");
     host.write(`${state}/containerd-wanted.toml`, 'sandbox_image = "registry/pause:wanted"\n');

@@ -81,7 +81,7 @@ compare_block() {
 
 # compare_copy PATH ORIGINAL: the original is secret, and in another baseline.
 compare_copy() {
-  [[ ! -f $2 ]] || compare_file "$1" "600 root:root $(digest_of "$2")"
+  [[ ! -f $2 ]] || compare_file "$1" "$(mode_of_copy "$1") root:root $(digest_of "$2")"
 }
 
 # compare_mode PATH 'MODE OWNER'
