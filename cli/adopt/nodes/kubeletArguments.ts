@@ -13,7 +13,7 @@ const fixed: Readonly<Record<string, RegExp>> = {
   "pod-manifest-path": /^\/etc\/kubernetes\/manifests\/?$/,
 };
 
-/** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adoption.sh). */
+/** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adopted-node.sh). */
 const identity = ["node-ip", "hostname-override"];
 const elsewhere = [
   ...[...identity, "node-labels", "register-with-taints", "pod-infra-container-image"],
