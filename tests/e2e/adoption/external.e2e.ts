@@ -1,10 +1,10 @@
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { externalEtcdFiles } from "../../../config/facts/topology";
-import { checkout } from "../../../lab/lab";
 import { Adoption } from "../support/adoption/adoption";
 import { buildByHand } from "../support/adoption/byHand";
-import { EtcdByHand, labFiles } from "../support/adoption/etcdByHand";
+import { EtcdByHand } from "../support/adoption/etcdByHand";
 import { clientUrlOf, etcdServersOf, membersIn } from "../support/cluster/etcd";
 import { eventually } from "../support/eventually";
 import { disturbUp } from "../support/faults/disturbedRun";
@@ -20,7 +20,7 @@ const { stack } = adoption;
 
 const members = ["etcd1", "etcd2", "etcd3"];
 const controlPlanes = ["cp1", "cp2"];
-const sums = path.join(checkout, ".lab/mirror/etcd-SHA256SUMS");
+const sumsUrl = `https://github.com/etcd-io/etcd/releases/download/v${version}/SHA256SUMS`;
 
 const memberIds = async (): Promise<string[]> =>
   membersIn(await etcd.etcdctl("member list")).map(({ id }) => id);
@@ -53,6 +53,8 @@ beforeAll(async () => {
     config["kubeadm-ha:loadBalancer"].hosts?.splice(1);
     delete config["kubeadm-ha:loadBalancer"]["virtualIp"];
     config["kubeadm-ha:workers"] = [];
+    // Without a mirror the hosts have the lab's stand-in for the internet.
+    delete config["kubeadm-ha:mirror"];
   });
   await cluster.freshHosts();
   const installed = Promise.all([etcd.install(), ...controlPlanes.map((name) => etcd.admit(name))]);
@@ -75,14 +77,13 @@ describe("kubeadm-ha adopt", () => {
     const { code, stdout, stderr } = await adoption.adopt();
     console.log(`${stdout}${stderr}`);
     expect(code).toBe(1);
-    expect(stdout).toContain(`/v${version}/SHA256SUMS\`, and add --set etcd.checksumsFile=`);
+    expect(stdout).toContain(`${sumsUrl}\`, and add --set etcd.checksumsFile=`);
   });
 
   it("describes the members as they run, and changes nothing", async () => {
-    const settings = [`etcd.checksumsFile=${sums}`, `mirror.files=${labFiles}`];
-    const { code, stdout, stderr } = await adoption.adopt(
-      ...settings.flatMap((one) => ["--set", one]),
-    );
+    const sums = await cluster.outputOf("etcd1", `curl -fsSL ${sumsUrl}`);
+    writeFileSync(path.join(adoption.project.folder, "sums"), sums);
+    const { code, stdout, stderr } = await adoption.adopt("--set", "etcd.checksumsFile=sums");
     expect([code, code === 0 ? "" : `${stdout}${stderr}`]).toEqual([0, ""]);
     const text = adoption.stackFile();
     console.log(text.replace(/(secure: ).*/g, "$1…"));

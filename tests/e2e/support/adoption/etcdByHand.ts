@@ -6,9 +6,6 @@ import { issue, rsaKey, type Issued } from "../../../support/companyPki";
 import type { Suite } from "../suite/suite";
 import { runOn } from "./byHand";
 
-/** Where the lab has etcd's releases. */
-export const labFiles = "http://198.18.255.2/files";
-
 const hosts = ["etcd1", "etcd2", "etcd3"] as const;
 const usages = "extendedKeyUsage=serverAuth,clientAuth";
 
@@ -149,8 +146,8 @@ systemctl enable --now etcd`;
   private download(): string {
     const name = `etcd-v${this.version}-linux-$(dpkg --print-architecture)`;
     return `apt-get -qq update
-apt-get -qq -y --no-install-recommends install curl
-curl -fsS "${labFiles}/etcd/v${this.version}/${name}.tar.gz" | tar -xz -C /root
+apt-get -qq -y --no-install-recommends install ca-certificates curl
+curl -fsSL "https://github.com/etcd-io/etcd/releases/download/v${this.version}/${name}.tar.gz" | tar -xz -C /root
 mv /root/${name}/etcd* /usr/local/bin/`;
   }
 }
