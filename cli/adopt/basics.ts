@@ -1,9 +1,7 @@
 import type { Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
 import { network } from "../../config/schema/network";
-import type { Overrides } from "../setup/overrides";
-import type { Description, Finding } from "./description";
-import { obstacle } from "./findings";
+import type { Description } from "./description";
 import type { FoundCluster } from "./foundCluster";
 import { endpointIn, textAt } from "./record";
 
@@ -44,7 +42,7 @@ export function basicSettings({ configuration, version }: FoundCluster): Tree {
 }
 
 /** Describes what {@link basicSettings} has. */
-export function describeBasics(cluster: FoundCluster, overrides: Overrides): Description {
+export function describeBasics(cluster: FoundCluster): Description {
   const { configuration } = cluster;
   const { host, port } = endpointIn(configuration);
   return {
@@ -55,28 +53,10 @@ export function describeBasics(cluster: FoundCluster, overrides: Overrides): Des
         hosts: [],
         what: `the load balancer at ${host}:${port} and the pod network stay yours: tell the load balancer of every control plane that you add or remove`,
       },
-      ...podSubnetFindings(configuration, overrides),
     ],
   };
 }
 
 function nameIn(configuration: Tree): string {
   return textAt(configuration, "clusterName") || "kubernetes";
-}
-
-/** Calico and Cilium work without one, but every stack has one. */
-function podSubnetFindings(configuration: Tree, overrides: Overrides): Finding[] {
-  if (textAt(configuration, "networking.podSubnet") !== "") return [];
-  const what = "kubeadm's record has no podSubnet";
-  if (!overrides.has("network.podSubnet")) {
-    return [
-      obstacle(
-        [],
-        what,
-        "name the network that your pods have: --set network.podSubnet=10.244.0.0/16",
-      ),
-    ];
-  }
-  const change = "it gets network.podSubnet, and so does kube-proxy";
-  return [{ kind: "note", hosts: [], what: `${what}: ${change}` }];
 }

@@ -6,6 +6,7 @@ import { forAll } from "../setup/forAll";
 import type { Overrides } from "../setup/overrides";
 import { describeBasics } from "./basics";
 import { describeControlPlanes } from "./controlPlanes/describe";
+import { describeCredentials } from "./credentials";
 import type { Describer, Description } from "./description";
 import { describeEtcd } from "./etcd/describe";
 import { obstacleOf } from "./findings";
@@ -14,12 +15,16 @@ import type { FoundCluster } from "./foundCluster";
 import { describeIdentity, digestOf } from "./identity";
 import { describeKeys } from "./keys";
 import { describeNodes } from "./nodes/describe";
+import { describePodSubnet, withPodSubnet } from "./podSubnet";
+import { describeStackedMembers } from "./stackedMembers";
 import { describeWayToApi } from "./wayToApi";
 
 /** Those that read only the nodes. */
 const describers: readonly Describer[] = [
   describeWayToApi,
+  describeCredentials,
   describeKeys,
+  describeStackedMembers,
   describeControlPlanes,
   describeNodes,
 ];
@@ -34,7 +39,7 @@ export interface WholeDescription extends Required<Description> {
  * Runs all describers. One that fails gives an obstacle, and the others go on.
  *
  * @param etcdCaKey the option `--etcd-ca-key`.
- * @throws Failure if root's commands do not run on all nodes.
+ * @throws Failure if root's commands do not run on all nodes, or the user's pod subnet is invalid.
  */
 export async function describeCluster(
   cluster: FoundCluster,
@@ -42,7 +47,8 @@ export async function describeCluster(
   etcdCaKey: string | undefined,
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
-  const parts: Description[] = [describeBasics(cluster, overrides)];
+  const parts: Description[] = [describeBasics(cluster)];
+  const planned = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {
     try {
@@ -56,7 +62,8 @@ export async function describeCluster(
   const digests = new Map(await withProgress("asking the nodes for their settings", asking));
   const readNodes = async (): Promise<void> => {
     await add(describeFormerStack(cluster, overrides));
-    for (const describe of describers) await add(describe(cluster));
+    await add(describePodSubnet(cluster, overrides));
+    for (const describe of describers) await add(describe(planned));
   };
   await withProgress("reading the nodes", readNodes());
   // It may log in to further hosts, and ask whether to trust them.

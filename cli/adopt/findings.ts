@@ -18,6 +18,16 @@ export function obstacleOf(error: unknown): Finding {
   return findingIn("obstacle", error.message, "correct that, and run this command again");
 }
 
+/**
+ * The note for a check that could not run.
+ *
+ * @param reason a text or a Failure. Any other error is thrown again.
+ */
+export function unchecked(subject: string, reason: unknown): Finding {
+  const why = typeof reason === "string" ? reason : obstacleOf(reason).what;
+  return { kind: "note", hosts: [], what: `not checked: ${subject} (${why})` };
+}
+
 /** Joins findings that differ only in their hosts. */
 export function merged(findings: readonly Finding[]): Finding[] {
   const byText = new Map<string, Finding>();

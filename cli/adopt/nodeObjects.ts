@@ -25,6 +25,8 @@ export interface NodeFacts extends Pick<FoundNode, "name" | "address" | "role" |
   /** All its addresses and names. */
   readonly addresses: readonly string[];
   readonly isReady: boolean;
+  /** Its conditions of a shortage, such as `DiskPressure`. */
+  readonly pressures: readonly string[];
   readonly system: string;
   /** Such as `containerd://2.1.4`. */
   readonly runtime: string;
@@ -48,6 +50,9 @@ export function nodesIn(list: Tree | undefined): NodeFacts[] {
     node: (list?.["items"] as readonly Tree[])[i] ?? {},
     addresses: addresses.map(({ address }) => address),
     isReady: conditions.some(({ type, status }) => type === "Ready" && status === "True"),
+    pressures: conditions.flatMap(({ type, status }) =>
+      /^(Disk|Memory|PID)Pressure$/.test(type) && status === "True" ? [type] : [],
+    ),
     system: nodeInfo.operatingSystem,
     runtime: nodeInfo.containerRuntimeVersion,
     version: nodeInfo.kubeletVersion.replace(/^v/, ""),

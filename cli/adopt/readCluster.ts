@@ -9,6 +9,7 @@ import { endpointIn, readRecord, versionIn } from "./record";
 import {
   moveWorkloads,
   nodeRefusals,
+  pressureRefusals,
   recordRefusals,
   unfitNode,
   versionDifferences,
@@ -48,6 +49,7 @@ export async function readCluster(logins: Logins): Promise<Reading> {
   const obstacles = [
     ...[...ofRecord, ...nodes.flatMap(unfitNode), ...ofNodes],
     ...versionDifferences(version, fit),
+    ...fit.flatMap(pressureRefusals),
   ];
   // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
   const lacksControlPlane = nodes.some(
@@ -125,8 +127,8 @@ function apiOf(host: FoundHost): FoundCluster["get"] {
   };
 }
 
-/** The parser's message would quote the text. */
-function jsonIn(text: string): unknown {
+/** The value in a text; `undefined` if it is no JSON. The parser's message would quote the text. */
+export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

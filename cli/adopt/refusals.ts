@@ -99,6 +99,17 @@ export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts
   );
 }
 
+/** Such a node would fail the proof after its update (components/scripts/kubernetes/node-proof.sh). */
+export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
+  return pressures.map((pressure) =>
+    obstacle(
+      [name],
+      `the Node has ${pressure}, and so takes no test pod`,
+      "end that shortage, and wait until `kubectl describe node` no longer shows it",
+    ),
+  );
+}
+
 /** Why no stack file can have these nodes. */
 export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const misnamed = nodes.filter(({ name }) => !dnsLabel.safeParse(name).success);

@@ -5,7 +5,8 @@ import { apiServerManifest } from "./readCluster";
 import { endpointIn } from "./record";
 import { isLoopback } from "./refusals";
 
-const kubeletConf = "/etc/kubernetes/kubelet.conf";
+/** How a kubelet reaches the API. */
+export const kubeletConf = "/etc/kubernetes/kubelet.conf";
 
 /** The usual files of load balancers and virtual IPs. */
 const balancerFiles = [

@@ -6,6 +6,8 @@ export interface InspectionSteps {
     PATTERNS: string;
   };
   "read-object": { HOST_NAME: string; API_PATH: string };
+  "try-object": { HOST_NAME: string; API_PATH: string; OBJECT: string };
+  "list-stacked-members": { HOST_NAME: string; ADDRESS: string };
   "digest-settings": { HOST_NAME: string };
   "show-logs": {
     HOST_NAME: string;

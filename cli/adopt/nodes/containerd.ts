@@ -92,6 +92,12 @@ export async function dropInObstacles(
   return said === "" ? [] : [obstacle(said, fix)];
 }
 
+/** The node's pause image after the takeover. */
+export function sandboxImageOf({ leaves }: Containerd, cluster: FoundCluster): string {
+  const own = valueIn(leaves, "sandbox_image");
+  return typeof own === "string" ? own : pauseImageOf(cluster);
+}
+
 function hasKeys(leaves: readonly Leaf[], { keys }: Leaf): boolean {
   return leaves.some((one) => isDeepStrictEqual(one.keys, keys));
 }

@@ -6,9 +6,11 @@ import type { Describer, Description } from "../description";
 import { merged } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { listAt } from "../record";
+import { admissionFindings } from "./admission";
 import { describeAptSources } from "./aptSources";
-import { dropInObstacles, readContainerd, type Containerd } from "./containerd";
+import { dropInObstacles, readContainerd, sandboxImageOf, type Containerd } from "./containerd";
 import { describeCoreDns } from "./coreDns";
+import { imageRemarks } from "./images";
 import { inventoryOf, type Inventory } from "./inventory";
 import { readKubelet } from "./kubelet";
 import { readKubeletArguments } from "./kubeletArguments";
@@ -51,6 +53,9 @@ export const describeNodes: Describer = async (cluster) => {
     kind: "restart",
     what: "the kubelet and containerd, one node after the other; containers keep running",
   };
+  const addons = [await describeKubeProxy(cluster), await describeCoreDns(cluster)];
+  const ofAddons = addons.map(({ settings }) => settings);
+  const [first] = nodes;
   return combined([
     describeSettings(nodes),
     {
@@ -61,13 +66,18 @@ export const describeNodes: Describer = async (cluster) => {
           [restart],
         ),
         ...about([], preparationRemarks),
+        ...nodes.flatMap(({ inventory, containerd }) =>
+          about([inventory.host.name], imageRemarks(inventory, containerd, cluster, ofAddons)),
+        ),
+        ...(first
+          ? await admissionFindings(first.inventory.host, sandboxImageOf(first.containerd, cluster))
+          : []),
       ],
     },
     describePackages(inventories),
     describeAptSources(inventories),
     await describeRegistries(nodes.map(({ inventory, containerd }) => [inventory, containerd])),
-    await describeKubeProxy(cluster),
-    await describeCoreDns(cluster),
+    ...addons,
   ]);
 };
 

@@ -57,9 +57,14 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
       ),
     ),
   ];
+  const podSubnet = textAt(cluster.configuration, "networking.podSubnet");
+  const reason =
+    podSubnet !== "" && isZero(found["clusterCIDR"])
+      ? `because it gets the clusterCIDR ${podSubnet}`
+      : "if kubeadm writes its edited objects differently";
   const restart: Remark = {
     kind: "restart",
-    what: "kube-proxy, if kubeadm writes its edited objects differently; its rules stay in the meantime",
+    what: `kube-proxy, ${reason}; its rules stay in the meantime`,
   };
   const isEdited = losses.length > 0 || [map, daemons].some(hasOtherAuthor);
   return {

@@ -1,4 +1,5 @@
 import { kubernetes } from "../../../config/schema/kubernetes";
+import { listAt, textAt } from "../record";
 import { linesOf, type Inventory } from "./inventory";
 import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
 
@@ -61,6 +62,7 @@ export function readKubeletArguments(inventory: Inventory): Reading {
           `to keep it, move it to ${kubeadmFile}`,
         ),
       ),
+      ...addressRemarks(inventory, all),
       ...pendingRemarks(inventory),
       ...variableRemarks(inventory, leaves.length > 0),
     ],
@@ -100,6 +102,21 @@ function changedAddress(inventory: Inventory, all: ReadonlyMap<string, string>):
   const stays =
     address === inventory.host.address || argumentsIn(inventory, kubeadmFile).has("node-ip");
   return stays ? [] : [address];
+}
+
+/** Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. */
+function addressRemarks({ host }: Inventory, all: ReadonlyMap<string, string>): Remark[] {
+  const internal = listAt(host.node, "status.addresses").filter(
+    (one) => textAt(one, "type") === "InternalIP",
+  );
+  const isChosen = internal.length > 1 || all.get("cloud-provider") === "external";
+  if (all.has("node-ip") || !isChosen) return [];
+  return [
+    note(
+      "the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP",
+      `to choose otherwise, put your own --node-ip into ${kubeadmFile} first`,
+    ),
+  ];
 }
 
 /** About files that were edited after the kubelet's last start. */

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 
+import { kubeletLogins } from "../../../components/hosts/render/registries";
 import { registryConfigPath } from "../../../components/kubernetes/render/containerd";
 import { isTree, type Tree } from "../../../components/text/merge";
 import { hostOf, splitUrl } from "../../../config/facts/registries";
@@ -12,7 +13,7 @@ import type { Containerd } from "./containerd";
 import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
 import { leavesOf, pathOf, treeOf } from "./leaves";
-import { about, loss, naming, note } from "./remarks";
+import { about, loss, naming, note, obstacle } from "./remarks";
 
 /** How a node reaches a registry, as far as `registries` can say it. */
 interface Access {
@@ -43,13 +44,21 @@ export async function describeRegistries(
     ]),
   );
   const common = commonAccess(sources);
-  const findings = nodes.flatMap(([{ host }], i) => {
+  const hasLogin = [...common.values()].some(({ username }) => username !== undefined);
+  const findings = nodes.flatMap(([inventory], i) => {
+    const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
     const left = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
     const places = (kind: Source["kind"]): string[] =>
       left.filter((one) => one.kind === kind).map(({ place }) => place);
     return about(
-      [host.name],
+      [inventory.host.name],
       [
+        ...naming(replaced, (file) =>
+          obstacle(
+            `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
+            "move that file's logins to /var/lib/kubelet/config.json, and remove it",
+          ),
+        ),
         ...naming(places("file"), (list) =>
           note(`these files of registries stay yours, and a new machine lacks them: ${list}`),
         ),

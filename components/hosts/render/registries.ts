@@ -31,7 +31,7 @@ export interface RegistryFile {
 const mark = "Written by kubeadm-ha for the setting registries.";
 
 /** The kubelet also reads /var/lib/kubelet/config.json, but `kubeadm reset` deletes that before a node joins again. */
-const kubeletLogins = "/.docker/config.json";
+export const kubeletLogins = "/.docker/config.json";
 
 /** Whether `mirror.images` has a CA or a login. Its file is then one of {@link registryFiles}, and not the preparation's. */
 export function coversDefaultMirror({ registries, mirror }: ImageSources): boolean {

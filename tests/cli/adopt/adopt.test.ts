@@ -4,11 +4,12 @@ import { load } from "js-yaml";
 
 import { createCommand } from "../../../cli/adopt/command";
 import { describeEtcd } from "../../../cli/adopt/etcd/describe";
+import { describeNodes } from "../../../cli/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/adopt/own/adoptOwnCluster";
 import { Failure } from "../../../cli/failure";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { hostKey, World } from "../init/world";
-import { pki, publicHalf, RunningCluster } from "./runningCluster";
+import { adminBinding, pki, publicHalf, RunningCluster } from "./runningCluster";
 
 jest.mock("node:child_process", () => jest.requireActual("../init/processMocks").childProcess());
 jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());
@@ -25,7 +26,7 @@ const nothing = async () => ({ settings: {}, findings: [] });
 jest.mock("../../../cli/adopt/controlPlanes/describe", () => ({
   describeControlPlanes: () => nothing(),
 }));
-jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: () => nothing() }));
+jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: jest.fn() }));
 jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
 jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
 
@@ -44,6 +45,7 @@ const marker = "/var/lib/kubeadm-ha/marker";
 
 beforeEach(() => {
   describes({});
+  jest.mocked(describeNodes).mockImplementation(nothing);
   jest.mocked(adoptOwnCluster).mockReset();
 });
 
@@ -251,6 +253,19 @@ describe("obstacles", () => {
       "cp1, w1: the Nodes have the same InternalIP",
       worker({ addresses: [{ type: "InternalIP", address: "192.168.1.11" }] }),
     ],
+    [
+      "w1: the Node has DiskPressure",
+      worker({
+        conditions: [
+          { type: "MemoryPressure", status: "False" },
+          ...["Ready", "DiskPressure"].map((type) => ({ type, status: "True" })),
+        ],
+      }),
+    ],
+    [
+      "fix: kubectl create clusterrolebinding kubeadm:cluster-admins",
+      () => (cluster.objects[adminBinding] = undefined),
+    ],
     ["w1: runs windows", info({ operatingSystem: "windows" })],
     ["w1: the container runtime is cri-o", info({ containerRuntimeVersion: "cri-o://1.34.0" })],
     ["w1: the kubelet has version 1.33.5", info({ kubeletVersion: "v1.33.5" })],
@@ -325,7 +340,18 @@ describe("obstacles", () => {
   it("the user must name the pods' network if the record has none", async () => {
     delete cluster.configuration.networking.podSubnet;
     expect(await refusal()).toContain("--set network.podSubnet=");
+    const items = [
+      { spec: {}, status: { podIP: "10.0.3.4" } },
+      { spec: { hostNetwork: true }, status: { podIP: "192.168.1.11" } },
+    ];
+    cluster.objects["/api/v1/pods?fieldSelector=status.phase%3DRunning"] = { items };
+    expect(await refusal("--set=network.podSubnet=10.1.0.0/16")).toContain(
+      "outside 10.1.0.0/16, such as 10.0.3.4\n",
+    );
     const { network } = await settings("--set=network.podSubnet=10.0.0.0/16");
+    expect(jest.mocked(describeNodes).mock.lastCall?.[0].configuration).toMatchObject({
+      networking: { podSubnet: "10.0.0.0/16", serviceSubnet: "10.96.0.0/12" },
+    });
     expect(network.podSubnet).toBe("10.0.0.0/16");
   });
 });

@@ -18,6 +18,9 @@ export const pki: Record<string, string> = {
 export const publicHalf = (key: string) =>
   createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
 
+export const adminBinding =
+  "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/kubeadm:cluster-admins";
+
 interface Host {
   /** Where SSH reaches it. */
   login: string;
@@ -124,6 +127,7 @@ export class RunningCluster {
       "/api/v1/namespaces/kube-system/configmaps/kubeadm-config": this.configuration && {
         data: { ClusterConfiguration: stringify(this.configuration) },
       },
+      [adminBinding]: { kind: "ClusterRoleBinding" },
       ...this.objects,
     };
     return JSON.stringify(all[path]) ?? "";

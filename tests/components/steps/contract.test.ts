@@ -87,7 +87,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       ...ofInspections,
       ...["digest-settings", "read-files", "read-identity", "read-object"],
       ...["read-certificates", "read-node", "render-manifests", "try-drop-ins"],
-      ...["ask-etcd", "read-etcd-service", "resolve-names"],
+      ...["ask-etcd", "list-stacked-members", "read-etcd-service", "resolve-names", "try-object"],
       "check-registries",
       "configure-registries",
       "former-network",

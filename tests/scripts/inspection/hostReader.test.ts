@@ -43,6 +43,22 @@ it("tells an object from a missing one, and from an error", async () => {
   await expect(ask()).rejects.toThrow(/^cp1: cannot read .*Unauthorized\n {2}fix: /);
 });
 
+it("names the binding that an administrator without rights may lack", async () => {
+  machine.stub("kubectl", 'echo "Error from server (Forbidden): no" >&2; exit 1');
+  await expect(host().inspect("read-object", { API_PATH: "/api/v1/nodes" })).rejects.toThrow(
+    /fix: .*create clusterrolebinding kubeadm:cluster-admins/,
+  );
+});
+
+it("tries an object only in a dry run, and prints only a refusal", async () => {
+  const ask = () => host().inspect("try-object", { API_PATH: "/pods", OBJECT: '{"a":"it\'s"}' });
+  machine.stub("kubectl", 'echo "Warning: old" >&2; cat');
+  expect(await ask()).toBe("");
+  expect(machine.read("/stubs/calls")).toContain("create --raw /pods?dryRun=All -f -");
+  machine.stub("kubectl", 'echo "Warning: old" >&2; cat >&2; exit 1');
+  expect(await ask()).toBe('{"a":"it\'s"}\n');
+});
+
 it("the digest changes with a manifest", async () => {
   const before = await host().inspect("digest-settings", {});
   machine.write("/etc/kubernetes/manifests/etcd.yaml", "edited");

@@ -20,6 +20,11 @@ describe("kube-proxy", () => {
     expect(troubles(found)).toEqual([]);
   });
 
+  it("restarts for a clusterCIDR that it lacks", async () => {
+    const found = await described({ kubeProxy: { clusterCIDR: "" } });
+    expect(said(found, "restart")).toContainEqual(text("gets the clusterCIDR 10.244.0.0/16"));
+  });
+
   it("loses the edits of its DaemonSet, which are named without their values", async () => {
     const [container] = JSON.parse(fixture("kube-proxy.json")).spec.template.spec.containers;
     const env = [...container.env, { name: "TOKEN", value: "hunter2" }];

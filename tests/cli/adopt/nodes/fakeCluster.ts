@@ -41,6 +41,8 @@ export interface FakeNode {
   files?: Record<string, string>;
   /** Merged over its Node. */
   node?: Tree;
+  /** What the API answers to a dry run. */
+  admission?: (object: any) => string;
   /** What it says about its drop-ins. */
   dropIns?: (configuration: string) => string;
 }
@@ -106,11 +108,13 @@ function nodeOf(name: "cp1" | "w1", { all = {}, [name]: own = {} }: FakeCluster)
       return new Map(Object.entries(files).filter(([path]) => wanted.some((re) => re.test(path))));
     },
     inspect: async (step, parameters: any) =>
-      step === "try-drop-ins"
-        ? (one.dropIns?.(parameters.CONTAINERD_CONFIG) ?? "")
-        : Object.entries(parts)
-            .map(([part, text]) => `\u001e${part}\n${text}\n`)
-            .join(""),
+      step === "try-object"
+        ? (one.admission?.(JSON.parse(parameters.OBJECT)) ?? "")
+        : step === "try-drop-ins"
+          ? (one.dropIns?.(parameters.CONTAINERD_CONFIG) ?? "")
+          : Object.entries(parts)
+              .map(([part, text]) => `\u001e${part}\n${text}\n`)
+              .join(""),
   };
 }
 

@@ -186,6 +186,15 @@ describe("the registries in containerd's own file", () => {
     expect(troubles(await described({ all, w1 }))).toEqual([text("login to h.example.com")]);
   });
 
+  it("do not take the place of the kubelet's file of logins", async () => {
+    const all = node({ configs: { "h.example.com": { auth } } });
+    const w1 = { facts: ["logins /.docker/config.json"] };
+    expect(said(await described({ all, w1 }), "obstacle")).toEqual([
+      expect.stringMatching(/^w1: .*your \/.docker\/config.json/),
+    ]);
+    expect(troubles(await described({ w1 }))).toEqual([]);
+  });
+
   it.each([
     [{ configs: { "h.example.com": { auth, tls: { insecure_skip_verify: true } } } }],
     [{ configs: { "h:5000": { auth } }, mirrors: { "h:5000": { endpoint: ["http://h:5000"] } } }],

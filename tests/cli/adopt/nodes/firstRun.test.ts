@@ -1,0 +1,77 @@
+// What would stop the first `pulumi up`, although the cluster works.
+import { described, guideDump, said, troubles, type FakeNode } from "./fakeCluster";
+
+const text = expect.stringContaining;
+
+describe("admission", () => {
+  it.each([
+    ["Pod", 'pods "v" is forbidden: failed quota: q: must specify limits.cpu for: pause'],
+    ["Pod", 'pods "v" is forbidden: violates PodSecurity "restricted:latest"'],
+    ["DaemonSet", 'admission webhook "validate.example.com" denied the request: no owner'],
+  ])("that refuses the test %s is an obstacle: %s", async (refused, answer) => {
+    const admission = ({ kind }: any) => (kind === refused ? `${answer}\n` : "");
+    expect(said(await described({ cp1: { admission } }), "obstacle")).toEqual([text(answer)]);
+  });
+
+  it("is asked with the node's own pause image, and another error is only a note", async () => {
+    const admission = jest.fn((_: any) => "Unable to connect to the server: EOF\n");
+    const parts = { "containerd-now": guideDump({ sandbox_image: "example.com/pause:1" }) };
+    const found = await described({ all: { admission, parts } });
+    expect(admission.mock.calls[0]?.[0].spec.containers[0].image).toBe("example.com/pause:1");
+    expect(troubles(found)).toEqual([]);
+    expect(said(found, "note")).toContainEqual(expect.stringMatching(/not checked: .*EOF/));
+  });
+});
+
+describe("a missing image", () => {
+  const images = "registry.k8s.io/kube-proxy:v1.37.2\nregistry.k8s.io/pause:3.10.2";
+  const coreDns = "registry.k8s.io/coredns/coredns:v1.14.6";
+  const having = (images: string, node: FakeNode) => ({
+    ...node,
+    parts: { ...node.parts, images },
+  });
+
+  it.each<FakeNode>([
+    { facts: ["proxy containerd"] },
+    { facts: ["logins /var/lib/kubelet/config.json"] },
+    { parts: { "containerd-now": guideDump({ registry: { config_path: "/srv/certs.d" } }) } },
+  ])("is an obstacle where ctr pulls in another way than the kubelet (%#)", async (node) => {
+    const { findings } = await described({ w1: having(images, node) });
+    expect(findings.filter(({ kind }) => kind === "obstacle")).toMatchObject([
+      { hosts: ["w1"], fix: text(`\`crictl pull ${coreDns}\``) },
+    ]);
+    expect(troubles(await described({ w1: having(`${images}\n${coreDns}`, node) }))).toEqual([]);
+    const unread = await described({ w1: node });
+    expect(troubles(unread)).toEqual([]);
+    expect(said(unread, "note")).toContainEqual(text("w1: not checked"));
+  });
+
+  it("is none on an ordinary node, or of an add-on that the cluster lacks", async () => {
+    expect(troubles(await described({ all: having(images, {}) }))).toEqual([]);
+    const w1 = having(images, { facts: ["proxy containerd"] });
+    expect(troubles(await described({ w1, objects: { deployment: null } }))).toEqual([]);
+  });
+
+  it("may be etcd's on a control plane without a member", async () => {
+    const cp1 = having(images, { facts: ["proxy containerd"] });
+    expect(troubles(await described({ cp1, configuration: { etcd: { external: {} } } }))).toEqual([
+      expect.stringMatching(/kube-apiserver.*\/etcd:/),
+    ]);
+  });
+});
+
+const internal = (...all: string[]) => ({
+  status: { addresses: all.map((address) => ({ type: "InternalIP", address })) },
+});
+
+it.each<[FakeNode, number]>([
+  [{ node: internal("192.168.1.31") }, 0],
+  [{ node: internal("192.168.1.31", "10.0.0.31") }, 1],
+  [{ args: ["--cloud-provider=external"] }, 1],
+  [{ args: ["--cloud-provider=external", "--node-ip=192.168.1.31"] }, 0],
+])("%j has %i notes about --node-ip", async (w1, count) => {
+  const notes = said(await described({ w1 }), "note");
+  expect(notes.filter((one) => one.startsWith("w1: the kubelet gets --node-ip"))).toHaveLength(
+    count,
+  );
+});
