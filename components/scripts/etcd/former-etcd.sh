@@ -49,7 +49,8 @@ keep_former_files() {
   rm -rf "$new"
   mkdir "$new"
   while read -r path; do
-    [[ ! -e $path && ! -L $path ]] || run_logged cp -a --parents "$path" "$new"
+    # With an absolute path, `cp -a --parents` of coreutils 9.1 fails unless it runs in /.
+    [[ ! -e $path && ! -L $path ]] || run_logged env -C / cp -a --parents "$path" "$new"
   done < <(files_in_the_way && former_units | sed "s|^|$UNITS/|")
   { [[ ! -d /etc/etcd ]] || find /etc/etcd ! -type l -printf '%m %p\0'; } >"$FORMER_ETCD/modes"
   find "$new" "$FORMER_ETCD/modes" ! -type l -exec sync {} +
