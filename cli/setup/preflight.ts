@@ -29,20 +29,20 @@ export async function preflight(
   access: Access,
   connections: Connections,
 ): Promise<Findings> {
-  const program = preflightProgram();
   const { adopt } = settings.spec;
   const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
     const { name, address, role } = host;
     const login = loginOf(settings, name);
     const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
     const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
+    const ofAdoption = adoptParameter(settings.spec, name);
     const parameters = assignments({
       // A new cluster has no id yet, so a host of any cluster is one of another.
       ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: adopt?.clusterId ?? "new" },
-      ...adoptParameter(settings.spec, name),
+      ...ofAdoption,
       ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
     });
-    const script = withSudo(name, login.user) + parameters + program;
+    const script = withSudo(name, login.user) + parameters + preflightProgram(ofAdoption);
     const { code, stdout, stderr } = await connections.run(access, login, script);
     if (code === 255) throw cannotConnect(access, login, stderr);
     const problem =

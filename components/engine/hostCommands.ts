@@ -46,7 +46,7 @@ export function runPreflight(
       { ...parameters, ...options.runsAgainFor },
       {
         before: withSudo(target.host.name, target.host.login.user),
-        after: preflightProgram(),
+        after: preflightProgram(parameters),
       },
     ),
   });

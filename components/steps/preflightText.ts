@@ -1,15 +1,7 @@
 /** The files of a preflight, in the order in which they are read. */
-const ownFiles = [
-  "lib",
-  "peers",
-  "sftp",
-  "preflight-warnings",
-  "former-network",
-  "etcd-service",
-  "settings-digest",
-  "adoptee",
-  "preflight",
-];
+const ownFiles = ["lib", "peers", "sftp", "preflight-warnings", "former-network", "adoptee", "preflight"];
+/** Files that only run on a host with the parameter `ADOPT`. */
+const digestFiles = ["etcd-service", "settings-digest"];
 /** Files of which a preflight needs only some functions. */
 const libraries = ["versions", "debian"];
 
@@ -18,9 +10,10 @@ const libraries = ["versions", "debian"];
  * it names itself.
  *
  * @param script reads a script by its name.
+ * @param isAdoptee whether the host is to be taken over.
  */
-export function preflightText(script: (name: string) => string): string {
-  const own = ownFiles.map(script).join("");
+export function preflightText(script: (name: string) => string, isAdoptee: boolean): string {
+  const own = [...(isAdoptee ? digestFiles : []), ...ownFiles].map(script).join("");
   const words = new Set(own.split(/\W+/));
   const functions = libraries
     .flatMap((name) => [...script(name).matchAll(/^(\w+)\(\) \{\n[^]*?^\}\n/gm)])

@@ -270,7 +270,7 @@ export class Sandbox {
 
   /** Runs a preflight, as a Command does. */
   preflight(parameters: StepParameters["preflight"]): Outcome {
-    return this.run(["bash", "-s"], texts(parameters) + preflightProgram());
+    return this.run(["bash", "-s"], texts(parameters) + preflightProgram(parameters));
   }
 
   /**

@@ -14,7 +14,7 @@ describe("admission", () => {
   });
 
   it("is asked with the node's own pause image, and another error is only a note", async () => {
-    const admission = jest.fn((_: any) => "Unable to connect to the server: EOF\n");
+    const admission = jest.fn<string, [any]>(() => "Unable to connect to the server: EOF\n");
     const parts = { "containerd-now": guideDump({ sandbox_image: "example.com/pause:1" }) };
     const found = await described({ all: { admission, parts } });
     expect(admission.mock.calls[0]?.[0].spec.containers[0].image).toBe("example.com/pause:1");
