@@ -3,6 +3,7 @@ import type { remote } from "@pulumi/command";
 import { runStep, type StepInputs } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { existingEtcdParameters } from "../etcd/existingEtcd";
+import { adoptParameter } from "../hosts/adoptParameter";
 import type { HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { fixedSettings } from "./render/fixedSettings";
@@ -29,6 +30,7 @@ export function takeClusterOver(
   const { name, spec, etcd, endpointReady, beforeJoins } = cluster;
   // The step stays, so that the removal of the section is no change.
   if (spec.adopt === undefined && !isInState(`${name}-take-over`)) return undefined;
+  const wasOurs = adoptParameter(spec, host.name).ADOPT === undefined;
   return runStep(
     `${name}-take-over`,
     "take-over",
@@ -38,6 +40,7 @@ export function takeClusterOver(
       ...recordParameters(cluster),
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...(spec.backup.enabled && existingEtcdParameters(spec)),
+      ...(wasOurs && spec.restore !== undefined && { RESTORE_FOLLOWS: "yes" as const }),
     },
     {
       parent: beforeJoins,

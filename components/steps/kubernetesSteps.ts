@@ -48,6 +48,8 @@ export interface KubernetesSteps {
     SETTINGS: string;
     JOIN_RBAC: string;
     ETCD_TOPOLOGY: EtcdTopology;
+    /** Only given for a host that was ours before the state was lost. */
+    RESTORE_FOLLOWS?: "yes";
   };
   init: ExistingEtcdParameters & {
     HOST_NAME: string;

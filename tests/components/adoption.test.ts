@@ -48,6 +48,15 @@ it("gives all steps the cluster's id, and only listed hosts their digest", () =>
   expect(named(first, "init").dependencies).toContain(named(first, "take-over").urn);
 });
 
+it.each([
+  [{}, "yes"],
+  [adopt.hosts, undefined],
+])("leaves the record to a restore only if the cluster was ours: %j", async (hosts, follows) => {
+  const restore = { from: "latest", reason: "no majority" };
+  const all = await runProgram(() => ({ ...settings, adopt: { ...adopt, hosts }, restore }));
+  expect(parameters(all, "take-over")["RESTORE_FOLLOWS"]).toBe(follows);
+});
+
 it("protects all claims before it prepares any host", () => {
   const protection = named(first, "adoption");
   expect(protection.options.protect).toBe(true);

@@ -30,10 +30,10 @@ beforeEach(() => {
 });
 afterEach(() => machine.remove());
 
-const takeOver = (CLUSTER_ID = "c1"): Outcome =>
+const takeOver = (CLUSTER_ID = "c1", more = {}): Outcome =>
   machine.step("take-over", {
     ...{ HOST_NAME: "cp1", ADDRESS, CLUSTER_ID, SETTINGS: "name=kubernetes" },
-    ...{ JOIN_RBAC: joinRbac(), ETCD_TOPOLOGY: "stacked" },
+    ...{ JOIN_RBAC: joinRbac(), ETCD_TOPOLOGY: "stacked", ...more },
   });
 
 function expectRefused(message: string): void {
@@ -55,11 +55,19 @@ it("keeps a snapshot, and records the cluster", () => {
   expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
 });
 
-it("keeps the record of this cluster", () => {
+it("keeps the record of this cluster, and the snapshot of before its adoption", () => {
+  machine.write(`${state}/before-adoption/etcd.db`, "former");
   cluster.setRecord("clusterId", "c1");
   cluster.setRecord("members", "cp1");
   expect(takeOver()).toEqual(succeeded);
   expect(cluster.record("members")).toBe("cp1");
+  expect(machine.list(`${state}/snapshots`)).toHaveLength(1);
+  expect(machine.read(`${state}/before-adoption/etcd.db`)).toBe("former");
+});
+
+it("needs neither the API nor etcd before a restore", () => {
+  for (const program of ["kubectl", "etcdctl"]) machine.stub(program, "exit 1");
+  expect(takeOver("c1", { RESTORE_FOLLOWS: "yes" })).toEqual(succeeded);
 });
 
 it("refuses a cluster that another stack has", () => {

@@ -1,12 +1,17 @@
 # Makes a running cluster this stack's, once, in the place of `kubeadm init`. It runs on the first control plane, before any component is
 # restarted.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${JOIN_RBAC:?}" "${SETTINGS:?}" "${ETCD_TOPOLOGY:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
+: "${RESTORE_FOLLOWS:=}"
 
 main() {
   local id
   { is_set_up && joined_before; } || die "this host is no member of a cluster, so there is nothing to take over" \
     "put a control plane of the running cluster first in controlPlanes; for a new cluster, remove the section adopt and use another stack"
   refuse_other_keys
+  if [[ -n $RESTORE_FOLLOWS ]]; then
+    note "this cluster is ours already, and is about to be restored: its API need not answer"
+    return
+  fi
   wait_until 60 "the API" recorded_id ||
     die "the Kubernetes API does not answer this stack's administrator: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "check the endpoint, and that the ClusterRoleBinding kubeadm:cluster-admins exists, then $RUN_AGAIN; the cluster was not changed"
@@ -14,7 +19,7 @@ main() {
   [[ -z $id || $id == "$CLUSTER_ID" ]] || is_former_id "$id" ||
     die "another stack of kubeadm-ha has this cluster (id $id); the cluster was not changed" \
       "go on with that stack, or run \`kubeadm-ha release\` there first"
-  [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first
+  [[ $ETCD_TOPOLOGY != stacked ]] || snapshot_first "$id"
   if [[ -n $ETCD_ENDPOINTS ]] && was_adopted; then save_existing_etcd "$BEFORE_ADOPTION/etcd.db"; fi
   record_adopted_cluster
 }
@@ -30,9 +35,10 @@ refuse_other_keys() {
   done < <(key_copies)
 }
 
+# snapshot_first RECORDED-ID: a cluster whose state is rebuilt keeps the snapshot of before its adoption.
 snapshot_first() {
   serves "$ADDRESS" || die "the etcd member on this host does not serve; the cluster was not changed" "repair it, then $RUN_AGAIN"
   # shellcheck disable=SC2034 # snapshot_before uses it
   HEALTHY_MEMBER=$ADDRESS
-  snapshot_before_takeover
+  if [[ $1 == "$CLUSTER_ID" ]]; then snapshot_before "the first run"; else snapshot_before_takeover; fi
 }
