@@ -152,4 +152,7 @@ function sayNext({ reference }: LostStack, hasFormerState: boolean): void {
   const givingUp = ["pulumi stack export --file former-state.json", "pulumi state delete --all"];
   const commands = [...(hasFormerState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
   say("Next:", ...commands.map((command) => `  ${command} --stack ${reference}`));
+  say(
+    "When `pulumi up` has succeeded, remove the section adopt: with it, a run on any empty state would take the hosts.",
+  );
 }

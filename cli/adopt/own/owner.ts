@@ -1,6 +1,6 @@
 // Whether the hosts are one cluster, and the one that the stack file describes.
 import { restoreId } from "../../../components/etcd/restoreId";
-import { hostEntriesOf } from "../../../config/facts/topology";
+import { firstControlPlaneOf, hostEntriesOf } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
@@ -61,6 +61,12 @@ function markerFindings(
   const isUnclaimed = marker === undefined || marker.cluster.startsWith("released-");
   if (isUnclaimed && spec.adopt?.hosts[name] !== undefined) {
     return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
+  }
+  if (marker === undefined && name === firstControlPlaneOf(spec).name) {
+    return obstacle(
+      "is not of this cluster yet, and the first run starts from the first control plane",
+      "put a control plane of the cluster first in controlPlanes",
+    );
   }
   if (marker === undefined) {
     return [{ kind: "note", hosts, what: "is not of this cluster yet, and joins as a new host" }];

@@ -78,6 +78,12 @@ describe("the hosts and the stack file", () => {
     expect(check({ w1: { marker } })).toEqual([expect.stringContaining(line)]);
   });
 
+  it("refuse a first control plane that is a new machine", () => {
+    expect(check({ cp1: { marker: null } })).toEqual([
+      expect.stringMatching(/^obstacle cp1: .*starts from the first control plane/),
+    ]);
+  });
+
   it("refuse a file that lacks a member, unless that is gone", () => {
     expect(check({}, settingsOf({ workers: 0 }))).toEqual([
       expect.stringMatching(/^obstacle w1: .*would remove this node/),
