@@ -17,6 +17,6 @@ export function refuseOtherEtcdOwner(cluster: string, topology: EtcdTopology): v
   const { etcd } = (id["keepers"] ?? {}) as { readonly etcd?: string };
   const wasExisting = etcd === "existing";
   if (wasExisting === (topology === "existing")) return;
-  const message = `cannot change ${wasExisting ? "from" : "to"} existing; set it back, or create a new cluster: in another stack, or after \`pulumi destroy\``;
+  const message = `cannot change ${wasExisting ? "from" : "to"} existing; set it back, or run \`kubeadm-ha release\` and adopt the cluster in a new stack`;
   throw new pulumi.RunError(problemsText("The cluster", [{ path: "etcd.topology", message }]));
 }

@@ -349,6 +349,14 @@ describe("after a takeover that has failed", () => {
     perform("check");
   });
 
+  it("accepts a control plane that has got etcd's CA at a new path, and no update yet", () => {
+    host.write(`${state}/before-adoption/configuration.tar`, "");
+    host.write(`${state}/new-etcd-ca`, "");
+    perform("check");
+    host.write(`${state}/baselines/update/list`, "");
+    expect(handOver("check").stderr).toContain("a run has not finished its work here");
+  });
+
   it("accepts a cluster without a record, and keeps the host's former configuration", () => {
     host.delete("/record");
     expect(handOver("check-cluster").code).toBe(1);

@@ -51,12 +51,19 @@ refuse_work_under_way() {
   done
 }
 
-# has_former_settings FILE: succeeds for the copies of an adopted node that has its own settings back. No run may be able to finish there.
+# has_former_settings FILE: succeeds for what a takeover has left on a node that runs with its own settings. No run may be able to finish
+# there.
 has_former_settings() {
   local files
-  [[ $1 == "$STATE/former-kubelet" ]] && was_adopted || return 1
-  mapfile -t files < <(node_files)
-  ! differs_from_former "${files[@]}"
+  was_adopted || return 1
+  case ${1##*/} in
+    former-kubelet)
+      mapfile -t files < <(node_files)
+      ! differs_from_former "${files[@]}"
+      ;;
+    new-etcd-ca) [[ ! -e $BASELINES/update ]] ;;
+    *) return 1 ;;
+  esac
 }
 
 # hold_claim: the deletion of the claim's resource cannot remove a folder (launch/claim.sh), and no teardown runs after it has failed.
