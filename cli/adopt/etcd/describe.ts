@@ -142,6 +142,10 @@ function asExisting(clients: readonly Client[], why: Finding): Description {
         clients.map(({ host }) => host.name),
         `the API server's files for etcd are written to ${Object.values(externalEtcdFiles).join(", ")}, and kubeadm's etcd image is pulled for its etcdctl`,
       ),
+      note(
+        [],
+        "removing or resetting a node empties its /etc/kubernetes and stops its pods: first move a member of your etcd away that runs there",
+      ),
       ...others.map(({ host }) =>
         note(
           [host.name],

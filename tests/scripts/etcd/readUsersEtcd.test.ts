@@ -53,6 +53,12 @@ describe("read-etcd-service", () => {
       ),
     );
   });
+
+  it("counts a second etcd, such as one for events, as a hindrance", () => {
+    const both = "printf '%s\\n' /.processes/471{1,2}/comm";
+    host.stub("grep", `[[ "$1 $2" == "-lxs etcd" ]] || exec /usr/bin/grep "$@"\n${both}`);
+    expect(service()?.hindrances).toEqual(["runs more than one etcd"]);
+  });
 });
 
 it("ask-etcd asks each member for its status", () => {

@@ -22,6 +22,7 @@ list_hindrances() {
   system=$(. /etc/os-release && printf '%s %s' "$ID" "$VERSION_ID")
   is_supported_system "$system" || echo "runs $system, and supported are $(supported_systems)"
   [[ ! -e /etc/kubernetes/kubelet.conf ]] || echo "is also a node of Kubernetes"
+  (($(grep -lxs etcd /proc/[0-9]*/comm | wc -l) < 2)) || echo "runs more than one etcd"
   for path in /etc/etcd{,/pki} "$target"; do
     [[ ! -L $path ]] || echo "has a link at $path, where kubeadm-ha needs a folder"
   done
