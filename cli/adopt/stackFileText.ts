@@ -17,8 +17,7 @@ const comments = {
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
   loginUserKubeconfig:
     "With true, ~/.kube/config of the login user on the control planes is replaced, and renewed from then on.",
-  adopt:
-    "What the first `pulumi up` takes over. You can remove this section afterwards: docs/adopting.md.",
+  adopt: "What the first `pulumi up` takes over. Remove this section afterwards: docs/adopting.md.",
 };
 
 /** The text of the stack file without its secrets: the cluster as it is, with the user's settings over it. @throws Failure */

@@ -1,5 +1,13 @@
 /** The files of a preflight, in the order in which they are read. */
-const ownFiles = ["lib", "peers", "sftp", "preflight-warnings", "former-network", "adoptee", "preflight"];
+const ownFiles = [
+  "lib",
+  "peers",
+  "sftp",
+  "preflight-warnings",
+  "former-network",
+  "adoptee",
+  "preflight",
+];
 /** Files that only run on a host with the parameter `ADOPT`. */
 const digestFiles = ["etcd-service", "settings-digest"];
 /** Files of which a preflight needs only some functions. */

@@ -5,6 +5,8 @@ import { nodes } from "../support/cluster/nodes";
 import { containerStarts } from "../support/cluster/staticPods";
 import { loseAndAdopt, withoutAdopt } from "../support/faults/lostState";
 import { expectNoDrift } from "../support/hosts/drift";
+import { createSnapshot, restoring } from "../support/restore/backup";
+import { read, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const pair = suite("pair");
@@ -91,6 +93,21 @@ it("an old token is valid, and new Secrets are encrypted", async () => {
 it("the next preview has no changes, also without the section adopt", async () => {
   await pair.pulumiPreview(["--expect-no-changes", "--diff"]);
   await pair.pulumiPreview(["--expect-no-changes", "--diff"], withoutAdopt);
+});
+
+it("a state that is lost together with etcd's data is rebuilt, and restores a snapshot", async () => {
+  await createSnapshot(pair);
+  await pair.outputOf(
+    "cp1",
+    "systemctl stop kubelet && pkill -KILL -x etcd && rm -r /var/lib/etcd/member",
+  );
+  await loseAndAdopt(pair);
+  const file = read(pair.lab.stackFile);
+  restoring({ reason: "the disk is lost" })(file);
+  save(pair.lab.stackFile, file);
+  await pair.pulumiUp();
+  const get = "get secret after -o 'go-template={{ .data.password | base64decode }}'";
+  expect(await pair.kubectl(get)).toBe(password);
 });
 
 it("the stack, which is not protected, cleans its hosts", async () => {

@@ -28,7 +28,9 @@ export class EtcdByHand {
       etcd3: this.withFile(),
     };
     await Promise.all(
-      hosts.map((name) => runOn(this.suite, name, `${this.download()}\n${scripts[name]}`)),
+      hosts.map((name) =>
+        runOn(this.suite, name, `${downloadEtcd(this.version)}\n${scripts[name]}`),
+      ),
     );
   }
 
@@ -142,23 +144,25 @@ systemctl enable --now etcd`;
   private issue(name: string, extensions: string): Issued {
     return issue(`/CN=${name}`, { key: rsaKey(), by: this.authority, extensions });
   }
-
-  private download(): string {
-    const name = `etcd-v${this.version}-linux-$(dpkg --print-architecture)`;
-    return `apt-get -qq update
-apt-get -qq -y --no-install-recommends install ca-certificates curl
-curl -fsSL "https://github.com/etcd-io/etcd/releases/download/v${this.version}/${name}.tar.gz" | tar -xz -C /root
-mv /root/${name}/etcd* /usr/local/bin/`;
-  }
 }
 
-function file(path: string, text: string): string {
+/** The commands that install a release of etcd. */
+export function downloadEtcd(version: string): string {
+  const name = `etcd-v${version}-linux-$(dpkg --print-architecture)`;
+  return `apt-get -qq update
+apt-get -qq -y --no-install-recommends install ca-certificates curl
+curl -fsSL "https://github.com/etcd-io/etcd/releases/download/v${version}/${name}.tar.gz" | tar -xz -C /root
+mv /root/${name}/etcd* /usr/local/bin/`;
+}
+
+/** The command that writes a file. */
+export function file(path: string, text: string): string {
   const mode = text.includes("PRIVATE KEY") ? "0600" : "0644";
   return `install -D -m ${mode} /dev/stdin ${path} <<'END'\n${text.trimEnd()}\nEND`;
 }
 
-/** In the lab, the limit of files must not exceed that of the container. */
-function unit(service: string): string {
+/** The text of a unit for etcd. In the lab, the limit of files must not exceed that of the container. */
+export function unit(service: string): string {
   return `[Unit]
 Description=etcd
 After=network.target
