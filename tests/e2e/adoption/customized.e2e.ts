@@ -9,6 +9,7 @@ import { downloadEtcd, file, unit } from "../support/adoption/etcdByHand";
 import { eventually } from "../support/eventually";
 import { deploy } from "../support/restore/workload";
 import { suite } from "../support/suite/suites";
+import { expectKubeadmContent } from "../support/upgrade";
 
 const cluster = suite("special");
 const adoption = new Adoption(cluster);
@@ -169,6 +170,6 @@ describe("the takeover", () => {
 it("after a release, the cluster runs and kubeadm is content", async () => {
   const { code, stdout, stderr } = await adoption.kubeadmHa("release", "--yes");
   expect([code, code === 0 ? "" : `${stdout}${stderr}`]).toEqual([0, ""]);
-  await cluster.outputOf("cp1", `kubeadm upgrade plan v${readStack(cluster.lab).kubernetes}`);
+  await expectKubeadmContent(cluster, readStack(cluster.lab).kubernetes ?? "");
   expect(await running()).toEqual(before);
 });
