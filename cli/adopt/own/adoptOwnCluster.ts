@@ -20,7 +20,13 @@ import type { Finding } from "../description";
 import { linesOf } from "../report";
 import { effectsOf } from "./effects";
 import { ensureEmptyStack, findStack, type LostStack } from "./emptyStack";
-import { digestsOf, etcdCaOf, firstFormatFindings, readFormerState } from "./firstFormat";
+import {
+  digestsOf,
+  etcdCaOf,
+  firstFormatFindings,
+  readFormerState,
+  withNewId,
+} from "./firstFormat";
 import { readIdentities } from "./hostIdentity";
 import { keysOf } from "./keys";
 import { clusterIdOf, ownerFindings, reinstalledFindings } from "./owner";
@@ -46,10 +52,8 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   refuseMaintenance(settings);
 
   const { sshPrivateKey } = stackFile;
-  const hosts = await withProgress(
-    "reading the hosts",
-    readIdentities({ settings, sshPrivateKey }),
-  );
+  const identities = readIdentities({ settings, sshPrivateKey });
+  const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
     throw new Failure(

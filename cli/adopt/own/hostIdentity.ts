@@ -5,7 +5,6 @@ import { forAll } from "../../setup/forAll";
 import type { Stack } from "../../stack";
 import { StackHosts } from "../../stackHosts";
 import { sectionsIn } from "../../support/sections";
-import { withNewId } from "./firstFormat";
 
 /** Whose a host is. */
 export interface Marker {
@@ -48,8 +47,7 @@ export function readIdentities(
         );
       });
     const texts = sectionsIn(printed);
-    const host = { ...entry, marker: markerIn(texts.get("marker")), texts };
-    return withNewId(host);
+    return { ...entry, marker: markerIn(texts.get("marker")), texts };
   });
 }
 
