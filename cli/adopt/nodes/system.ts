@@ -9,6 +9,9 @@ export const preparationRemarks: readonly Remark[] = [
   note(
     "each node loads overlay and br_netfilter at boot, gets the sysctls that the kubelet and pod networks need, and higher limits of inotify; swap.target is masked, and systemd-networkd leaves the interfaces of pods alone",
   ),
+  note(
+    "on the control planes, only root can then read the CAs' certificates in /etc/kubernetes/pki",
+  ),
 ];
 
 /** What the preparation changes on this node only, and what a machine that replaces it would lack. */
