@@ -2,9 +2,9 @@
 
 # settings_digest: prints a digest of the settings that a takeover replaces with those of the stack file.
 settings_digest() {
+  local -x LC_ALL=C
   local sum
   sum=$(
-    export LC_ALL=C
     sha256sum /etc/kubernetes/manifests/{kube-apiserver,kube-controller-manager,kube-scheduler,etcd}.yaml \
       /var/lib/kubelet/{config.yaml,kubeadm-flags.env} /etc/default/kubelet /etc/containerd/config.toml 2>/dev/null || true
     if find_etcd_service; then etcd_service_settings | sha256sum; fi

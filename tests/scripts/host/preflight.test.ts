@@ -56,7 +56,7 @@ it("reports all problems at once", () => {
     "has 512 MiB of memory; its role, control-plane, needs 1700",
     "has 100 MiB free in /var/lib; its role, control-plane, needs 4096",
     expect.stringMatching(/^has no interface with the address 10\.9\.9\.9; it has /),
-    "already has a Kubernetes that kubeadm-ha did not install; remove it first: kubeadm reset --cleanup-tmp-dir",
+    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir",
     portInUse(6443),
     portInUse(10250),
   ]);
@@ -145,7 +145,7 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md), or reinstall the machine for a new cluster",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
     ]);
   });
 

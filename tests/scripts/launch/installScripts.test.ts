@@ -83,7 +83,8 @@ describe("an interruption", () => {
   });
 
   it("of the connection, after a part of the program, changes nothing", () => {
-    host.prepare({}, "head -c 30000 | bash -s");
+    // The rest is read, or writing it would fail.
+    host.prepare({}, "head -c 30000 | bash -s; cat >/dev/null");
     expect(host.calls()).toEqual([]);
     expect([host.has(library), host.has("/var/lib/kubeadm-ha/marker")]).toEqual([false, false]);
   });
