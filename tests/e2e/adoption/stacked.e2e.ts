@@ -102,6 +102,7 @@ describe("kubeadm-ha adopt", () => {
       expect(text).toMatch(edit);
     expect(text).not.toContain("PRIVATE KEY");
     expect(stdout).toContain("kube-apiserver");
+    expect(stdout).not.toContain("not checked");
   });
 
   it("and a preview leave the files on all hosts as they were", async () => {
