@@ -2,7 +2,7 @@ import type { Extra } from "../../lab/build/extras";
 import { minutesOf, type Group, type Scenario } from "./scenarios";
 
 /** How long two layers take, in seconds, on the machine for which scenarios.json has its minutes. They build nothing, so a cold cache does not count. */
-const usualSeconds: Readonly<Record<string, number>> = { units: 95, scripts: 295 };
+const usualSeconds: Readonly<Record<string, number>> = { units: 160, scripts: 360 };
 
 /** Expected times are multiplied by this, because they vary from run to run. */
 const margin = 1.25;
