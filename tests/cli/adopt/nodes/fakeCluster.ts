@@ -87,7 +87,7 @@ function nodeOf(name: "cp1" | "w1", { all = {}, [name]: own = {} }: FakeCluster)
     "/var/lib/kubelet/config.yaml": yaml.dump(kubelet),
     "/var/lib/kubelet/kubeadm-flags.env": 'KUBELET_KUBEADM_ARGS=""\n',
     "/etc/default/kubelet": "KUBELET_EXTRA_ARGS=\n",
-    "/etc/apt/sources.list": "deb http://deb.debian.org/debian bookworm main\n",
+    "/etc/apt/sources.list": "deb http://deb.example.com/debian bookworm main\n",
     "/etc/apt/sources.list.d/kubernetes.list":
       "deb [signed-by=/etc/apt/keyrings/k.asc] https://pkgs.k8s.io/core:/stable:/v1.37/deb/ /\n",
     ...one.files,
