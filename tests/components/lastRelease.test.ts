@@ -10,14 +10,16 @@ import { shortName } from "../../lab/resourceNames";
 import {
   firstFormatFolder,
   lastReleaseFolder,
+  secondFormatFolder,
   settingsOf,
   type KeptState,
 } from "../support/lastRelease";
 import { plan, valueOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { committedStackFiles } from "../support/stackFiles";
+import formerExternal from "./lastRelease/bec3011/external.json";
+import formerStacked from "./lastRelease/bec3011/stacked.json";
 import external from "./lastRelease/external.json";
-import stacked from "./lastRelease/stacked.json";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-release-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -26,7 +28,9 @@ process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
 /** What the kept states have in place of a key or a certificate. */
 const leftOut = "[left out]";
 
-const stackFiles = [lastReleaseFolder, firstFormatFolder].flatMap(committedStackFiles);
+const stackFiles = [lastReleaseFolder, secondFormatFolder, firstFormatFolder].flatMap(
+  committedStackFiles,
+);
 
 it.each(stackFiles.map((file) => relative(lastReleaseFolder, file)))(
   "an earlier release's %s is accepted",
@@ -48,10 +52,11 @@ function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown
   return Object.fromEntries(Object.entries(value).map(([k, one]) => [k, loosened(one, isFree)]));
 }
 
-describe.each<[string, KeptState]>([
-  ["stacked", stacked],
-  ["external", external],
-])("with a state of the last release and %s etcd", (_, state) => {
+describe.each<[string, string, string, KeptState]>([
+  ["the last release", "external", "", external],
+  ["bec3011", "stacked", "bec3011", formerStacked],
+  ["bec3011", "external", "bec3011", formerExternal],
+])("with a state of %s and %s etcd", (_release, _etcd, below, state) => {
   let product: Plan;
   /** Each resource of the state that today's program registers, too. */
   let pairs: readonly { was: KeptState["resources"][number]; is: Registration }[];
@@ -59,7 +64,8 @@ describe.each<[string, KeptState]>([
 
   beforeAll(async () => {
     const inState = state.resources.map(({ urn }) => shortName(urn.split("::").at(-1) ?? ""));
-    product = await plan({ ...settingsOf(state.stackFile, folder), ...state.added }, { inState });
+    const settings = settingsOf(join(below, state.stackFile), folder);
+    product = await plan({ ...settings, ...state.added }, { inState });
     pairs = state.resources.flatMap((was) => {
       const is = product.resources.find(({ urn }) => urn === was.urn);
       return is === undefined ? [] : [{ was, is }];

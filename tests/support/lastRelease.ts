@@ -2,15 +2,19 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { SpecInput } from "../../config/schema/spec";
+import { certificate } from "./certificate";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
 /** The commit of the last release. */
-export const lastRelease = "bec3011";
+export const lastRelease = "30f07f47";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The folder with the stack files and states of the release before, whose state and hosts have format 2. */
+export const secondFormatFolder = join(lastReleaseFolder, "bec3011");
 
 /** The last commit whose state and hosts have format 1. */
 export const firstFormat = "07d14c2";
@@ -33,6 +37,8 @@ export interface KeptState {
   }[];
 }
 
+const registryCa = certificate(30);
+
 /** The settings of one of the release's stack files, with the files that they name written to a folder. */
 export function settingsOf(stackFile: string, folder: string): SpecInput {
   const sums = ["amd64", "arm64"].map(
@@ -43,6 +49,8 @@ export function settingsOf(stackFile: string, folder: string): SpecInput {
     knownHosts: `* ${hostKey("any")}\n`,
     keyFile: "the apt key\n",
     checksumsFile: sums.join(""),
+    caFile: registryCa,
+    file: "apiVersion: v1\nkind: Namespace\nmetadata: { name: addon }\n",
   };
   for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
   const input = inputOf(join(lastReleaseFolder, stackFile));

@@ -2,7 +2,7 @@
 # Hosts without internet access. A mirror at 10.50.0.5 has everything that they need:
 #
 # - apt: a flat repository with the packages of Kubernetes and of the distribution, signed with your own key;
-# - images: a registry with all images under their original paths (`kube-apiserver`, `flannel-io/flannel`, …);
+# - images: a registry with your own CA, and all images below `k8s` (`k8s/kube-apiserver`, `k8s/flannel-io/flannel`, …);
 # - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz`.
 config:
   kubernetes:
@@ -42,5 +42,8 @@ config:
     hostsEntries: true
   mirror:
     apt: { url: "http://10.50.0.5/apt", keyFile: ~/site/apt-key.asc }
-    images: http://10.50.0.5:5000
+    images: https://10.50.0.5:5000/v2/k8s
     files: http://10.50.0.5/files
+  registries:
+    # For a login, add `username`: see ../docs/registries.md.
+    - { host: "10.50.0.5:5000", caFile: ~/site/registry-ca.crt }

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../docs/stack-file.schema.json
+# yaml-language-server: $schema=docs/stack-file.schema.json
 # The lab's default stack: `npm run lab` creates these hosts on this machine, with a cluster. Stack
 # files for your own hosts are in examples/.
 config:

@@ -7,7 +7,7 @@ import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { copySources } from "../../support/package";
 import { spreadCoredns } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
-import { driftOf, expectNoDrift } from "../support/hosts/drift";
+import { expectNoDrift } from "../support/hosts/drift";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { unpackCommit } from "../support/suite/earlierCommit";
 import { Project } from "../support/suite/project";
@@ -99,11 +99,8 @@ beforeAll(async () => {
 
 afterAll(() => [project, todaysClone].forEach((one) => one.remove()));
 
-it("kubeadm-ha drift says that it cannot check the hosts yet", async () => {
-  const { code, hosts } = await driftOf(cluster);
-  expect([code, hosts.length]).toEqual([2, 3]);
-  for (const { reason } of hosts) expect(reason).toContain("an older version");
-});
+it("today's kubeadm-ha drift checks the hosts as the release has left them", () =>
+  expectNoDrift(cluster, ["lb", "cp1", "w1"]));
 
 it("in the project that the manual writes, validate names the files that have stayed in the clone", async () => {
   await follow("Write the project");
@@ -136,7 +133,7 @@ it("the former kubeconfig is still the stack's, and reads what was written befor
   expect(await cluster.outputOf("cp1", read, kubeconfig)).toBe("last-release");
 });
 
-it("kubeadm-ha drift now checks all hosts", () => expectNoDrift(cluster, ["lb", "cp1", "w1"]));
+it("kubeadm-ha drift finds no difference afterwards", () => expectNoDrift(cluster, ["lb", "cp1", "w1"]));
 
 it("the next preview has no changes", async () => {
   expect((await project.pulumi(["preview", "--expect-no-changes"])).changed).toEqual([]);
