@@ -159,6 +159,8 @@ function noteOn({ kind, name, found }: Difference, answer: HostAnswer): { note?:
       note: "no run overwrites added settings: first move them to containerd.settings or /etc/containerd/conf.d, or delete them",
     };
   }
+  if (kind === "drop-in")
+    return { note: "no run changes that file: correct or remove it, and restart containerd" };
   if (kind === "credential") return { note: "the repair resets this node, and lets it join again" };
   if (kind === "package" && name === "kubeadm" && found !== "missing")
     return { note: "after a manual upgrade, set kubernetes.version instead of repairing this" };

@@ -12,8 +12,9 @@ export interface Difference {
     | "module"
     | "swap"
     | "unit"
-    | "nftables";
-  /** The file's path, or the name of the package, setting, module, unit or table. */
+    | "nftables"
+    | "drop-in";
+  /** The path of the file or of the drop-ins' folder, or the name of the package, setting, module, unit or table. */
   readonly name: string;
   readonly expected: string;
   readonly found: string;

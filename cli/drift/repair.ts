@@ -15,7 +15,10 @@ export function repairOf(host: string, baseline: string, { kind, name }: Differe
   if (kind === "credential") return steps("certificates", "join");
   // The preparation only brings these. Nodes get them one after the other.
   if (kind === "file" && name === containerdFile) return steps("update");
-  if (kind === "package" && ["kubelet", "kubectl"].includes(name)) return steps("update");
+  if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
+    return steps("update");
+  // No run changes the drop-ins of others.
+  if (kind === "drop-in") return [];
   // After a manual `kubeadm upgrade`, this check keeps the control planes from going back to an older minor version.
   if (kind === "package" && name === "kubeadm") return [...steps(), "check-members"];
   // It starts the member at once. Other members may need it for a majority while they restart.

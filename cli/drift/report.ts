@@ -52,6 +52,8 @@ function sentence({ kind, name, expected, found }: Difference): string {
       return `kernel module ${name} is not loaded`;
     case "nftables":
       return `nftables has no table ${name}`;
+    case "drop-in":
+      return printable(found);
     case "swap":
       return "swap is on";
     case "sysctl":

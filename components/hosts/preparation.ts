@@ -15,7 +15,12 @@ import {
 } from "../../config/facts/topology";
 import type { StepInputs } from "../engine/command";
 import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt";
-import { containerdConfig, registryMirror } from "../kubernetes/render/containerd";
+import {
+  configParameters,
+  lowestVersionParameter,
+  registryMirror,
+  serviceParameters,
+} from "../kubernetes/render/containerd";
 import { hostsEntries } from "./render/hostsEntries";
 import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
@@ -83,7 +88,8 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     KUBERNETES_VERSION: version,
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
     KUBERNETES_KEY: spec.mirror.apt === undefined ? kubernetesKey : "",
-    CONTAINERD_PACKAGE: spec.containerd.package,
+    ...serviceParameters(spec),
+    ...lowestVersionParameter(spec),
     REGISTRY_MIRROR:
       spec.mirror.images === undefined || coversDefaultMirror(spec)
         ? ""
@@ -91,7 +97,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
     IMAGES: podNetworkOf(spec).images.join("\n"),
-    CONTAINERD_CONFIG: containerdConfig(own.containerd.settings),
+    ...configParameters(own.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
     ...(spec.etcd.topology === "existing" && { EXISTING_ETCD: "yes" as const }),

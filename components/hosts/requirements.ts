@@ -18,6 +18,7 @@ import {
   loadBalancerOfRole,
 } from "../../config/facts/topology";
 import type { StepParameters } from "../steps/steps";
+import { lowestVersionParameter } from "../kubernetes/render/containerd";
 import { kubeletConfiguration } from "../kubernetes/render/kubeadm";
 import { podNetworkOf } from "../network/podNetwork";
 import { plainMetricsPorts } from "./monitoring";
@@ -138,6 +139,7 @@ export function preflightParameters(
     ...(isNode ? reachOf(spec) : { REACH: "", SUSPECTED: "" }),
     VIRTUAL_IP: loadBalancerOfRole(role, spec)?.virtualIp ?? "",
     ENDPOINT: role === "control-plane" ? endpointText(spec) : "",
+    ...(isNode && lowestVersionParameter(spec)),
   };
 }
 

@@ -9,7 +9,7 @@ import { digestOf } from "../engine/standIns";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
-import { containerdConfig } from "./render/containerd";
+import { containerdConfig, serviceParameters } from "./render/containerd";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 import { apiServerNames } from "./render/kubeadmCluster";
 import { ownParameters } from "./render/ownSettings";
@@ -138,6 +138,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       ETCD_TOPOLOGY: spec.etcd.topology,
       KUBELET_ARGUMENTS: kubeletArguments(specOfHost(spec, this.spec).kubernetes.kubeletArguments),
       DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+      ...serviceParameters(spec),
       ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
       ...ownParameters(kubeadm, cluster.config.spec, this.spec),
     };

@@ -92,6 +92,7 @@ export function protectCluster(
 function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): string {
   const texts = [
     containerdConfig(spec.containerd.settings),
+    spec.containerd.package,
     podNetworkOf(spec).manifest(config.cniManifest) ?? "",
     initConfiguration(kubeadm, first),
     kubeletArguments(spec.kubernetes.kubeletArguments),

@@ -9,7 +9,7 @@ import type { Host } from "../hosts/host";
 import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
-import { containerdConfig } from "./render/containerd";
+import { containerdConfig, serviceParameters } from "./render/containerd";
 import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
 import { kubeletPatch, patchesParameter } from "./render/ownSettings";
 
@@ -63,6 +63,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
         KUBERNETES_VERSION: kubernetes.version,
         KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
         DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
+        ...serviceParameters(spec),
         ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
         ...patchesParameter(kubeletPatch(this.spec)),
       },

@@ -70,7 +70,8 @@ export function inspectionProgram(step: InspectionStep): string {
     "log-files",
     "etcd-service",
     "settings-digest",
-    "containerd-drop-ins",
+    "containerd-version",
+    "drop-ins",
     ...(step === "read-etcd-service" || step === "read-node" ? ["debian"] : []),
   ];
   return `${[...shared, step].map(script).join("")}main; exit\n`;

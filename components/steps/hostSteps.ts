@@ -39,6 +39,8 @@ export interface HostSteps {
     VIRTUAL_IP: string;
     /** The API's, `host:port`, on control planes; empty on other hosts. */
     ENDPOINT: string;
+    /** See `lowestContainerdFor`; only given to nodes, if Kubernetes has such a limit. */
+    LOWEST_CONTAINERD?: string;
   };
   "check-registries": {
     HOST_NAME: string;
@@ -72,7 +74,14 @@ export interface HostSteps {
     /** The address of that repository's key; empty with a mirror. */
     KUBERNETES_KEY: string;
     CONTAINERD_PACKAGE: string;
+    /** The configuration for containerd 1, in version 2. */
     CONTAINERD_CONFIG: string;
+    /** The same for containerd 2, in version 3. */
+    CONTAINERD_2_CONFIG: string;
+    /** How many files a process in a pod may open. */
+    OPEN_FILES: string;
+    /** As in the preflight. */
+    LOWEST_CONTAINERD?: string;
     /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
     REGISTRY_MIRROR: string;
     /** Further images to pull ahead, one a line. */

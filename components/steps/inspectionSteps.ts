@@ -60,5 +60,5 @@ export interface InspectionSteps {
   };
   "describe-cluster": { HOST_NAME: string; ADDRESS: string };
   "read-node": { HOST_NAME: string };
-  "try-drop-ins": { HOST_NAME: string; CONTAINERD_CONFIG: string };
+  "try-drop-ins": { HOST_NAME: string; CONTAINERD_CONFIG: string; CONTAINERD_2_CONFIG: string };
 }

@@ -140,6 +140,9 @@ export interface KubernetesSteps {
     KUBELET_ARGUMENTS: string;
     /** How long draining the node may take. */
     DRAIN_SECONDS: string;
+    CONTAINERD_PACKAGE: string;
+    /** How many files a process in a pod may open. */
+    OPEN_FILES: string;
     /** When an API server that does not verify kubelets begins with it. Only given if they request serving certificates. */
     VERIFY_KUBELETS?: "later" | "now";
     PROFILE?: "hardened";
@@ -156,6 +159,8 @@ export interface KubernetesSteps {
     /** The user's arguments of the kubelet, separated by spaces. */
     KUBELET_ARGUMENTS: string;
     DRAIN_SECONDS: string;
+    CONTAINERD_PACKAGE: string;
+    OPEN_FILES: string;
     PROFILE?: "hardened";
     /** See `patchesParameter`. */
     PATCHES?: string;

@@ -168,11 +168,21 @@ export const containerd = z
       .enum(["containerd", "containerd.io"])
       .default("containerd")
       .describe(
-        "The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com.",
+        "The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com. A running cluster changes it one drained node after the other.",
+      ),
+    openFiles: z
+      .int()
+      .min(1024)
+      .max(1_073_741_816)
+      .default(1_048_576)
+      .describe(
+        "How many files a process in a pod may open (`ulimit -n`). Running containers keep their limit until their pod is created again.",
       ),
     settings: fragment
       .default({})
-      .describe("Merged into the CRI plugin's section of containerd's configuration.")
+      .describe(
+        "Merged into the CRI plugin's section of containerd's configuration, with the keys of containerd 1. For containerd 2 they are converted.",
+      )
       .meta({ examples: [{ enable_cdi: true }] }),
     allowUnknownKeys: unknownKeys(
       /^containerd\.settings\.[\w.[\]/-]+$/,

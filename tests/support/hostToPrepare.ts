@@ -1,6 +1,6 @@
 import type { StepParameters } from "../../components/steps/steps";
 import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
-import { containerdConfig, registryMirror } from "../../components/kubernetes/render/containerd";
+import { configParameters, registryMirror } from "../../components/kubernetes/render/containerd";
 import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "./fakeCluster";
 import { Sandbox, type Outcome } from "./sandbox";
@@ -24,7 +24,8 @@ const worker: StepParameters["prepare-node"] = {
   PACKAGES: "conntrack jq",
   SERVICES: "",
   CONTAINERD_PACKAGE: "containerd",
-  CONTAINERD_CONFIG: containerdConfig({}),
+  ...configParameters({}),
+  OPEN_FILES: "1048576",
   REGISTRY_MIRROR: registryMirror("http://10.0.0.9:5000"),
   IMAGES: "ghcr.io/flannel:v1",
   KUBEADM_IMAGES: "coredns|kube-proxy|pause",
@@ -50,10 +51,21 @@ export const upstream = {
   KUBERNETES_KEY: kubernetesKey,
 } as const;
 
+/** An image's index. The node has only the manifest of its own platform. */
+const manifests = [
+  { digest: "sha256:01", platform: { os: "windows", architecture: "amd64" } },
+  { digest: "sha256:02", platform: { os: "linux", architecture: "s390x" } },
+  ...["amd64", "arm64"].map((architecture) => ({
+    digest: "sha256:bb",
+    platform: { os: "linux", architecture },
+  })),
+];
+
 /**
  * A machine to prepare. These files describe it:
  * - /tmp/installed: its packages, a line `name version` each; /tmp/unfinished: those whose installation was interrupted;
- * - /tmp/images: its images;
+ * - /tmp/images: its images; /tmp/layer: the files of etcd's image, which are left as they are if /tmp/given-layer exists;
+ * - /tmp/containerd-version: what containerd's program says;
  * - /tmp/sources: apt's sources at the last installation; /tmp/sources-fixing: those when an interrupted one was finished.
  */
 export class HostToPrepare extends Sandbox {
@@ -110,14 +122,20 @@ export class HostToPrepare extends Sandbox {
       "ctr",
       `case $* in
         *"images pull"*) echo "\${*: -1}" >>/tmp/images ;;
+        *"images ls name=="*)
+          image=\${!#}
+          grep -qxF "\${image#name==}" /tmp/images && echo "\${image#name==}" >/tmp/listed && echo "$image type sha256:aa 9MiB" ;;
         *"images ls"*) cat /tmp/images 2>/dev/null || true ;;
-        *"images mount "*)
-          grep -qx "\${*: -2:1}" /tmp/images
-          mkdir -p "\${*: -1}/usr/local/bin"
-          for name in etcd etcdctl etcdutl; do
-            echo "$name of \${*: -2:1}" >"\${*: -1}/usr/local/bin/$name"
-          done ;;
-        *"images unmount --rm"*) rm -r "\${*: -1}/usr" ;;
+        *"content get sha256:aa") echo '${JSON.stringify({ manifests })}' ;;
+        *"content get sha256:bb") echo '{"layers":[{"digest":"sha256:c1"},{"digest":"sha256:c2"}]}' ;;
+        *"content get sha256:c1") tar -cz -C / etc/hosts ;;
+        *"content get sha256:c2")
+          if [[ ! -e /tmp/given-layer ]]; then
+            mkdir -p /tmp/layer/usr/local/bin
+            for name in etcd etcdctl etcdutl; do echo "$name of $(</tmp/listed)" >/tmp/layer/usr/local/bin/$name; done
+          fi
+          tar -cz -C /tmp/layer . ;;
+        *"content get "*) echo "ctr: content digest \${!#}: not found" >&2; exit 1 ;;
         *"plugins ls") echo "io.containerd.grpc.v1    cri    linux/amd64    $(cat /tmp/cri 2>/dev/null || echo ok)    " ;;
       esac`,
     );
@@ -127,6 +145,11 @@ export class HostToPrepare extends Sandbox {
         "is-enabled swap.target") if [[ -e /tmp/masked ]]; then echo masked; exit 1; else echo static; fi ;;
         "mask swap.target") touch /tmp/masked ;;
       esac`,
+    );
+    this.write("/tmp/containerd-version", "1.6.20~ds1");
+    this.stub(
+      "containerd",
+      'echo "containerd github.com/containerd/containerd $(</tmp/containerd-version) 1234"',
     );
     this.stub("networkctl");
     this.proc("swaps", "Filename Type Size Used Priority\n");

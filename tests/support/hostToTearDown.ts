@@ -59,7 +59,8 @@ export class HostToTearDown extends Sandbox {
       this.write(`/etc/apt/keyrings/${name}.asc`, "key\n");
     const units = [
       "containerd.service.d/kubeadm-ha.conf",
-      "containerd.service.d/kubeadm-ha-guard.conf",
+      "containerd.service.d/kubeadm-ha-start.conf",
+      "containerd.service.d/kubeadm-ha-limits.conf",
       "kubeadm-ha-renew-certificates.service",
       "kubeadm-ha-renew-certificates.timer",
     ];

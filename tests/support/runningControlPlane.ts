@@ -68,6 +68,8 @@ export class RunningControlPlane extends RunningNode {
       ETCD_TOPOLOGY: "stacked",
       KUBELET_ARGUMENTS: "",
       DRAIN_SECONDS: "300",
+      CONTAINERD_PACKAGE: "containerd",
+      OPEN_FILES: "1048576",
       ...more,
     });
   }

@@ -41,6 +41,7 @@ export class RunningNode extends Sandbox {
     this.write("/host/pods/.folder", "");
     this.write("/host/ids/.folder", "");
     this.write("/host/started", "");
+    this.write("/host/open-files", "infinity\n");
     for (const name of ["kubelet", "kubectl"]) {
       this.write(`/host/packages/${name}`, "1.37.2\n", 0o755);
     }

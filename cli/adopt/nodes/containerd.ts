@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import {
+  containerd2Config,
   containerdConfig,
   registryConfigPath,
   sandboxImagePlaceholder,
@@ -15,7 +16,7 @@ import { loss, naming, note, obstacle, type Reading, type Remark } from "./remar
 const file = "/etc/containerd/config.toml";
 const dropIns = "/etc/containerd/conf.d";
 const driver = "containerd.runtimes.runc.options.SystemdCgroup";
-const intoDropIn = `move them to a file in ${dropIns} that begins with version = 2`;
+const intoDropIn = `move them to a file in ${dropIns} that begins with the same version line`;
 
 /** The old way to configure registries, which containerd does not take beside our folder. */
 const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
@@ -84,10 +85,13 @@ export async function dropInObstacles(
   cluster: FoundCluster,
 ): Promise<Remark[]> {
   if (filesIn(inventory, dropIns).length === 0) return [];
-  const text = containerdConfig(treeOf(leaves)).replace(sandboxImagePlaceholder, () =>
-    pauseImageOf(cluster),
-  );
-  const said = (await inventory.host.inspect("try-drop-ins", { CONTAINERD_CONFIG: text })).trim();
+  const rendered = (config: typeof containerdConfig): string =>
+    config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
+  const parameters = {
+    CONTAINERD_CONFIG: rendered(containerdConfig),
+    CONTAINERD_2_CONFIG: rendered(containerd2Config),
+  };
+  const said = (await inventory.host.inspect("try-drop-ins", parameters)).trim();
   const fix = `correct that file, or move its settings to ${file}; then restart containerd`;
   return said === "" ? [] : [obstacle(said, fix)];
 }

@@ -1,6 +1,7 @@
 import { parse } from "smol-toml";
 
 import { isTree, type Tree } from "../../../components/text/merge";
+import { criPlugins, imageKeys, snapshotKeys } from "../../../config/facts/containerd";
 import { runcOptions } from "../../../config/schema/fragments/choices";
 import { isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
 
@@ -13,13 +14,6 @@ export interface Dump {
   /** All other settings, with their own keys. */
   readonly others: readonly Leaf[];
 }
-
-/** containerd 2 has split the CRI's section into three, and converts ours. These are the keys that it gives to the plugin for images. */
-const ofImages = [
-  ...["registry", "image_decryption", "max_concurrent_downloads"],
-  ...["image_pull_progress_timeout", "image_pull_with_sync_fs", "stats_collect_period"],
-];
-const ofSnapshots = ["snapshotter", "disable_snapshot_annotations", "discard_unpacked_layers"];
 
 /** Reads TOML. `undefined` if it is none; the reason is left out, because it would quote the text. */
 export function tomlTree(text: string): Tree | undefined {
@@ -53,14 +47,12 @@ export function readDump(text: string): Dump | undefined {
 
 function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | undefined {
   if (top !== "plugins") return undefined;
-  if (plugin === "io.containerd.grpc.v1.cri" || plugin === "io.containerd.cri.v1.runtime") {
-    return keys;
-  }
-  if (plugin !== "io.containerd.cri.v1.images") return undefined;
+  if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
+  if (plugin !== criPlugins.images) return undefined;
   const [first = ""] = keys;
   if (keys.join(".") === "pinned_images.sandbox") return ["sandbox_image"];
-  if (ofSnapshots.includes(first)) return ["containerd", first];
-  return ofImages.includes(first) ? keys : undefined;
+  if (snapshotKeys.includes(first)) return ["containerd", first];
+  return imageKeys.includes(first) ? keys : undefined;
 }
 
 /** A runtime or a registry that a file names is printed with all of its fields, and without the defaults of the built-in one. */

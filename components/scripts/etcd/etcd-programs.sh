@@ -4,10 +4,15 @@
 install_etcd_programs() {
   local image name folder=$STATE/etcd-image
   image=$(kubeadm_images | grep '/etcd:')
-  mkdir -p "$folder"
-  # An interrupted run may have left the image mounted.
-  ctr -n k8s.io images unmount --rm "$folder" >>"$LOG" 2>&1 || true
-  run_logged ctr -n k8s.io images mount "$image" "$folder"
+  # An interrupted run of an earlier release may have left the image mounted.
+  ! mountpoint -q "$folder" || run_logged umount "$folder"
+  rm -rf "$folder"
+  mkdir "$folder"
+  # With discard_unpacked_layers, containerd has deleted the layers of an image that the kubelet has pulled.
+  if ! unpack_from_image "$image" usr/local/bin "$folder" 2>>"$LOG"; then
+    fetch_image "$image"
+    run_or_die "etcd's programs cannot be read from the image $image" "" unpack_from_image "$image" usr/local/bin "$folder"
+  fi
   for name in etcd etcdctl; do run_logged install -C -m 0755 "$folder/usr/local/bin/$name" "$LIBRARY/$name"; done
   # Older images have no etcdutl. Before etcd 3.6, etcdctl has the same commands and takes its place. Otherwise an etcdutl that the user has
   # put here stays.
@@ -18,6 +23,5 @@ install_etcd_programs() {
   elif ! can_restore; then
     rm -f "$LIBRARY/etcdutl"
   fi
-  run_logged ctr -n k8s.io images unmount --rm "$folder"
-  rmdir "$folder"
+  rm -rf "$folder"
 }

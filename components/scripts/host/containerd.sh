@@ -1,6 +1,5 @@
 # containerd's configuration on a node, and its restart.
 
-CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 FORMER_CONFIG=$STATE/containerd-former.toml
 # A member's new configuration waits here until it is this node's turn to be updated (update-node.sh).
 WANTED_CONTAINERD_TOML=$STATE/containerd-wanted.toml
@@ -17,27 +16,29 @@ write_registry_mirror() {
 }
 
 configure_containerd() {
-  local config=$CONTAINERD_TOML restart=$STATE/containerd-restart sandbox text said changed=no
-  sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
-  # If the host's configuration sets `root`, that is kept, because its images and containers are there.
-  text=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$config" 2>>"$LOG" || true && echo "${CONTAINERD_CONFIG//@SANDBOX_IMAGE@/$sandbox}")
-  said=$(check_drop_ins "$text") || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
+  local config=$CONTAINERD_TOML restart=$STATE/containerd-restart versions text said changed=no
+  versions=$(keep_config_versions)
+  text=$(<"$versions/$(config_version).toml")
+  said=$(drop_in_problem "$text")
+  [[ -z $said ]] || die "$said" "correct or remove that file, then $RUN_AGAIN; containerd was not changed"
   keep_original "$config"
   # The baseline has the wanted text, even if the file only gets it with this node's update.
   text_to_baseline "$config" <<<"$text"
   to_baseline containerd_keys "$config"
+  to_baseline drop_ins "$DROP_INS"
   rm -f "$WANTED_CONTAINERD_TOML"
-  if joined_before && ! has_settings "$text" && [[ -f $config ]] && has_cri; then
+  if joined_before && ! has_settings "$versions"/?.toml && [[ -f $config ]] && has_cri; then
     write_if_changed "$WANTED_CONTAINERD_TOML" 0600 "$text"
     text=$(<"$config")
   fi
   # An interrupted run may have changed the configuration without restarting containerd.
   if [[ -f $restart ]]; then changed=yes; fi
   run_logged touch "$restart"
-  has_settings "$text" || changed=yes
-  if [[ $changed == yes ]]; then toml_keys <<<"$text" >>"$OUR_KEYS"; fi
+  [[ -f $WANTED_CONTAINERD_TOML ]] || has_settings "$versions"/?.toml || changed=yes
+  if [[ $changed == yes ]]; then keys_in_all_versions >>"$OUR_KEYS"; fi
   write_file "$config" 0644 keep_former_config "$config" <<<"$text" || true
-  guard_containerd
+  configure_containerd_start
+  if ! joined_before && DRAFT='' limit_open_files; then changed=yes; fi
   # All hosts are prepared at once. One that is being taken over restarts containerd in its turn, with the new configuration.
   if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
   unmask containerd.service
@@ -45,7 +46,7 @@ configure_containerd() {
   service_to_baseline containerd
   if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
-    write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && { [[ ! -f $WANTED_CONTAINERD_TOML ]] || toml_keys <"$WANTED_CONTAINERD_TOML"; })"
+    write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && keys_in_all_versions)"
     rm -f "$FORMER_CONFIG" "$restart"
     return
   fi
@@ -58,10 +59,38 @@ configure_containerd() {
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
 }
 
-# has_settings TEXT: succeeds if containerd needs no restart for this configuration. `root` and `imports` are not compared: the first
-# never changes, and whoever adds a drop-in restarts containerd.
+# keep_config_versions: writes the wanted configuration in all versions for follow_containerd_version, and prints their folder. The
+# versions of the configuration in use stay, because the node may have to return to it.
+keep_config_versions() {
+  local sandbox root folder used version text
+  sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
+  # If the host's configuration sets `root`, that is kept, because its images and containers are there.
+  root=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$CONTAINERD_TOML" 2>>"$LOG") || true
+  folder=$CONFIG_VERSIONS/$(sha256sum <<<"$root$sandbox$CONTAINERD_CONFIG$CONTAINERD_2_CONFIG" | cut -c 1-16)
+  for version in 2 3 4; do
+    text=$(config_in_version "$version")
+    write_if_changed "$folder/$version.toml" 0600 "${root:+$root$'\n'}${text//@SANDBOX_IMAGE@/$sandbox}"
+  done
+  used=$(versions_of "$CONTAINERD_TOML") || used=$folder
+  find "$CONFIG_VERSIONS" -mindepth 1 -maxdepth 1 ! -path "$folder" ! -path "$used" -exec rm -r {} +
+  printf '%s' "$folder"
+}
+
+# keys_in_all_versions: prints the keys that config.toml may have after a start of containerd.
+keys_in_all_versions() {
+  local file
+  for file in "$CONFIG_VERSIONS"/*/?.toml; do [[ ! -f $file ]] || toml_keys <"$file"; done | sort -u
+}
+
+# has_settings FILE...: succeeds if config.toml has the settings of one of these files, so that containerd needs no restart for them. `root`
+# and `imports` are not compared: the first never changes, and whoever adds a drop-in restarts containerd.
 has_settings() {
-  cmp -s <(grep -svE '^(imports|root) *=|^$' "$CONTAINERD_TOML") <(grep -vE '^(imports|root) *=|^$' <<<"$1")
+  local file ignored='/^(imports|root)=/d'
+  [[ -f $CONTAINERD_TOML ]] || return 1
+  for file; do
+    if cmp -s <(toml_settings <"$CONTAINERD_TOML" | sed -E "$ignored") <(toml_settings <"$file" | sed -E "$ignored"); then return; fi
+  done
+  return 1
 }
 
 # refuse_lost_settings: ends the step if somebody has added settings to our file. The preflight warns of a new host's own file.
@@ -71,21 +100,12 @@ refuse_lost_settings() {
   lost=$(lost_settings)
   [[ -n $lost ]] || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
-    "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/operations.md), or delete them, then $RUN_AGAIN"
+    "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/containerd.md), or delete them, then $RUN_AGAIN"
 }
 
 # lost_settings: prints the keys in containerd's configuration that are not ours.
 lost_settings() {
   toml_keys <"$CONTAINERD_TOML" | grep -vxFf <(toml_keys <<<"$CONTAINERD_CONFIG" && echo root && cat "$OUR_KEYS" 2>>"$LOG") || true
-}
-
-# guard_containerd: a drop-in may be added between two runs, so each start checks them. This needs no restart.
-guard_containerd() {
-  mkdir -p "$DROP_INS"
-  if write_file "$CONTAINERD_UNIT/kubeadm-ha-guard.conf" 0644; then run_logged systemctl daemon-reload; fi <<<"[Unit]
-RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd)
-[Service]
-ExecStartPre=/bin/bash -c '! source $SCRIPTS/shared/containerd-drop-ins.sh || check_drop_ins'"
 }
 
 # keep_former_config FILE: keeps the last configuration that worked. After an interrupted run the copy exists, and is not replaced.
@@ -102,20 +122,4 @@ restart_containerd() {
 has_cri() {
   ctr --connect-timeout 2s plugins ls 2>>"$LOG" |
     awk '$1 == "io.containerd.grpc.v1" && $2 == "cri" && $NF == "ok" { ok = 1 } END { exit !ok }'
-}
-
-# configure_containerd_service: passes the HTTP proxy on, because a service does not read /etc/environment, and succeeds if something
-# changed. The variables are in a file that only root can read: a proxy's address may contain a password, and systemd shows a unit's
-# own variables to everybody.
-configure_containerd_service() {
-  local settings changed=no
-  # Where /etc/fstab has `nofail`, a boot would not wait for the disk.
-  settings="[Unit]
-RequiresMountsFor=/var/lib/containerd"
-  if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then
-    if write_file "$STATE/proxy.env" 0600 < <(env | grep -E '^(https?|no)_proxy=' | sort); then changed=yes; fi
-    settings+=$'\n[Service]\n'"EnvironmentFile=$STATE/proxy.env"
-  fi
-  if write_file "$CONTAINERD_UNIT/kubeadm-ha.conf" 0644 <<<"$settings"; then changed=yes; fi
-  [[ $changed == yes ]] && run_logged systemctl daemon-reload
 }

@@ -37,7 +37,7 @@ keep_inotify_limits() {
 # remove_our_node_units: the drop-ins stay, without the lines that call our scripts. They make the services wait for their disks.
 remove_our_node_units() {
   local file text
-  for file in "$KUBELET_MOUNTS" "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"; do
+  for file in "$KUBELET_MOUNTS" "$CONTAINERD_UNIT"/kubeadm-ha-{start,guard}.conf; do
     [[ -f $file ]] || continue
     text=$(sed "\|$SCRIPTS/|d" "$file")
     write_if_changed "$file" 0644 "$text"

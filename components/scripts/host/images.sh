@@ -1,23 +1,36 @@
 # Pulls a node's images in advance. All hosts do that at the same time, whereas control planes join one after the other.
 
 pull_images() {
-  local image have from="its registry"
-  [[ -z $REGISTRY_MIRROR ]] || from="the mirror (mirror.images)"
-  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)"; fi
+  local image have
   have=$(ctr -n k8s.io images ls -q)
   for image in $(wanted_images); do
-    grep -qxF "$image" <<<"$have" || run_or_die "the image $image cannot be pulled" \
-      "check that $from answers and has the whole image, then $RUN_AGAIN" pull_image "$image"
+    grep -qxF "$image" <<<"$have" || fetch_image "$image"
   done
+}
+
+# fetch_image IMAGE: ends the step if the image cannot be pulled.
+fetch_image() {
+  local from="its registry"
+  [[ -z $REGISTRY_MIRROR ]] || from="the mirror (mirror.images)"
+  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)"; fi
+  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN" pull_image "$1"
 }
 
 # pull_image IMAGE: tries three times, because a registry may fail now and then.
 pull_image() {
   local tries=1
-  until ctr -n k8s.io images pull --hosts-dir "$CERTS_D" "$1" || pull_with_token "$1"; do
+  until pull_with "$CERTS_D" "$1" || pull_with_token "$1"; do
     ((tries++ < 3)) || return 1
     sleep 5
   done
+}
+
+# pull_with HOSTS-FOLDER IMAGE: the options make ctr 2 pull as ctr 1 does: by itself, with this step's proxy, and without the manifests of
+# other platforms, which a mirror may lack.
+pull_with() {
+  local options=(--local --skip-metadata)
+  [[ $(containerd_version) != 1.* ]] || options=()
+  ctr -n k8s.io images pull "${options[@]}" --hosts-dir "$1" "$2"
 }
 
 # pull_with_token IMAGE: for a registry that only takes tokens, which pods get with the kubelet's login. ctr would need that login in
@@ -36,7 +49,7 @@ pull_with_token() {
   token=$(token_in_answer)
   [[ -n $token ]] || return 1
   install -D -m 0600 /dev/stdin "$copy/_default/hosts.toml" <<<"${hosts//"Basic $login"/Bearer $token}"
-  ctr -n k8s.io images pull --hosts-dir "$copy" "$1" || code=$?
+  pull_with "$copy" "$1" || code=$?
   rm -rf "$copy"
   return "$code"
 }

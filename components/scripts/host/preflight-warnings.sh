@@ -78,7 +78,7 @@ warn_of_containerd() {
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
-    "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/operations.md); the file is kept as $file.before-kubeadm-ha"
+    "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/containerd.md); the file is kept as $file.before-kubeadm-ha"
 }
 
 # The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.

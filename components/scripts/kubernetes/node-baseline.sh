@@ -9,6 +9,7 @@ kubelet_to_baseline() {
   local path
   settings_to_baseline "$KUBELET_CONFIG_FILE"
   if is_ours "$KUBELET_ARGUMENTS_FILE"; then to_baseline file "$KUBELET_ARGUMENTS_FILE"; fi
+  if is_ours "$CONTAINERD_LIMITS"; then to_baseline file "$CONTAINERD_LIMITS"; fi
   for path in "${KUBELET_CREDENTIALS[@]}"; do
     [[ ! -e $path ]] || to_baseline credential "$path"
   done

@@ -122,7 +122,7 @@ probe_pod() {
 sandbox_image() {
   local file=$CONTAINERD_TOML
   if [[ -f $WANTED_CONTAINERD_TOML ]] && ! is_ours "$file"; then file=$WANTED_CONTAINERD_TOML; fi
-  sed -n '/^ *sandbox_image *=/ { s/.*"\(.*\)".*/\1/p; q }' "$file"
+  toml_settings <"$file" | sed -nE 's/^[^=]*\b(sandbox_image|pinned_images\.sandbox)="([^"]*)".*/\2/p'
 }
 
 # own_pods: prints a line for each pod of this node: its phase, its name, and why it has failed.

@@ -7,7 +7,7 @@ FORMER_KUBELET=$LIBRARY/former-kubelet/kubelet
 FORMER_KUBELET_UNIT=/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf
 
 node_files() {
-  printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML"
+  printf '%s\n' "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$KUBEADM_FLAGS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"
 }
 
 keep_node_files() {
@@ -15,6 +15,8 @@ keep_node_files() {
   rm -rf "$FORMER_NODE_FILES.new"
   install -d -m 0700 "$FORMER_NODE_FILES.new"
   run_logged touch "$KUBELET_ARGUMENTS_FILE"
+  # Without a former file, the first limit restarts nothing. An empty one makes it a change.
+  [[ -e $CONTAINERD_LIMITS ]] || allows_open_files || run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
@@ -41,8 +43,7 @@ return_former_node() {
   for file in $(node_files); do
     if differs_from_former "$file"; then run_logged cp -p "$FORMER_NODE_FILES/${file##*/}" "$file"; fi
   done
-  [[ -f $FORMER_KUBELET ]] || return 0
-  write_if_changed "$FORMER_KUBELET_UNIT" 0644 "[Service]
+  [[ ! -f $FORMER_KUBELET ]] || write_if_changed "$FORMER_KUBELET_UNIT" 0644 "[Service]
 ExecStart=
 ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBELET_KUBEADM_ARGS \$KUBELET_EXTRA_ARGS"
   run_logged systemctl daemon-reload

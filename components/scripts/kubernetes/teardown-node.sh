@@ -14,7 +14,7 @@ clean_node() {
   # Mounts are listed under their real paths.
   unmount_below "$(realpath -m /var/lib/kubelet)/"
   unmount_below /run/netns/cni-
-  # An interrupted preparation may have left etcd's image mounted.
+  # An interrupted preparation of an earlier release may have left etcd's image mounted.
   unmount_below "$STATE/"
   remove_cni_configuration
   remove_network
@@ -61,7 +61,7 @@ remove_containerd() {
   return_original "$CERTS_D/_default/hosts.toml"
   rmdir "$CERTS_D/_default" 2>/dev/null || true
   return_original /etc/containerd/config.toml
-  rm -f "$CONTAINERD_UNIT"/kubeadm-ha{,-guard}.conf
+  rm -f "$CONTAINERD_UNIT"/kubeadm-ha{,-start,-limits,-guard}.conf
   rmdir "$CONTAINERD_UNIT" 2>/dev/null || true
   command -v containerd >/dev/null || return 0
   attempt systemctl daemon-reload

@@ -5,17 +5,26 @@
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
 CHECKPOINT_ERROR='state from checkpoint|(cpu|memory) manager error|policy state file'
 
+# start_node: an interrupted run may have left the kubelet stopped, or the node without containerd.
+start_node() {
+  resume_containerd_change
+  run_logged systemctl start kubelet
+}
+
 update_node() {
   local version
   version=$(kubelet_version)
   UPGRADE=no
+  # Kubernetes requires that a node is drained before it gets another minor version.
+  if changes_containerd || [[ ${version%.*} != "${KUBERNETES_VERSION%.*}" ]]; then drain_this_node; fi
   if [[ $version != "$KUBERNETES_VERSION" || -f $FORMER_KUBELET_UNIT ]] || has_other_packages; then begin_upgrade "$version"; fi
   write_node_settings
-  if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] ||
-    differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML"; then
+  if [[ $UPGRADE == yes || $INTERRUPTED == yes ]] || changes_containerd ||
+    differs_from_former "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE" "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     change_node
     keep_proved "$KUBELET_CONFIG_FILE" "$KUBELET_ARGUMENTS_FILE"
   fi
+  if changes_containerd; then end_containerd_change; fi
   forget_former_node
   rm -f "$WANTED_CONTAINERD_TOML"
   [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
@@ -23,12 +32,10 @@ update_node() {
   kubelet_to_baseline
 }
 
-# begin_upgrade VERSION: prepares the upgrade from this version. Kubernetes requires that a node is drained before it gets another minor
-# version.
+# begin_upgrade VERSION: prepares the upgrade from this version.
 begin_upgrade() {
   UPGRADE=yes
   note "upgrading the kubelet from $1 to $KUBERNETES_VERSION"
-  if [[ ${1%.*} != "${KUBERNETES_VERSION%.*}" ]]; then drain_this_node; fi
   keep_former_kubelet
   install_kubelet
 }
@@ -40,6 +47,7 @@ write_node_settings() {
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
+  limit_open_files || true
   # This file is in the preparation's baseline.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   if [[ $UPGRADE == yes ]]; then
@@ -59,10 +67,12 @@ write_node_settings() {
 change_node() {
   local why advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
   WITH_CONTAINERD=no
-  if [[ -f $WANTED_CONTAINERD_TOML ]] || differs_from_former "$CONTAINERD_TOML"; then WITH_CONTAINERD=yes; fi
+  if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
+    WITH_CONTAINERD=yes
+  fi
   note "restarting the kubelet with new settings; containerd too: $WITH_CONTAINERD"
   remember_pods
-  if restart_node; then return; fi
+  if { ! changes_containerd || use_containerd new; } && restart_node; then return; fi
   if [[ $FAULT =~ $CHECKPOINT_ERROR ]]; then
     # The checkpoints can only be deleted on a drained node. Draining needs a kubelet that runs, so it gets its former settings back first.
     return_former_node
@@ -74,6 +84,11 @@ change_node() {
   why=$FAULT
   if [[ $UPGRADE == yes ]]; then what="the kubelet $KUBERNETES_VERSION" advice="kubernetes.version, $advice"; fi
   note "$why; returning to the former settings"
+  if changes_containerd; then
+    what+=" and the package $CONTAINERD_PACKAGE" advice="containerd.package, $advice"
+    use_containerd former || die "the node does not work with $what: $why"$'\n'"    and it cannot return to the former package: $FAULT" \
+      "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
+  fi
   return_former_node
   remember_pods
   restart_node || { [[ $FAULT =~ $CHECKPOINT_ERROR ]] && restart_node without-checkpoints; } ||

@@ -19,6 +19,14 @@ to_baseline() {
   [[ -z $DRAFT ]] || printf '%s\t%s\t%s\n' "$1" "$2" "${3:-}" >>"$DRAFT/list"
 }
 
+# drop_from_baseline KIND NAME: takes back a to_baseline without a value.
+drop_from_baseline() {
+  local rest
+  [[ -n $DRAFT ]] || return 0
+  rest=$(grep -vxF "$1"$'\t'"$2"$'\t' "$DRAFT/list") || true
+  printf '%s\n' "$rest" >"$DRAFT/list"
+}
+
 # written_to_baseline PATH: adds a file that a step has written, unless it is one of the steps' own notes.
 written_to_baseline() {
   case $1 in

@@ -40,6 +40,14 @@ supported_systems() {
   printf 'Debian 12 and 13, Ubuntu 22.04, 24.04 and 26.04'
 }
 
+# distributions_containerd "ID VERSION_ID": prints the version of the package containerd, where updates do not change that.
+distributions_containerd() {
+  case $1 in
+    "debian 12") printf 1.6 ;;
+    "debian 13") printf 1.7 ;;
+  esac
+}
+
 # is_installed PATTERN: succeeds if a package with such a name is installed.
 is_installed() {
   grep -qx installed <(dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null)
@@ -82,12 +90,12 @@ trust_mirror() {
   if [[ -n $APT_SOURCE ]]; then write_if_changed "$KEYRINGS/kubeadm-ha.asc" 0644 "$APT_KEY"; fi
 }
 
-# add_repositories: lets the following installations use the repository of Kubernetes, and Docker's if containerd comes from there.
+# add_repositories CONTAINERD-PACKAGE...: lets the following installations use the repository of Kubernetes, and Docker's for its package.
 add_repositories() {
   # install_packages would first finish an interrupted installation, which may need these repositories. So it is called only if necessary.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
   apt_add_repository kubeadm-ha "$KUBERNETES_KEY" "$KUBERNETES_REPOSITORY /"
-  [[ $CONTAINERD_PACKAGE == containerd.io ]] || return 0
+  [[ " $* " == *" containerd.io "* ]] || return 0
   local source
   source=$(apt_docker_repository)
   apt_add_repository kubeadm-ha-docker "${source%% *}/gpg" "$source"
@@ -214,6 +222,44 @@ has_downloads() {
 install_downloads() {
   if dpkg_interrupted; then dpkg_finish; fi
   run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages "$1"/*.deb
+}
+
+# download_replacement FOLDER NAME...: downloads packages for replace_with_downloads, also those that are installed, or that conflict with
+# installed ones. They do not count as OUR_PACKAGES yet.
+download_replacement() {
+  local name
+  note "downloading ${*:2}"
+  mkdir -p "$1/partial"
+  OUR_PACKAGES=/dev/null run_or_die "not all of these can be downloaded: ${*:2}" "$SEE_SOURCE" \
+    apt_install -o "Dir::Cache::archives=$1" -o APT::Get::Remove=true --download-only --reinstall "${@:2}"
+  # apt only remarks on an installed package that no source has.
+  for name in "${@:2}"; do
+    grep -qxF "$name" <(downloaded_names "$1") || die "no package source has $name" "$SEE_SOURCE"
+  done
+}
+
+# downloaded_names FOLDER: prints the names of its packages, one a line.
+downloaded_names() {
+  find "$1" -maxdepth 1 -name '*.deb' -printf '%f\n' | cut -d _ -f 1
+}
+
+# packages_replaced_by NAME: prints the packages that its installation would remove, one a line.
+packages_replaced_by() {
+  "${APT[@]}" --simulate install --no-install-recommends "$1" 2>>"$LOG" | awk '$1 == "Remv" { print $2 }'
+}
+
+# replace_with_downloads FOLDER: installs its packages, and removes those that conflict with them.
+replace_with_downloads() {
+  if dpkg_interrupted; then dpkg_finish; fi
+  "${APT[@]}" -o "Dir::Cache::archives=$1" install --no-install-recommends --allow-downgrades "$1"/*.deb
+}
+
+# purge_removed NAME...: deletes what is left of those packages that were removed.
+purge_removed() {
+  local name
+  for name; do
+    ! grep -qxF "$name" <(dpkg_packages_in '.c.') || attempt apt_retry dpkg --purge "$name"
+  done
 }
 
 # hold_packages NAME...: keeps the operating system's updates from changing them.

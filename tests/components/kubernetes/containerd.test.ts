@@ -1,6 +1,7 @@
 import { parse } from "smol-toml";
 
 import {
+  containerd2Config,
   containerdConfig,
   registryConfigPath,
   registryMirror,
@@ -16,6 +17,19 @@ testGoldens("containerd", {
       max_concurrent_downloads: 5,
       containerd: { runtimes: { runc: { options: { BinaryName: "/usr/bin/crun" } } } },
       registry: null,
+    }),
+  "config-2.toml": () => containerd2Config({}),
+  "config-2-settings.toml": () =>
+    containerd2Config({
+      restrict_oom_score_adj: true,
+      max_concurrent_downloads: 5,
+      use_local_image_pull: true,
+      stream_idle_timeout: "1h",
+      cni: { bin_dirs: ["/opt/cni/bin", "/opt/more"] },
+      containerd: {
+        discard_unpacked_layers: true,
+        runtimes: { kata: { runtime_type: "io.containerd.kata.v2", sandbox_mode: "shim" } },
+      },
     }),
   "hosts.toml": () => registryMirror("http://198.18.255.2:5000"),
 });

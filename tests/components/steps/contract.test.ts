@@ -10,17 +10,24 @@ import {
 const typed = typedContracts();
 const roles: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
 
+const ofContainerd = [
+  "containerd",
+  "containerd-version",
+  "containerd-service",
+  "containerd-package",
+];
 const clusterProof = ["cluster-proof", "network-proof"];
 
 /** Shared scripts that read parameters of a single step. */
 const partsOf: Readonly<Record<string, readonly string[]>> = {
-  "prepare-node": ["kubelet", "containerd", "node-packages", "images", "adopted-node"],
+  "prepare-node": ["kubelet", ...ofContainerd, "node-packages", "images", "adopted-node"],
   join: ["join-control-plane"],
   "check-members": ["check-upgrade", "check-network", "check-pod-security"],
   "update-control-plane": [
     "kubeadm-certificates",
     "join-control-plane",
     "update-node",
+    ...ofContainerd,
     "kubelet",
     "drain",
     "static-pod-rollback",
@@ -30,7 +37,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "certificates-control-plane": ["existing-etcd"],
   "take-over": ["existing-etcd"],
   init: ["existing-etcd"],
-  "update-worker": ["hardened-files", "update-node", "kubelet", "drain"],
+  "update-worker": ["hardened-files", ...ofContainerd, "update-node", "kubelet", "drain"],
   addons: clusterProof,
   "apply-manifests": ["prune"],
   verify: clusterProof,
@@ -41,6 +48,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
+  "try-drop-ins": ["containerd-version"],
   "describe-host": ["log-files"],
   "hand-over": ["hand-over-files", "hand-over-records"],
 };

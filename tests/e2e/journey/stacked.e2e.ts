@@ -94,14 +94,14 @@ describe("pulumi up on new hosts", () => {
   it("accepts a drop-in for containerd only if it keeps our settings", async () => {
     const said = await stacked.outputOf(
       "cp1",
-      `source /usr/local/lib/kubeadm-ha/scripts/shared/containerd-drop-ins.sh
+      `cd /usr/local/lib/kubeadm-ha/scripts/shared && source containerd-version.sh && source drop-ins.sh
       trap 'rm -f $DROP_INS/test.toml' EXIT
       grep -v ^imports $CONTAINERD_TOML >$DROP_INS/test.toml
-      check_drop_ins && echo accepted
+      echo "with a copy: $(drop_in_problem "$(<$CONTAINERD_TOML)")"
       sed -i 's/SystemdCgroup = true/SystemdCgroup = false/' $DROP_INS/test.toml
-      check_drop_ins || echo refused`,
+      drop_in_problem "$(<$CONTAINERD_TOML)"`,
     );
-    expect(said).toMatch(/^accepted\n.* undoes .*SystemdCgroup.*\nrefused$/);
+    expect(said).toMatch(/^with a copy: \n.* undoes .*SystemdCgroup/);
   });
 
   it("holds the Kubernetes packages, loads the kernel modules, sets the sysctls and disables swap", async () => {

@@ -35,6 +35,8 @@ describe("a worker", () => {
         KUBERNETES_VERSION: "1.37.2",
         KUBELET_ARGUMENTS: "",
         DRAIN_SECONDS: "300",
+        CONTAINERD_PACKAGE: "containerd",
+        OPEN_FILES: "1048576",
         ...more,
       }),
     ).toEqual(succeeded);

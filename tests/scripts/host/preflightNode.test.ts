@@ -86,6 +86,40 @@ it.each([
   expect(host.preflight({ ROLE: "etcd", CONTAINERD_PACKAGE: "" }).code).toBe(0);
 });
 
+it("accepts the other package of containerd on a host that is ours, where the run replaces it", () => {
+  host.stub("dpkg-query", '[[ $* == *" containerd" ]] && printf installed');
+  host.mark("c1", "cp1", "control-plane");
+  expect(host.preflight({ CONTAINERD_PACKAGE: "containerd.io" }).code).toBe(0);
+});
+
+describe("Kubernetes 1.38", () => {
+  const needs = { KUBERNETES_VERSION: "1.38.0", LOWEST_CONTAINERD: "2.0" };
+  const ubuntu = (): void => host.write("/etc/os-release", 'ID=ubuntu\nVERSION_ID="24.04"\n');
+  const installed = (version: string): void =>
+    host.stub("dpkg-query", `[[ $* == *Version*" containerd" ]] && echo installed ${version}`);
+
+  it("is refused with Debian's containerd, also before that is installed, and accepted with Docker's", () => {
+    const finding = (version: string): unknown[] => [
+      `gets containerd ${version} from the package containerd, and Kubernetes 1.38.0 needs 2.0 or later; set containerd.package: containerd.io (kubeadm-ha/docs/containerd.md)`,
+    ];
+    expect(host.findings(needs)).toEqual(finding("1.6"));
+    installed("1.6.20~ds1-1");
+    expect(host.findings(needs)).toEqual(finding("1.6.20~ds1"));
+    expect(host.preflight({ ...needs, CONTAINERD_PACKAGE: "containerd.io" }).code).toBe(0);
+  });
+
+  it("needs the update of an Ubuntu that still has containerd 1", () => {
+    ubuntu();
+    expect(host.preflight(needs).code).toBe(0);
+    installed("1.7.28-0ubuntu1");
+    expect(host.findings(needs)).toEqual([
+      expect.stringMatching(/1\.7\.28 .*`kubeadm-ha maintenance`/),
+    ]);
+    installed("2.2.1-0ubuntu1");
+    expect(host.preflight(needs).code).toBe(0);
+  });
+});
+
 it("refuses a node without the memory cgroup, of either version", () => {
   const finding = [expect.stringMatching(/^has no memory cgroup, .*cgroup_enable=memory/)];
   host.write("/sys/fs/cgroup/cgroup.controllers", "cpuset cpu io pids\n");

@@ -109,8 +109,8 @@ describe("etcdctl", () => {
     expect(host.prepare(stacked)).toEqual(succeeded);
     expect(host.read(program)).toBe("etcdctl of registry.k8s.io/etcd:3.7.0-0\n");
     expect(host.mode(program)).toBe("755");
-    const images = host.calls("ctr").filter((call) => call.includes("mount"));
-    expect(images.at(-1)).toBe("ctr -n k8s.io images unmount --rm /var/lib/kubeadm-ha/etcd-image");
+    // The commands that mount an image fail in containerd 2.2.1.
+    expect(host.calls("ctr").filter((call) => call.includes("mount"))).toEqual([]);
     expect(host.has("/var/lib/kubeadm-ha/etcd-image")).toBe(false);
   });
 
@@ -121,12 +121,31 @@ describe("etcdctl", () => {
     expect(host.read(program)).toBe("etcdctl of example.org/k8s/etcd:3.7.0-0\n");
   });
 
-  it("is installed after an interruption that left the image mounted", () => {
+  it("is installed after an interruption that left the files of another image", () => {
     const image = "/var/lib/kubeadm-ha/etcd-image/usr/local/bin/etcdctl";
     host.write(image, "of an old image");
     expect(host.prepare(stacked)).toEqual(succeeded);
     expect(host.read(program)).toContain("etcd:3.7.0-0");
     expect(host.has(image)).toBe(false);
+  });
+
+  it("is pulled again if containerd has discarded the image's layers", () => {
+    host.write("/tmp/images", "registry.k8s.io/etcd:3.7.0-0\n");
+    host.extendStub(
+      "ctr",
+      `[[ $* != *"get sha256:c"* ]] || grep -q 'pull.*etcd' /stubs/calls || exit 1`,
+    );
+    expect(host.prepare(stacked)).toEqual(succeeded);
+    expect(host.read(program)).toContain("etcd:3.7.0-0");
+  });
+
+  it("is not taken from a damaged layer", () => {
+    host.extendStub(
+      "ctr",
+      `[[ $* != *"get sha256:c2" ]] || { tar -cz /usr/bin/bash | head -c 9000; exit 0; }`,
+    );
+    expect(host.prepare(stacked).stderr).toContain("etcd's programs cannot be read from the image");
+    expect(host.has(program)).toBe(false);
   });
 
   it("is reported if the image does not have it", () => {
@@ -142,14 +161,9 @@ describe("etcdctl", () => {
     const restores = "#!/usr/bin/bash\necho --bump-revision\n";
     const onlySaves = "#!/usr/bin/bash\necho save\n";
     const prepareWith = (etcdctl: string): void => {
-      host.write("/tmp/etcdctl", etcdctl);
-      host.extendStub(
-        "ctr",
-        `if [[ $* == *"images mount "* ]]; then
-          for name in etcd etcdctl; do install -D /tmp/etcdctl "\${*: -1}/usr/local/bin/$name"; done
-          exit
-        fi`,
-      );
+      host.write("/tmp/given-layer", "");
+      for (const name of ["etcd", "etcdctl"])
+        host.write(`/tmp/layer/usr/local/bin/${name}`, etcdctl);
       expect(host.prepare(stacked)).toEqual(succeeded);
     };
 

@@ -1,4 +1,4 @@
-import { containerdConfig, registryMirror } from "../../../components/kubernetes/render/containerd";
+import { configParameters, registryMirror } from "../../../components/kubernetes/render/containerd";
 import { imagesConfiguration } from "../../../components/kubernetes/render/kubeadm";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
@@ -40,8 +40,7 @@ describe("containerd", () => {
     host.write("/var/lib/kubeadm-ha/joined", "c1\n");
     host.forget();
     const before = host.read(file);
-    const CONTAINERD_CONFIG = containerdConfig({ stream_idle_timeout: "1h" });
-    expect(host.prepare({ CONTAINERD_CONFIG })).toEqual(succeeded);
+    expect(host.prepare(configParameters({ stream_idle_timeout: "1h" }))).toEqual(succeeded);
     expect(host.read(wanted)).toContain('stream_idle_timeout = "1h"');
     expect(host.prepare()).toEqual(succeeded);
     expect([host.read(file), host.has(wanted), restarts()]).toEqual([before, false, 0]);
@@ -56,7 +55,7 @@ describe("containerd", () => {
 });
 
 describe("an error in containerd.settings", () => {
-  const wrong = { CONTAINERD_CONFIG: containerdConfig({ stream_idle_timeout: "four" }) };
+  const wrong = configParameters({ stream_idle_timeout: "four" });
   const error = 'invalid plugin config: invalid stream idle timeout: time: invalid duration "four"';
   beforeEach(() => {
     host.stub(
@@ -144,6 +143,17 @@ describe("an image", () => {
     host.extendStub("ctr", "[[ ! -e /tmp/stopped ]] || exit 1");
     expect(host.prepare()).toEqual(succeeded);
     expect(host.has("/tmp/stopped")).toBe(false);
+  });
+
+  it.each([
+    ["1.6.20~ds1", ""],
+    ["v2.2.1", "--local --skip-metadata "],
+  ])("is pulled by ctr %s itself, and only for the node's platform", (version, options) => {
+    host.write("/tmp/containerd-version", version);
+    expect(host.prepare()).toEqual(succeeded);
+    expect(host.calls("ctr")).toContain(
+      `ctr -n k8s.io images pull ${options}--hosts-dir /etc/containerd/certs.d ghcr.io/flannel:v1`,
+    );
   });
 
   it("is pulled again if the registry fails once", () => {

@@ -1,3 +1,4 @@
+import { configParameters } from "../../../components/kubernetes/render/containerd";
 import { sectionsIn } from "../../../cli/support/sections";
 import { assignments } from "../../../components/steps/assignments";
 import { inspectionProgram } from "../../../components/steps/bundle";
@@ -85,7 +86,7 @@ it("read-node asks apt only about another source than pkgs.k8s.io, and lets it w
 });
 
 it("try-drop-ins prints what the preparation would refuse", () => {
-  const parameters = { CONTAINERD_CONFIG: 'version = 2\nimports = ["x"]\n' };
+  const parameters = configParameters({});
   expect(run("try-drop-ins", parameters)).toEqual({ code: 0, stdout: "", stderr: "" });
   machine.write("/etc/containerd/conf.d/own.toml", "[");
   machine.stub("containerd", '! grep -q imports "$4"');

@@ -25,6 +25,8 @@ describe("a worker's update", () => {
         KUBERNETES_VERSION: "1.37.2",
         KUBELET_ARGUMENTS: "",
         DRAIN_SECONDS: "300",
+        CONTAINERD_PACKAGE: "containerd",
+        OPEN_FILES: "1048576",
       }),
     ).toEqual(succeeded);
 

@@ -11,6 +11,8 @@ const update = (version = "1.37.2", kubeletArguments = ""): Outcome =>
     KUBERNETES_VERSION: version,
     KUBELET_ARGUMENTS: kubeletArguments,
     DRAIN_SECONDS: "300",
+    CONTAINERD_PACKAGE: "containerd",
+    OPEN_FILES: "1048576",
   });
 const config = "/var/lib/kubelet/config.yaml";
 const drains = (): string[] => host.calls("kubectl").filter((call) => / drain /.test(call));

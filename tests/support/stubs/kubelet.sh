@@ -9,6 +9,7 @@
 # With the argument `--broken=TEXT`, a kubelet does not work either, nor in the version 1.37.13. With `late: TEXT` it ends after some seconds,
 # and with another `cpuManagerPolicy` than in its checkpoint at once; it renews its lease first. A static pod with `--flaps` starts again and again.
 #   /host/containerd              the configuration that containerd has started with. With `broken` it has no CRI
+#   /host/open-files              the limit in containerd's own unit
 #   /host/journal                 the kubelet's errors
 set -euo pipefail
 
@@ -95,6 +96,7 @@ case "${0##*/} $*" in
   'systemctl stop kubelet') rm -f /host/kubelet ;;
   'systemctl show --property=ActiveState,InvocationID kubelet') kubelet_state ;;
   'systemctl show --property=ActiveState,InvocationID containerd') echo ActiveState=active ;;
+  'systemctl show --property=LimitNOFILESoft --value containerd') show /host/open-files ;;
   'systemctl restart containerd') cp /etc/containerd/config.toml /host/containerd ;;
   'systemctl '*) ;;
   'ctr --connect-timeout 2s plugins ls') holds /host/containerd broken || echo 'io.containerd.grpc.v1 cri linux/amd64 ok' ;;

@@ -104,6 +104,14 @@ compare_containerd_keys() {
   [[ ! -f $1 || -z $(CONTAINERD_CONFIG=$(<"$TEXTS$1") lost_settings) ]] || echo added-settings
 }
 
+# compare_drop_ins FOLDER
+compare_drop_ins() {
+  local problem
+  [[ -f $CONTAINERD_TOML ]] || return 0
+  problem=$(drop_in_problem "$(<"$CONTAINERD_TOML")")
+  [[ -z $problem ]] || differs drop-in "$1" harmless "$problem"
+}
+
 # compare_package NAME [VERSION]
 compare_package() {
   local version

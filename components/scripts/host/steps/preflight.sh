@@ -5,7 +5,7 @@
 : "${OPEN_PORTS:?}" "${CGROUP_V1:?}" "${REACH?}" "${SUSPECTED?}" "${VIRTUAL_IP?}" "${ENDPOINT?}"
 # These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
-: "${KERNEL_NEEDS?}" "${ADOPT:=}"
+: "${KERNEL_NEEDS?}" "${LOWEST_CONTAINERD:=}" "${ADOPT:=}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -26,6 +26,7 @@ main() {
   check_kernel
   check_kubelet
   check_containerd
+  check_containerd_version
   check_reach
   check_suspected <<<"$SUSPECTED"
   if ((${#FINDINGS[@]} > 0)); then
@@ -58,14 +59,14 @@ has_its_role() {
 }
 
 check_system() {
-  local system architecture
+  local architecture
   # Debian's next release has no VERSION_ID.
   # shellcheck disable=SC1091
-  system=$(
+  SYSTEM=$(
     . /etc/os-release 2>/dev/null || true
     printf '%s' "${ID:-an unknown system}${VERSION_ID:+ $VERSION_ID}"
   )
-  is_supported_system "$system" || finding "runs $system; supported are $(supported_systems)"
+  is_supported_system "$SYSTEM" || finding "runs $SYSTEM; supported are $(supported_systems)"
   architecture=$(uname -m)
   case $architecture in
     x86_64 | aarch64) ;;
@@ -237,7 +238,8 @@ check_kubelet() {
   fi
 }
 
-# The distribution's containerd and Docker's conflict: the package manager would remove one for the other, and Docker with it.
+# The distribution's containerd and Docker's conflict: the package manager would remove one for the other, and Docker with it. On a host
+# that is ours, the preparation checks what the change would remove.
 check_containerd() {
   local other
   case $CONTAINERD_PACKAGE in
@@ -245,6 +247,18 @@ check_containerd() {
     containerd.io) other=containerd ;;
     *) return 0 ;;
   esac
-  ! is_installed "$other" ||
+  [[ -f $MARKER ]] || ! is_installed "$other" ||
     finding "has the package $other, which cannot be installed beside $CONTAINERD_PACKAGE; set containerd.package: $other, or remove it with Docker, if this host is not a node yet: $(removal_command "$other")"
+}
+
+# Where the version is not known before the installation, the preparation checks it.
+check_containerd_version() {
+  local version fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
+  [[ -n $LOWEST_CONTAINERD ]] || return 0
+  version=$(installed_version "$CONTAINERD_PACKAGE")
+  if [[ $CONTAINERD_PACKAGE == containerd && -n $(distributions_containerd "$SYSTEM") ]]; then
+    version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/containerd.md)"
+  fi
+  [[ -z $version ]] || ! older "$version" "$LOWEST_CONTAINERD" ||
+    finding "gets containerd $version from the package $CONTAINERD_PACKAGE, and Kubernetes $KUBERNETES_VERSION needs $LOWEST_CONTAINERD or later; $fix"
 }

@@ -8,7 +8,7 @@ main() {
   part containerd-command command_of containerd
   part containerd-now containerd_dump /etc/containerd/config.toml
   part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
-  part containerd-drop-ins containerd_dump /dev/stdin <<<"version = 2
+  part containerd-drop-ins containerd_dump /dev/stdin <<<"version = $(config_version)
 imports = [\"$DROP_INS/*.toml\"]"
   part images timeout 30 ctr -n k8s.io images ls -q </dev/null
   if ! package_sources | grep -q 'pkgs\.k8s\.io'; then

@@ -1,6 +1,6 @@
 # Prints why a node's preparation would refuse the drop-ins of containerd beside this configuration, or nothing.
-: "${HOST_NAME:?}" "${CONTAINERD_CONFIG:?}"
+: "${HOST_NAME:?}" "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}"
 
 main() {
-  check_drop_ins "$CONTAINERD_CONFIG" || true
+  drop_in_problem "$(config_in_version "$(config_version)")"
 }

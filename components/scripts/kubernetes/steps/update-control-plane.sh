@@ -2,7 +2,7 @@
 # the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
-: "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}"
+: "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}"
 
 # kubeadm's configuration, while this step runs.
 SETTINGS_FILE=$STATE/kubeadm-settings.yaml
@@ -24,8 +24,7 @@ main() {
     return
   fi
   renew_kubelet_certificate
-  # An interrupted run may have left the kubelet stopped.
-  run_logged systemctl start kubelet
+  start_node
   revive_with_new_etcd_ca
   if [[ -d $FORMER_MANIFESTS ]]; then restore_api; else undo_manifest_edits; fi
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)

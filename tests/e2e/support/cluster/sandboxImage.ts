@@ -4,6 +4,6 @@ import type { Suite } from "../suite/suite";
 export function sandboxImage(suite: Suite, on = "cp1"): Promise<string> {
   return suite.outputOf(
     on,
-    `sed -n 's/.*sandbox_image = //p' /etc/containerd/config.toml | tr -d '"'`,
+    `sed -nE 's/.*sandbox(_image)? = //p' /etc/containerd/config.toml | tr -d '"'`,
   );
 }

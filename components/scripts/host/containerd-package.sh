@@ -1,0 +1,84 @@
+# The change from one package of containerd to the other. The two cannot be installed side by side.
+
+# prepare-node downloads the wanted package into new/, and into former/ the packages that it replaces, as the way back. When both are
+# complete, it creates the file for-<package>.
+RUNTIME_DOWNLOADS=$STATE/containerd-packages
+
+# present_containerd: prints the name of the package that this node runs now; on a node without one, that of the wanted package.
+present_containerd() {
+  local name
+  for name in "$CONTAINERD_PACKAGE" containerd containerd.io; do
+    [[ -n $(missing_packages "$name") ]] || break
+    name=$CONTAINERD_PACKAGE
+  done
+  printf '%s' "$name"
+}
+
+# prepare_containerd_change PRESENT: a node that has not joined yet runs no pods, and gets the wanted package at once.
+prepare_containerd_change() {
+  # An interrupted update has installed the wanted package, and may still need the way back.
+  [[ $1 == "$CONTAINERD_PACKAGE" && -d $FORMER_NODE_FILES && -e $RUNTIME_DOWNLOADS/for-$1 ]] || rm -rf "$RUNTIME_DOWNLOADS"
+  [[ $1 != "$CONTAINERD_PACKAGE" ]] || return 0
+  drop_from_baseline package "$1"
+  to_baseline package "$CONTAINERD_PACKAGE"
+  download_containerd
+  if joined_before; then return; fi
+  use_containerd new || die "$FAULT"
+  end_containerd_change
+}
+
+# download_containerd: gets everything that the change needs, so that a drained node does not depend on a package source.
+download_containerd() {
+  local replaced others
+  download_replacement "$RUNTIME_DOWNLOADS/new" "$CONTAINERD_PACKAGE"
+  replaced=$(packages_replaced_by "$CONTAINERD_PACKAGE")
+  others=$(sed -E '/^(containerd|containerd\.io|runc)$/d' <<<"$replaced" | xargs)
+  [[ -z $others ]] || die "installing $CONTAINERD_PACKAGE would also remove $others" \
+    "remove that yourself, or set containerd.package back; then $RUN_AGAIN; containerd was not changed"
+  # shellcheck disable=SC2086 # a list of names
+  download_replacement "$RUNTIME_DOWNLOADS/former" $replaced
+  : >"$RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE"
+}
+
+# changes_containerd: succeeds if this node is to get the wanted package, or has it and has not been proved with it.
+changes_containerd() {
+  [[ -e $RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE ]]
+}
+
+# use_containerd new|former: replaces the package, or fails with a FAULT. Containers keep running, and the caller restarts containerd.
+use_containerd() {
+  local text
+  replace_with_downloads "$RUNTIME_DOWNLOADS/$1" >>"$LOG" 2>&1 ||
+    fault "the package cannot be installed: $(tail -n 40 "$LOG" | error_lines | tail -n 3 | cut -c 1-300 | paste -sd ' ')" || return 1
+  # If somebody purged the replaced package later, that would disable the service, and might delete the configuration.
+  text=$(cat "$CONTAINERD_TOML" 2>>"$LOG") || true
+  purge_removed containerd containerd.io
+  [[ -z $text ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$text"
+  unmask containerd.service
+  run_logged systemctl enable containerd
+}
+
+# resume_containerd_change: after an interruption between the two packages, the node has no containerd that a step could work with.
+resume_containerd_change() {
+  changes_containerd && [[ -n $(missing_packages "$(present_containerd)") ]] || return 0
+  use_containerd new || die "$FAULT"
+  restart_containerd
+}
+
+# end_containerd_change: the teardown now removes the new packages, and no longer looks for the former ones.
+end_containerd_change() {
+  local ours
+  ours=$(grep -svxFf <(downloaded_names "$RUNTIME_DOWNLOADS/former") "$OUR_PACKAGES") || true
+  write_if_changed "$OUR_PACKAGES" 0644 "${ours:+$ours$'\n'}$(downloaded_names "$RUNTIME_DOWNLOADS/new")"
+  rm -rf "$RUNTIME_DOWNLOADS"
+}
+
+# refuse_old_containerd: the preflight cannot always know which version a package source has. A package that is about to replace the
+# installed one is tried in this node's turn.
+refuse_old_containerd() {
+  local version
+  version=$(containerd_version)
+  [[ -n $LOWEST_CONTAINERD ]] && ! changes_containerd && older "$version" "$LOWEST_CONTAINERD" || return 0
+  die "Kubernetes $KUBERNETES_VERSION needs containerd $LOWEST_CONTAINERD or later, and the package $CONTAINERD_PACKAGE has $version" \
+    "use a package source with a newer one, such as that of containerd.package: containerd.io, or set an older kubernetes.version"
+}

@@ -1,0 +1,48 @@
+# Our drop-ins for containerd's systemd unit.
+
+CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
+# The limit has a file of its own, because a member only gets it when it is this node's turn to be updated (update-node.sh).
+CONTAINERD_LIMITS=$CONTAINERD_UNIT/kubeadm-ha-limits.conf
+
+# configure_containerd_start: makes containerd wait for its disk, and read a configuration of the right version. This needs no restart.
+# With the hyphen, containerd also starts if our command fails.
+configure_containerd_start() {
+  mkdir -p "$DROP_INS"
+  # Earlier releases kept containerd from starting with this file.
+  rm -f "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"
+  if write_file "$CONTAINERD_UNIT/kubeadm-ha-start.conf" 0644; then run_logged systemctl daemon-reload; fi <<<"# Written by kubeadm-ha.
+[Unit]
+RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd)
+[Service]
+ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/containerd-version.sh && follow_containerd_version'"
+}
+
+# limit_open_files: succeeds if the limit has changed. Pods inherit it from containerd, whose unit has none since 2.0: they would get 1,024.
+limit_open_files() {
+  write_file "$CONTAINERD_LIMITS" 0644 <<<"# Written by kubeadm-ha.
+[Service]
+LimitNOFILE=$OPEN_FILES" && run_logged systemctl daemon-reload
+}
+
+# allows_open_files: succeeds if containerd's unit has at least the wanted limit, as that of containerd 1.x has by itself.
+allows_open_files() {
+  local limit
+  limit=$(systemctl show --property=LimitNOFILESoft --value containerd)
+  [[ $limit == infinity ]] || ((${limit:-0} >= OPEN_FILES))
+}
+
+# configure_containerd_service: passes the HTTP proxy on, because a service does not read /etc/environment, and succeeds if something
+# changed. The variables are in a file that only root can read: a proxy's address may contain a password, and systemd shows a unit's
+# own variables to everybody.
+configure_containerd_service() {
+  local settings changed=no
+  # Where /etc/fstab has `nofail`, a boot would not wait for the disk.
+  settings="[Unit]
+RequiresMountsFor=/var/lib/containerd"
+  if [[ -n ${http_proxy:-}${https_proxy:-} ]]; then
+    if write_file "$STATE/proxy.env" 0600 < <(env | grep -E '^(https?|no)_proxy=' | sort); then changed=yes; fi
+    settings+=$'\n[Service]\n'"EnvironmentFile=$STATE/proxy.env"
+  fi
+  if write_file "$CONTAINERD_UNIT/kubeadm-ha.conf" 0644 <<<"$settings"; then changed=yes; fi
+  [[ $changed == yes ]] && run_logged systemctl daemon-reload
+}

@@ -1,0 +1,76 @@
+# Keeps containerd's configuration in the version that the installed containerd needs. containerd's service loads this file alone before
+# each start, because the system's own update may have brought another containerd.
+
+CONTAINERD_TOML=/etc/containerd/config.toml
+DROP_INS=/etc/containerd/conf.d
+# Each folder in here has one configuration in all versions, as 2.toml, 3.toml and 4.toml.
+CONFIG_VERSIONS=/var/lib/kubeadm-ha/containerd-versions
+
+# containerd_version: prints the version of the installed program, such as 2.2.1, or nothing if there is no program.
+containerd_version() {
+  containerd --version 2>/dev/null </dev/null | sed -nE 's/^\S+ \S+ v?([0-9]+\.[0-9]+\.[0-9]+).*/\1/p' || true
+}
+
+# config_version: prints the version that config.toml must have. containerd 2 reads older versions too, but a drop-in of a later version
+# than config.toml makes 2.0 to 2.2 lose the CRI settings of config.toml, and keeps 2.3 from starting.
+config_version() {
+  case $(containerd_version) in
+    '' | 1.*) echo 2 ;;
+    2.[012].*) if has_only_old_drop_ins; then echo 2; else echo 3; fi ;;
+    *) echo 4 ;;
+  esac
+}
+
+# config_in_version VERSION: prints the configuration of the step's parameters. Version 4 has only moved settings that we do not write.
+config_in_version() {
+  if (($1 == 2)); then printf '%s\n' "$CONTAINERD_CONFIG"; else printf '%s\n' "${CONTAINERD_2_CONFIG/version = 3/version = $1}"; fi
+}
+
+# has_only_old_drop_ins: succeeds if the drop-ins with CRI settings are written for containerd 1. containerd 2.0 to 2.2 convert the
+# settings only after merging all files, so the runtimes of such a drop-in would be lost beside a config.toml of version 3.
+has_only_old_drop_ins() {
+  grep -qsF io.containerd.grpc.v1.cri "$DROP_INS"/*.toml && ! grep -qsE '^\s*version\s*=\s*[3-9]' "$DROP_INS"/*.toml
+}
+
+# follow_containerd_version: converts config.toml, and the copy with which `kubeadm-ha drift` compares it. A file with settings that
+# somebody has added or changed stays as it is.
+follow_containerd_version() {
+  local file folder version
+  version=$(config_version)
+  for file in "$CONTAINERD_TOML" "${CONFIG_VERSIONS%/*}/baselines/prepare/texts$CONTAINERD_TOML"; do
+    folder=$(versions_of "$file") || continue
+    cmp -s "$folder/$version.toml" "$file" ||
+      { cp -p "$file" "$file.new" && cat "$folder/$version.toml" >"$file.new" && sync -d "$file.new" && mv -f "$file.new" "$file"; }
+  done
+}
+
+# versions_of FILE: prints the folder that has this configuration in all versions, and fails if there is none.
+versions_of() {
+  local settings known
+  [[ -f $1 ]] || return 1
+  settings=$(toml_settings <"$1")
+  for known in "$CONFIG_VERSIONS"/*/?.toml; do
+    [[ -f $known && $(toml_settings <"$known") == "$settings" ]] || continue
+    printf '%s' "${known%/*}"
+    return
+  done
+  return 1
+}
+
+# toml_settings < TOML: prints the settings in a form that stays the same when another program writes the file again in its own style.
+toml_settings() {
+  toml_lines | sed -E "s/'/\"/g; s/\s*([][,])\s*/\1/g" | LC_ALL=C sort
+}
+
+# toml_lines < TOML: prints `table.key=value` for each setting. `imports` is left out if it names only the drop-ins.
+toml_lines() {
+  awk '{ key = $0; sub(/[=#].*/, "", key); gsub(/[ \t\r"\047]/, "", key); value = $0; sub(/^[^=]*= */, "", value) }
+    key ~ /^\[/ { gsub(/[][]/, "", key); table = key "."; next }
+    table key == "imports" && value ~ /^\[ *(.\/etc\/containerd\/conf.d\/\*.toml.)? *\]/ { next }
+    key != "" && /^[^#]*=/ { print table key "=" value }'
+}
+
+# toml_keys < TOML: prints only the keys, because values may be passwords.
+toml_keys() {
+  toml_lines | cut -d = -f 1
+}

@@ -1,0 +1,30 @@
+# Checks the additions to containerd's configuration that the host's owner or other programs have put into DROP_INS.
+
+# drop_in_problem TEXT: prints what is wrong with the drop-ins beside this configuration, or nothing. containerd 1.x replaces a plugin's
+# whole section with a drop-in's, and 2.x merges single settings.
+drop_in_problem() {
+  local dump=(containerd -l fatal -c /dev/stdin config dump) alone all undone
+  compgen -G "$DROP_INS/*.toml" >/dev/null || return 0
+  # containerd reports a mistake in our own file when it starts.
+  alone=$(grep -v '^imports *=' <<<"$1" | "${dump[@]}" 2>/dev/null) || return 0
+  all=$("${dump[@]}" <<<"$1" 2>&1) || {
+    echo "containerd cannot read a file in $DROP_INS: ${all//$'\n'/ }"
+    return
+  }
+  undone=$(undone_settings <(toml_keys <<<"$1") <("${dump[@]}" <<<"version = 2" | toml_lines) <(toml_lines <<<"$all") <(toml_lines <<<"$alone"))
+  [[ -n $undone ]] || return 0
+  printf 'a file in %s undoes settings of kubeadm-ha:%s' "$DROP_INS" "$undone"
+  [[ $(containerd_version) != 1.* ]] || printf '. With containerd 1.x, a drop-in with CRI settings needs a copy of those in %s' "$CONTAINERD_TOML"
+  echo
+}
+
+# undone_settings OUR-KEYS DEFAULTS WITH-DROP-INS WITHOUT-DROP-INS: compares the lines of these files. A setting counts as ours if our
+# file names it, or if it differs from the default: containerd 2 renames the settings of version 2. A list may get further entries. The
+# sandbox image may differ, because NVIDIA's drop-in keeps a copy of it through upgrades, and an older pause image works as well.
+undone_settings() {
+  awk '{ key = $0; sub(/=.*/, "", key); value = substr($0, length(key) + 2) }
+    part == 1 { ours[key] } part == 2 { usual[$0] } part == 3 { kept[key] = value }
+    part < 4 || kept[key] == value || key ~ /^imports$|\.sandbox(_image)?$/ { next }
+    value ~ /^\[/ && index(kept[key], substr(value, 1, length(value) - 1)) == 1 { next }
+    key in ours || !($0 in usual) && value !~ /^(""|\047\047)$/ { printf " %s", key }' part=1 "$1" part=2 "$2" part=3 "$3" part=4 "$4"
+}
