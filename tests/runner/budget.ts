@@ -44,12 +44,12 @@ export function extrasOf(scenarios: readonly Scenario[]): readonly Extra[] {
 }
 
 /**
- * The scenarios that fit into the time, in their order. A group ends at its first one that does not fit: the minutes of the next ones count
- * on its cluster.
+ * The scenarios that fit into the time, in their order. The groups with `always` are counted first, and never left out. Any other group
+ * ends at its first scenario that does not fit: the minutes of the next ones count on its cluster.
  */
 export function fitting(groups: readonly Group[], budget: Budget): readonly Scenario[] {
-  const chosen: Scenario[] = [];
-  for (const group of groups) {
+  const chosen = groups.flatMap(({ always, scenarios }) => (always ? scenarios : []));
+  for (const group of groups.filter(({ always }) => !always)) {
     for (const next of group.scenarios) {
       const all = [...chosen, next];
       const usual = minutesOf(all) + budget.buildMinutes(all);
@@ -57,5 +57,5 @@ export function fitting(groups: readonly Group[], budget: Budget): readonly Scen
       chosen.push(next);
     }
   }
-  return chosen;
+  return groups.flatMap(({ scenarios }) => scenarios).filter((one) => chosen.includes(one));
 }

@@ -23,6 +23,8 @@ export interface Group {
   readonly name: string;
   /** The smallest selection that includes it: `npm test` runs `core`, and CI runs `ci` as well. A group without a part is a shard. */
   readonly part?: "core" | "ci";
+  /** Whether it runs even if the time that is left seems too short for it. Default: false. */
+  readonly always?: boolean;
   readonly about: string;
   readonly scenarios: readonly Scenario[];
 }
