@@ -4,7 +4,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 import { z } from "zod";
 
-import { systems, type System } from "./build/systems";
+import { allSystems, systems, ubuntuLike, type System } from "./build/systems";
 import { Failure } from "./failure";
 import type { Lab } from "./lab";
 
@@ -15,7 +15,7 @@ export interface Machine {
   readonly secondCard: boolean;
 }
 
-const names = systems.map(({ name }) => name);
+const names = allSystems.map(({ name }) => name);
 
 const schema = z.record(
   z.string(),
@@ -39,8 +39,13 @@ export function readMachines(lab: Lab): Machines {
   throw new Failure(`${path.relative(lab.root, file)}: ${z.prettifyError(parsed.error)}`);
 }
 
-/** The machine for a host. Default: the first of the lab's systems. */
+/** The machine for a host. Default: the system that imitates Ubuntu, with one card. */
 export function machineOf(host: string, machines: Machines): Machine {
   const { system, secondCard = false } = { ...machines["default"], ...machines[host] };
-  return { system: systems.find(({ name }) => name === system) ?? systems[0], secondCard };
+  return { system: allSystems.find(({ name }) => name === system) ?? ubuntuLike, secondCard };
+}
+
+/** The same machines, with Debian 12 where they name no system. */
+export function debianByDefault(machines: Machines): Machines {
+  return { ...machines, default: { system: systems[0].name, ...machines["default"] } };
 }

@@ -7,8 +7,8 @@ import { z } from "zod";
 import type { Extra } from "./build/extras";
 import { Failure } from "./failure";
 import type { Lab } from "./lab";
-import { machineOf, readMachines, type Machine, type Machines } from "./machines";
-import { upstreamOf } from "./upstream";
+import { debianByDefault, machineOf, readMachines, type Machine, type Machines } from "./machines";
+import { egressAllowed, upstreamOf } from "./upstream";
 
 /** The role of a host. */
 export type Role = "balancer" | "etcd" | "controlPlane" | "worker";
@@ -74,6 +74,7 @@ const keys = z.object({
     .optional()
     .catch(undefined),
   metricsServer: z.unknown().optional(),
+  containerd: z.object({ package: z.string() }).optional().catch(undefined),
 });
 
 /** Keys may have the project's prefix, which Pulumi adds. */
@@ -103,7 +104,14 @@ export function readStack(lab: Lab): Stack {
   } catch {
     throw new Failure(`${name}: there is no such stack file`);
   }
-  const stack = parseStack(text, name, lab.root, readMachines(lab));
+  const machines = readMachines(lab);
+  // With internet access, the imitated Ubuntu would install the real Ubuntu's packages on Debian.
+  const stack = parseStack(
+    text,
+    name,
+    lab.root,
+    egressAllowed(lab) ? debianByDefault(machines) : machines,
+  );
   // With --upstream the mirror is not used.
   return { ...stack, airGapped: stack.airGapped && upstreamOf(lab) === undefined };
 }
@@ -162,11 +170,12 @@ export function parseStack(
   };
 }
 
-function extrasOf({ network, metricsServer }: z.output<typeof keys>): Extra[] {
+function extrasOf({ network, metricsServer, containerd }: z.output<typeof keys>): Extra[] {
   const extras: Extra[] = [];
   if (network?.cni.plugin === "cilium") extras.push("cilium");
   // `pulumi config set` writes a string.
   if (metricsServer === true || metricsServer === "true") extras.push("metrics-server");
+  if (containerd?.package === "containerd.io") extras.push("containerd.io");
   return extras;
 }
 

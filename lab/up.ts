@@ -2,6 +2,8 @@ import { renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { ensureArtefacts, ensureHostImages } from "./build/artefacts";
+import { ubuntuLike } from "./build/systems";
+import { Failure } from "./failure";
 import { ensureHosts, surplusHosts } from "./hosts/fleet";
 import { removeHost } from "./hosts/machine";
 import type { Lab } from "./lab";
@@ -49,6 +51,11 @@ export async function prepareHosts(lab: Lab, options: UpOptions, report: Progres
   else await ensureMirror(readStack(lab), report);
   setUpstream(lab, internet);
   const stack = readStack(lab);
+  if (internet === "real" && stack.hosts.some(({ system }) => system === ubuntuLike)) {
+    throw new Failure(
+      `${ubuntuLike.name} needs the lab's own packages: name another system in machines.yaml, or leave out --upstream`,
+    );
+  }
   const images = await ensureHostImages(stack.hosts, report);
   const wanted = stack.hosts.length;
   const created = await report.step(

@@ -7,12 +7,13 @@ import type { WantedHost } from "../stack";
 import { registryData, servedExtras, type Extra } from "./extras";
 import { usePodmanSettings } from "./podmanSettings";
 import { ensure, isBuilt, type Recipe } from "./recipe";
-import { baseImage, hostImage } from "./recipes/debian";
+import { baseImage } from "./recipes/debian";
 import { kubernetesPackages } from "./recipes/kubernetesPackages";
 import { objectStore } from "./recipes/objectStore";
 import { mirrorServer, writer } from "./recipes/programs";
 import { releasePrograms } from "./recipes/releasePrograms";
 import { sites } from "./recipes/sites";
+import { imageOf } from "./recipes/ubuntuLike";
 import { ensureSystemPackages, requireGo, requireMicromamba } from "./systemPackages";
 import type { System } from "./systems";
 import { kubernetesReleases, olderReleases, type KubernetesRelease } from "./versions";
@@ -39,7 +40,7 @@ export interface ArtefactOptions {
   readonly further?: readonly Recipe[];
   /** Versions of Kubernetes that the mirror must have, such as "1.36.7". The lab's own are always there; unknown ones are ignored. */
   readonly kubernetes?: readonly string[];
-  /** Optional images that the mirror must have. */
+  /** Optional builds that the mirror must have. */
   readonly extras?: readonly Extra[];
 }
 
@@ -60,7 +61,8 @@ export async function ensureArtefacts(
   // Now, and not after the other builds.
   const download = releases.find((one) => one.prebuilt === true && !isBuilt(releasePrograms(one)));
   if (download !== undefined) requireMicromamba(download.version);
-  const [files, registry] = [sites(releases), registryData(releases, servedExtras(options.extras))];
+  const optional = servedExtras(options.extras);
+  const [files, registry] = [sites(releases, optional), registryData(releases, optional)];
   const own = [mirrorServer, files, registry, baseImage];
   const directories = await ensure([...own, ...(options.further ?? [])], report);
   const at = (recipe: Recipe, ...below: string[]): string =>
@@ -94,10 +96,10 @@ export async function ensureHostImages(
   await ensureSystemPackages(report);
   usePodmanSettings();
   const wanted = [...new Set(hosts.map(({ system }) => system))];
-  const directories = await ensure(wanted.map(hostImage), report);
+  const directories = await ensure(wanted.map(imageOf), report);
   const images = new Map<System, string>();
   for (const system of wanted) {
-    const entry = directories.get(hostImage(system).name) ?? "";
+    const entry = directories.get(imageOf(system).name) ?? "";
     images.set(system, await importImage("kha-host", entry, report));
   }
   return images;

@@ -1,25 +1,31 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { ciliumImages } from "./recipes/ciliumImages";
+import { containerdIoPackage } from "./recipes/containerdPackages";
 import { images } from "./recipes/images";
 import { localPathImages } from "./recipes/localPath";
 import { metallbImages } from "./recipes/metallb";
 import { metricsServerImage } from "./recipes/metricsServer";
 import type { KubernetesRelease } from "./versions";
 
-/** The images that the lab builds only when a stack file or a scenario asks for them. */
-export const extras = {
+const optionalImages = {
   cilium: ciliumImages,
   "metrics-server": metricsServerImage,
   metallb: metallbImages,
   "local-path": localPathImages,
+};
+
+/** The images and packages that the lab builds only when a stack file or a scenario asks for them. */
+export const extras = {
+  ...optionalImages,
+  "containerd.io": containerdIoPackage,
 } as const satisfies Record<string, Recipe>;
 
 /** The name of an optional build. */
 export type Extra = keyof typeof extras;
 
 /**
- * The optional images that the mirror has: those that are wanted now or have been built before. So the mirror that all stacks share does
- * not lose an image when the next stack does not want it.
+ * The optional builds that the mirror has: those that are wanted now or have been built before. So the mirror that all stacks share does
+ * not lose a build when the next stack does not want it.
  */
 export function servedExtras(
   wanted: readonly Extra[] = [],
@@ -35,8 +41,9 @@ export function registryData(
   optional: readonly Recipe[],
 ): Recipe {
   const usual = images(releases);
-  if (optional.length === 0) return usual;
-  const parts = [usual, ...optional];
+  const added = Object.values(optionalImages).filter((recipe) => optional.includes(recipe));
+  if (added.length === 0) return usual;
+  const parts = [usual, ...added];
   return {
     name: "images-with-extras",
     inputs: ["build/extras.ts"],

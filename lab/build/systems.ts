@@ -2,14 +2,20 @@
 export interface System {
   /** Such as "debian12". */
   readonly name: string;
-  /** Debian's name for the release. */
+  /** The release's code name. */
   readonly suite: string;
   /** The release's current status name. */
   readonly standing: string;
 }
 
-/** All systems. The first one is the default, and that of the mirror. */
+/** The releases of Debian. The first one is that of the mirror. */
 export const systems: readonly [System, ...System[]] = [
   { name: "debian12", suite: "bookworm", standing: "oldstable" },
   { name: "debian13", suite: "trixie", standing: "stable" },
 ];
+
+/** Imitates Ubuntu 24.04 with the packages of the first of {@link systems}. */
+export const ubuntuLike: System = { name: "ubuntu-like", suite: "noble", standing: "noble" };
+
+/** All systems that a host can have. */
+export const allSystems: readonly System[] = [...systems, ubuntuLike];

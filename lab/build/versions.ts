@@ -1,10 +1,14 @@
-/** The versions of the programs that the lab always builds, as in the go.mod files in programs/. */
+/** The versions of the programs that the lab builds, as in the go.mod files in programs/. */
 export const versions = {
   etcd: "3.7.3",
   coredns: "1.14.6",
   cniPlugins: "1.9.1",
   flannel: "0.28.10",
   criTools: "1.34.0",
+  /** The package `containerd` of the host that imitates Ubuntu. */
+  containerd: "2.2.1",
+  /** The optional package `containerd.io`. */
+  containerdIo: "2.4.3",
 } as const;
 
 /** A release of Kubernetes in the lab, with the images that its kubeadm uses. */

@@ -26,7 +26,7 @@ UNIT
 }
 
 # Cilium's pods ask for CAP_SYS_RESOURCE, and runc refuses a container with a capability that the machine lacks. Since Linux 5.11 Cilium
-# does not use it. containerd finds this runc before Debian's.
+# does not use it. containerd finds this runc before that of a package.
 install_runc() {
   local bounding wrapper=/usr/local/sbin/runc sys_resource=24
   bounding=$(awk '$1 == "CapBnd:" { print $2 }' /proc/1/status)
@@ -43,7 +43,9 @@ for argument; do
   before=$argument
 done
 if [ -f "$file" ]; then sed -i -e 's/,"CAP_SYS_RESOURCE"//g' -e 's/\["CAP_SYS_RESOURCE",\?/[/g' "$file"; fi
-exec /usr/sbin/runc "$@"
+# Debian's runc is in /usr/sbin, and that of containerd.io in /usr/bin.
+if [ -x /usr/sbin/runc ]; then exec /usr/sbin/runc "$@"; fi
+exec /usr/bin/runc "$@"
 WRAPPER
   chmod 755 "$wrapper.new"
   mv "$wrapper.new" "$wrapper"

@@ -84,7 +84,7 @@ async function claim(
     }
     if (found && found.system !== wanted.system.name) {
       throw new Failure(
-        `${wanted.name} runs ${found.system}, and machines.yaml now has ${wanted.system.name}. ` +
+        `${wanted.name} runs ${found.system}, and should now run ${wanted.system.name}. To keep it, name its system in machines.yaml. ` +
           `To create a new machine: npm run lab -- wipe ${wanted.name} --stack ${lab.stack}`,
       );
     }

@@ -7,6 +7,7 @@ import type { Lab } from "../lab";
 import { mirror } from "../mirror/mirror";
 import type { Stack, WantedHost } from "../stack";
 import { createArguments, listHosts, type HostContainer } from "./containers";
+import { netplanOf } from "./netplan";
 import { cut, cutAmong, heal, outside } from "./network";
 import { podman, recordDeath, removeContainer, tryPodman } from "./podman";
 import { awaitSsh, ensureKeyPair } from "./ssh";
@@ -156,7 +157,7 @@ export async function awaitHosts(
       const container = containers.get(host.name);
       if (container === undefined) throw new Failure(`${host.name} does not exist`);
       const command = ["exec", "--interactive", container, "bash", "-s", "--"];
-      const args = [...command, stack.user, publicKey, resolver];
+      const args = [...command, stack.user, publicKey, resolver, netplanOf(host, resolver)];
       if (host.secondCard) args.push(outside.gateway);
       const key = await podman(args, { input: script, timeout: settling });
       if (stack.extras.includes("cilium")) {

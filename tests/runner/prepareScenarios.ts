@@ -70,8 +70,9 @@ export function buildMinutes(scenarios: readonly Scenario[]): number {
     recipe.needs?.forEach(visit);
   };
   const releases = servedReleases(versionsOf(scenarios));
-  const registry = registryData(releases, servedExtras(extrasOf(scenarios)));
-  [sites(releases), registry, ...languagesOf(scenarios)].forEach(visit);
+  const optional = servedExtras(extrasOf(scenarios));
+  const registry = registryData(releases, optional);
+  [sites(releases, optional), registry, ...languagesOf(scenarios)].forEach(visit);
   return [...missing.values()].reduce((sum, usual) => sum + usual, 0) / 60;
 }
 

@@ -1,7 +1,7 @@
-import { chmodSync, copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { architecture } from "../architecture";
+import { install, makeDeb } from "../debPackage";
 import type { BuildContext, Recipe } from "../recipe";
 import { versions, type KubernetesRelease } from "../versions";
 import { criTools } from "./criTools";
@@ -23,13 +23,6 @@ interface Package {
   readonly files: (root: string) => void;
 }
 
-/** Puts a file at a path below a folder, with a mode. */
-function install(from: string, to: string, mode: number): void {
-  mkdirSync(path.dirname(to), { recursive: true });
-  copyFileSync(from, to);
-  chmodSync(to, mode);
-}
-
 const recipes = new Map<string, Recipe>();
 
 /**
@@ -41,7 +34,7 @@ export function kubernetesPackages(release: KubernetesRelease): Recipe {
   const { version, crictl = false } = release;
   const recipe: Recipe = recipes.get(version) ?? {
     name: `kubernetes-packages-${version}`,
-    inputs: ["build/recipes/kubernetesPackages.ts", "packages"],
+    inputs: ["build/recipes/kubernetesPackages.ts", "build/debPackage.ts", "packages"],
     parameters: { version },
     needs: [releasePrograms(release), ...(crictl ? [criTools] : [])],
     usual: 5,
@@ -56,7 +49,7 @@ export function kubernetesPackages(release: KubernetesRelease): Recipe {
 /** The package kubernetes-cni: the CNI plugins in /opt/cni/bin. */
 export const cniPackage: Recipe = {
   name: `kubernetes-cni-package-${versions.cniPlugins}`,
-  inputs: ["build/recipes/kubernetesPackages.ts"],
+  inputs: ["build/recipes/kubernetesPackages.ts", "build/debPackage.ts"],
   parameters: { version: versions.cniPlugins },
   needs: [cniPlugins],
   build: (context) =>
@@ -168,26 +161,11 @@ function releasePackages(context: BuildContext, release: KubernetesRelease): Pac
   ];
 }
 
-async function makePackage(context: BuildContext, one: Package): Promise<void> {
-  const root = path.join(context.scratch, one.name);
-  mkdirSync(path.join(root, "DEBIAN"), { recursive: true });
-  one.files(root);
+function makePackage(context: BuildContext, one: Package): Promise<void> {
   const fields = {
-    Package: one.name,
-    Version: `${one.version}-${revision}`,
-    Architecture: architecture(),
-    Maintainer: "kubeadm-ha lab <lab@kubeadm-ha.invalid>",
-    Section: "admin",
-    Priority: "optional",
     Homepage: "https://kubernetes.io",
     Depends: one.depends?.join(", "),
     Recommends: one.recommends,
-    Description: `${one.description}\n Built by the lab of kubeadm-ha. Not for production.`,
   };
-  const control = Object.entries(fields)
-    .filter(([, value]) => value !== undefined && value !== "")
-    .map(([key, value]) => `${key}: ${value}\n`);
-  writeFileSync(path.join(root, "DEBIAN/control"), control.join(""));
-  const file = path.join(context.out, `${one.name}_${fields.Version}_${fields.Architecture}.deb`);
-  await context.run("dpkg-deb", ["--root-owner-group", "-Zzstd", "-z3", "--build", root, file]);
+  return makeDeb(context, { ...one, version: `${one.version}-${revision}`, fields });
 }

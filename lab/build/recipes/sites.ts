@@ -12,35 +12,49 @@ import { capture } from "../../process";
 import { architecture } from "../architecture";
 import { indexRepositories, type Repository } from "../aptIndex";
 import type { BuildContext, Recipe } from "../recipe";
-import { systems, type System } from "../systems";
+import { allSystems, systems, ubuntuLike, type System } from "../systems";
 import { etcdVersions, type KubernetesRelease } from "../versions";
 import { addedPackages } from "./addedPackages";
+import { containerdIoPackage, containerdPackage } from "./containerdPackages";
 import { hostImage } from "./debian";
 import { etcdArchive } from "./files";
 import { aptKey, authority, debianKey, makeCertificate } from "./keys";
 import { cniPackage, kubernetesPackages } from "./kubernetesPackages";
+import { securityUpdate } from "./ubuntuLike";
+
+const ubuntuArchive = "archive.ubuntu.com";
+const dockerDownloads = "download.docker.com";
 
 /** The names that the lab's server answers for, beside those of the hosts' apt sources. One without files here is an image registry, or leads on to another name. */
 const names = [
   ...["pkgs.k8s.io", "prod-cdn.packages.k8s.io"],
   ...["github.com", "release-assets.githubusercontent.com"],
   ...["registry.k8s.io", "ghcr.io", "quay.io", "registry-1.docker.io"],
+  ...[ubuntuArchive, dockerDownloads],
   // Nobody's: for images of the tests.
   "registry.lab",
 ];
 
 /**
- * All files that the lab's server serves: `mirror/`, what a site without internet access has (`apt/`, a flat repository for the first of
- * the lab's systems, and release archives in `files/`); and `internet/<name>/`, each laid out as upstream. Beside them the server's
- * certificate and key, `apt-key.asc`, the public key of the mirror's packages, and `etcd-SHA256SUMS`, the checksums of all its etcd archives.
+ * All files that the lab's server serves: `mirror/`, what a site without internet access has (`apt/`, a flat repository for Debian 12;
+ * `ubuntu-like/apt/`, which that system gets in its place; release archives in `files/`; and `security-update/`); and `internet/<name>/`,
+ * each laid out as upstream. Beside them the server's certificate and key, `apt-key.asc`, the public key of the mirror's packages, and
+ * `etcd-SHA256SUMS`, the checksums of all its etcd archives.
+ *
+ * @param optional the optional builds that the mirror has. Default: none.
  */
-export function sites(releases: readonly KubernetesRelease[]): Recipe {
+export function sites(
+  releases: readonly KubernetesRelease[],
+  optional: readonly Recipe[] = [],
+): Recipe {
+  const docker = optional.includes(containerdIoPackage);
   const etcds = etcdVersions(releases);
   return {
     name: "sites",
     inputs: ["build/recipes/sites.ts", "build/aptIndex.ts", "build/systems.ts"],
     needs: [
-      ...[aptKey, debianKey, authority, cniPackage],
+      ...[aptKey, debianKey, authority, cniPackage, containerdPackage, securityUpdate],
+      ...(docker ? [containerdIoPackage] : []),
       ...etcds.map(etcdArchive),
       ...systems.map(hostImage),
       ...systems.map(addedPackages),
@@ -50,9 +64,17 @@ export function sites(releases: readonly KubernetesRelease[]): Recipe {
     async build(context) {
       const sources = await aptSources(context);
       const all = new Set([...sources.map(({ at }) => at.split("/")[0]), ...names]);
-      const packages = [mirror(context, releases), ...kubernetesProject(context, releases)];
-      await indexRepositories(context, aptKey, packages);
-      await indexRepositories(context, debianKey, debian(context, sources));
+      const added = docker ? [containerdIoPackage] : [];
+      await indexRepositories(context, aptKey, [
+        mirror(context, "apt", releases, added),
+        mirror(context, `${ubuntuLike.name}/apt`, releases, [...added, containerdPackage]),
+        ...kubernetesProject(context, releases),
+        ...(docker ? dockerProject(context) : []),
+      ]);
+      await indexRepositories(context, debianKey, [
+        ...debian(context, sources),
+        ...ubuntu(context),
+      ]);
       copyFileSync(
         path.join(context.of(aptKey), "public.asc"),
         path.join(context.out, "apt-key.asc"),
@@ -93,11 +115,16 @@ function linkDebian(context: BuildContext, system: System, to: string): void {
   link(context.of(addedPackages(system)), to);
 }
 
-/** All packages in one place. */
-function mirror(context: BuildContext, releases: readonly KubernetesRelease[]): Repository {
-  const root = path.join(context.out, "mirror/apt");
+/** All packages in one place. @param at its folder in the mirror. @param added the recipes of other packages. */
+function mirror(
+  context: BuildContext,
+  at: string,
+  releases: readonly KubernetesRelease[],
+  added: readonly Recipe[],
+): Repository {
+  const root = path.join(context.out, "mirror", at);
   linkDebian(context, systems[0], root);
-  link(context.of(cniPackage), root);
+  for (const recipe of [cniPackage, ...added]) link(context.of(recipe), root);
   for (const release of releases) link(context.of(kubernetesPackages(release)), root);
   const name = "kubeadm-ha lab";
   return { root, packages: ".", fields: { Origin: name, Label: name, Suite: "lab" } };
@@ -156,17 +183,58 @@ async function aptSources(context: BuildContext): Promise<readonly Source[]> {
 function debian(context: BuildContext, sources: readonly Source[]): Repository[] {
   return sources.map(({ system, at, suite }) => {
     const root = path.join(context.out, "internet", at);
-    const packages = `pool/${suite}`;
-    if (suite === system.suite) linkDebian(context, system, path.join(root, packages));
-    return {
-      root,
-      packages,
-      suite: `dists/${suite}`,
-      list: `main/binary-${architecture()}`,
-      fields: {
-        ...{ Origin: "Debian", Label: "Debian", Components: "main" },
-        ...{ Suite: suite.replace(system.suite, system.standing), Codename: suite },
-      },
-    };
+    if (suite === system.suite) linkDebian(context, system, path.join(root, "pool", suite));
+    const Suite = suite.replace(system.suite, system.standing);
+    return suiteOf(root, suite, "main", {
+      Origin: "Debian",
+      Label: "Debian",
+      Suite,
+      Codename: suite,
+    });
   });
+}
+
+/**
+ * The archive of the imitated Ubuntu. As in the real one, the release has containerd 1, and a security update has brought containerd 2.
+ * The next security update is in the mirror, where no host looks unless a scenario tells it to.
+ */
+function ubuntu(context: BuildContext): Repository[] {
+  const { suite: release } = ubuntuLike;
+  const security = `${release}-security`;
+  const archive = path.join(context.out, "internet", ubuntuArchive, "ubuntu");
+  const later = path.join(context.out, "mirror/security-update");
+  linkDebian(context, systems[0], path.join(archive, "pool", release));
+  link(context.of(containerdPackage), path.join(archive, "pool", security));
+  link(context.of(securityUpdate), path.join(later, "pool", security));
+  const of = (root: string, Suite: string): Repository =>
+    suiteOf(root, Suite, "main", { Origin: "Ubuntu", Label: "Ubuntu", Suite, Codename: release });
+  return [of(archive, release), of(archive, security), of(later, security)];
+}
+
+/** Docker has a repository for each distribution, with its key in it, and a suite for each release. */
+function dockerProject(context: BuildContext): Repository[] {
+  return allSystems.map((system) => {
+    const distribution = system === ubuntuLike ? "ubuntu" : "debian";
+    const root = path.join(context.out, "internet", dockerDownloads, "linux", distribution);
+    link(context.of(containerdIoPackage), path.join(root, "pool", system.suite));
+    copyFileSync(path.join(context.of(aptKey), "public.asc"), path.join(root, "gpg"));
+    const fields = { Origin: "Docker", Label: "Docker CE", Suite: system.suite };
+    return suiteOf(root, system.suite, "stable", fields);
+  });
+}
+
+/** A suite with one component, whose packages are in pool/<suite>. */
+function suiteOf(
+  root: string,
+  suite: string,
+  component: string,
+  fields: Repository["fields"],
+): Repository {
+  return {
+    root,
+    packages: `pool/${suite}`,
+    suite: `dists/${suite}`,
+    list: `${component}/binary-${architecture()}`,
+    fields: { ...fields, Components: component },
+  };
 }

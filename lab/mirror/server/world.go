@@ -61,6 +61,10 @@ func (all *world) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		site.ServeHTTP(w, r)
 		return
 	}
+	// A stack has one mirror for all its hosts, but each system needs its own containerd.
+	if strings.HasPrefix(r.URL.Path, "/apt/") && strings.Contains(r.UserAgent(), "ubuntu-like") {
+		r.URL.Path = "/ubuntu-like" + r.URL.Path
+	}
 	all.mirror.ServeHTTP(w, r)
 }
 

@@ -19,7 +19,7 @@ var names = []string{"deb.example.org", "pkgs.k8s.io", "registry.k8s.io", "ghcr.
 func folder(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
-	for _, name := range []string{"mirror/apt/InRelease", "internet/deb.example.org/debian/README"} {
+	for _, name := range []string{"mirror/apt/InRelease", "mirror/ubuntu-like/apt/InRelease", "internet/deb.example.org/debian/README"} {
 		file := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
@@ -61,6 +61,22 @@ func TestFilesByNameAndByAddress(t *testing.T) {
 	for _, url := range []string{"http://deb.example.org/apt/InRelease", "http://198.18.255.2/debian/README"} {
 		if response := get(t, world, url); response.StatusCode != http.StatusNotFound {
 			t.Errorf("%s: %s", url, response.Status)
+		}
+	}
+}
+
+func TestPackagesBySystem(t *testing.T) {
+	world := newWorld(folder(t), names)
+	for agent, file := range map[string]string{
+		"Debian APT-HTTP/1.3 (2.6.1)": "mirror/apt/InRelease",
+		"APT (ubuntu-like)":           "mirror/ubuntu-like/apt/InRelease",
+	} {
+		request := httptest.NewRequest(http.MethodGet, "http://198.18.255.2/apt/InRelease", nil)
+		request.Header.Set("User-Agent", agent)
+		recorder := httptest.NewRecorder()
+		world.ServeHTTP(recorder, request)
+		if got := body(t, recorder.Result()); got != file {
+			t.Errorf("%s: %q", agent, got)
 		}
 	}
 }

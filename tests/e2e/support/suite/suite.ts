@@ -7,7 +7,12 @@ import { containerName, listHosts } from "../../../../lab/hosts/containers";
 import { removeHosts, surplusHosts } from "../../../../lab/hosts/fleet";
 import { removeHost } from "../../../../lab/hosts/machine";
 import { checkout, openLab, type Lab } from "../../../../lab/lab";
-import { machinesFile, type Machines } from "../../../../lab/machines";
+import {
+  debianByDefault,
+  machinesFile,
+  readMachines,
+  type Machines,
+} from "../../../../lab/machines";
 import { lines } from "../../../../lab/output";
 import { attempt, type Result, type RunOptions } from "../../../../lab/process";
 import { pulumi } from "../../../../lab/pulumi";
@@ -62,12 +67,18 @@ export class Suite {
     this.shape(stack);
     edit(stack);
     save(this.lab.stackFile, stack);
+    this.ensureMachines();
   }
 
-  /** Configures the machines of hosts that are created from now on. Default: the lab's default machine. */
+  /** Configures the machines of hosts that are created from now on. They run Debian 12 unless a system is named. */
   writeMachines(machines: Machines = {}): void {
     mkdirSync(this.lab.directory, { recursive: true });
-    writeFileSync(machinesFile(this.lab), yaml.dump(machines));
+    writeFileSync(machinesFile(this.lab), yaml.dump(debianByDefault(machines)));
+  }
+
+  /** Without a machines file the lab would choose its own default system. */
+  private ensureMachines(): void {
+    this.writeMachines(readMachines(this.lab));
   }
 
   /** An entry for another host in the stack file. @param last the last part of its address. */
@@ -94,6 +105,7 @@ export class Suite {
    */
   async addHosts({ beside = [] }: Beside = {}): Promise<void> {
     await this.removeOthers(beside);
+    this.ensureMachines();
     await prepareHosts(this.lab, { takeOver: true }, lines());
   }
 
