@@ -157,7 +157,12 @@ export async function awaitHosts(
       const container = containers.get(host.name);
       if (container === undefined) throw new Failure(`${host.name} does not exist`);
       const command = ["exec", "--interactive", container, "bash", "-s", "--"];
-      const args = [...command, stack.user, publicKey, resolver, netplanOf(host, resolver)];
+      // resolved would ask an unused address for half a minute. The host's own address refuses at once.
+      const netplan = netplanOf(
+        host,
+        resolver === noResolver ? `nameserver ${host.address}` : resolver,
+      );
+      const args = [...command, stack.user, publicKey, resolver, netplan];
       if (host.secondCard) args.push(outside.gateway);
       const key = await podman(args, { input: script, timeout: settling });
       if (stack.extras.includes("cilium")) {

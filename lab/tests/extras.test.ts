@@ -2,6 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 
 import { extras, registryData, servedExtras } from "../build/extras";
 import type { Recipe } from "../build/recipe";
+import { sites } from "../build/recipes/sites";
 import { kubernetesReleases } from "../build/versions";
 
 const nothing = (): boolean => false;
@@ -18,6 +19,13 @@ describe("optional builds", () => {
     expect(built("metrics-server")).toMatch(/metrics-server/);
     expect(built("metrics-server")).not.toMatch(/cilium|clang/);
     expect(built("cilium")).toMatch(/cilium/);
+  });
+
+  test("include containerd.io, which is a package and no image", () => {
+    const wanted = servedExtras(["containerd.io"], nothing);
+    expect(namesIn(sites(kubernetesReleases, wanted))).toContain("containerd-2.4.3");
+    expect(namesIn(sites(kubernetesReleases, []))).not.toContain("containerd-2.4.3");
+    expect(registryData(kubernetesReleases, wanted).name).toBe("images");
   });
 
   test("stay in the mirror once they are built", () => {

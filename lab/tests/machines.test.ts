@@ -2,9 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import yaml from "js-yaml";
+
 import { createArguments } from "../hosts/containers";
+import { netplanOf } from "../hosts/netplan";
 import { openLab, type Lab } from "../lab";
-import { machineOf, readMachines } from "../machines";
+import { debianByDefault, machineOf, readMachines } from "../machines";
 
 let lab: Lab;
 beforeEach(() => {
@@ -20,8 +23,8 @@ function machine(host: string, text?: string): ReturnType<typeof machineOf> {
 }
 
 describe("a host's machine", () => {
-  test("is Debian 12 with one network card by default", () => {
-    expect(machine("cp1")).toMatchObject({ system: { name: "debian12" }, secondCard: false });
+  test("imitates Ubuntu with one network card by default", () => {
+    expect(machine("cp1")).toMatchObject({ system: { name: "ubuntu-like" }, secondCard: false });
     expect(machine("cp1", "")).toEqual(machine("cp1"));
   });
 
@@ -29,6 +32,34 @@ describe("a host's machine", () => {
     const text = "default: { system: debian13, secondCard: true }\nw1: { system: debian12 }\n";
     expect(machine("cp1", text)).toMatchObject({ system: { suite: "trixie" }, secondCard: true });
     expect(machine("w1")).toMatchObject({ system: { suite: "bookworm" }, secondCard: true });
+  });
+
+  test("is Debian 12 for scenarios, unless they name a system", () => {
+    const system = (machines: Parameters<typeof debianByDefault>[0]): string =>
+      machineOf("cp1", debianByDefault(machines)).system.name;
+    expect(system({})).toBe("debian12");
+    expect(system({ default: { secondCard: true } })).toBe("debian12");
+    expect(system({ default: { system: "ubuntu-like" } })).toBe("ubuntu-like");
+    expect(system({ cp1: { system: "ubuntu-like" } })).toBe("ubuntu-like");
+  });
+
+  test("has its addresses in netplan, and the default route on its last card", () => {
+    const host = { name: "cp1", address: "198.18.1.11", port: 2311, role: "controlPlane" as const };
+    const cards = (text: string): unknown => {
+      const file = netplanOf(
+        { ...host, ...machine("cp1", text) },
+        "nameserver 198.18.255.2\noptions attempts:1",
+      );
+      return (yaml.load(file) as { network: { ethernets: unknown } }).network.ethernets;
+    };
+    const eth0 = { addresses: ["198.18.1.11/16"], nameservers: { addresses: ["198.18.255.2"] } };
+    expect(cards("")).toEqual({
+      eth0: { ...eth0, routes: [{ to: "default", via: "198.18.0.1" }] },
+    });
+    expect(cards("cp1: { secondCard: true }")).toEqual({
+      eth0,
+      eth1: { addresses: ["198.19.1.11/16"], routes: [{ to: "default", via: "198.19.0.1" }] },
+    });
   });
 
   test("must be known to the lab", () => {

@@ -24,6 +24,14 @@ function moduleVersion(program: string, module: string): string | undefined {
   return new RegExp(`^\\s${module} v(\\S+)`, "m").exec(text)?.[1];
 }
 
+test.each([versions.containerd, versions.containerdIo])(
+  "containerd %s is built from sources of that version",
+  (version) => {
+    const text = readFileSync(path.join(lab, `programs/containerd-${version}/go.mod`), "utf8");
+    expect(text).toContain(`github.com/containerd/containerd/v2 v${version}`);
+  },
+);
+
 describe("the releases of Kubernetes that the mirror has", () => {
   test("are the lab's own, unless a stack or a scenario wants an older one", () => {
     const served = (wanted?: string[]): string[] =>

@@ -20,7 +20,7 @@ export const ubuntuLikeImage: Recipe = {
   name: `host-image-${ubuntuLike.name}`,
   inputs: [own, "build/hostApt.ts", "build/packageList.ts", "ubuntu-like"],
   needs: [debian],
-  usual: 45,
+  usual: 50,
   async build(context) {
     const at = (name: string): string => path.join(context.lab, "ubuntu-like", name);
     const { apt, archives } = await hostApt(context, context.of(debian));
