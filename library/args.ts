@@ -105,7 +105,7 @@ export interface HighlyAvailableClusterArgs {
 
 /** Kubernetes and the configuration of its components. */
 export interface KubernetesArgs {
-  /** The exact Kubernetes version, from 1.30 to 1.37. A new value upgrades the cluster, one minor version at a time. */
+  /** The exact Kubernetes version, from 1.30 to 1.38. A new value upgrades the cluster, one minor version at a time. */
   readonly version: string;
   /**
    * Merged into kubeadm's ClusterConfiguration: arguments and volumes of the API servers, the controller managers, the

@@ -12,5 +12,5 @@ export interface InitOptions extends SetupOptions {
   readonly ignoreRequirements?: boolean;
 }
 
-/** The newest Kubernetes version that is tested. */
+/** The newest Kubernetes version that is released and tested. */
 export const proposedVersion = "1.37.2";

@@ -5,7 +5,7 @@ export type Architecture = "amd64" | "arm64";
 
 /**
  * The default version of an external etcd: the newest known release of the minor version that kubeadm uses for stacked etcd
- * (`DefaultEtcdVersion` in kubeadm's constants: 3.5 up to Kubernetes 1.33, 3.6 up to 1.36, 3.7 with 1.37).
+ * (`DefaultEtcdVersion` in kubeadm's constants: 3.5 up to Kubernetes 1.33, 3.6 up to 1.36, 3.7 from 1.37 on).
  */
 export function defaultEtcdVersion(kubernetesVersion: string): string {
   const minor = minorOf(kubernetesVersion);
@@ -18,7 +18,7 @@ export function defaultEtcdVersion(kubernetesVersion: string): string {
  * the releases before and after each change.
  *
  * Kubernetes 1.30 accepts 3.4.13, but this product supports only 3.5 and later. 1.31 to 1.33 started with 3.5.11, and 1.34 with 3.5.21.
- * The patch releases 1.31.14, 1.32.10, 1.33.6 and 1.34.2 raised all of them to 3.5.24, which still applies in 1.37.2.
+ * The patch releases 1.31.14, 1.32.10, 1.33.6 and 1.34.2 raised all of them to 3.5.24, which still applies in 1.38.0-rc.0.
  */
 export function lowestEtcdVersion(kubernetesVersion: string): string {
   const minor = minorOf(kubernetesVersion);

@@ -21,6 +21,7 @@ const tags: readonly [Tags, ...Tags[]] = [
   ["1.35.0", "3.6.6-0", "v1.13.1", "3.10.1"],
   ["1.36.0", "3.6.8-0", "v1.14.2", "3.10.2"],
   ["1.37.0", "3.7.0-0", "v1.14.6", "3.10.2"],
+  ["1.38.0", "3.7.3-0", "v1.15.0", "3.10.2"],
 ];
 
 /** The newest release of each minor version whose tags were compared. */
@@ -33,6 +34,7 @@ const newestKnown = [
   "1.35.12",
   "1.36.8",
   "1.37.3",
+  "1.38.0-rc.0",
 ];
 
 const upstream = "registry.k8s.io";

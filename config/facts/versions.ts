@@ -1,10 +1,10 @@
 import { minor as minorOf } from "semver";
 
-/**
- * The lowest and the highest supported Kubernetes minor version. Kubernetes 1.38 needs containerd 2.0 or later, because its kubelet
- * uses the CRI call RuntimeConfig: before 1.38 is supported, prepare-node must refuse older versions.
- */
-export const supportedMinors = { lowest: 30, highest: 37 } as const;
+/** The lowest and the highest supported Kubernetes minor version. */
+export const supportedMinors = { lowest: 30, highest: 38 } as const;
+
+/** The highest of them that has a release. A higher one is only known from its release candidate, and has no packages yet. */
+export const newestReleasedMinor = 37;
 
 /** kubeadm's configuration API. `v1beta4` exists since 1.31, and 1.36 removed `v1beta3` (kubeadm's release notes). */
 export type KubeadmApi = "v1beta3" | "v1beta4";

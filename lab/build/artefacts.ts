@@ -16,7 +16,7 @@ import { sites } from "./recipes/sites";
 import { imageOf } from "./recipes/ubuntuLike";
 import { ensureSystemPackages, requireGo, requireMicromamba } from "./systemPackages";
 import type { System } from "./systems";
-import { kubernetesReleases, olderReleases, type KubernetesRelease } from "./versions";
+import { kubernetesReleases, optionalReleases, type KubernetesRelease } from "./versions";
 
 /** The parts of the mirror's container: absolute paths and an image. */
 export interface MirrorParts {
@@ -77,15 +77,15 @@ export async function ensureArtefacts(
 }
 
 /**
- * The releases of Kubernetes that the mirror has: the lab's own, and the older ones that are wanted now or have been built before. So the
+ * The releases of Kubernetes that the mirror has: the lab's own, and the others that are wanted now or have been built before. So the
  * mirror that all stacks share does not lose a release when the next stack does not want it.
  */
 export function servedReleases(
   wanted: readonly string[] = [],
   built = (release: KubernetesRelease): boolean => isBuilt(kubernetesPackages(release)),
 ): readonly KubernetesRelease[] {
-  const older = olderReleases.filter((one) => wanted.includes(one.version) || built(one));
-  return [...kubernetesReleases, ...older];
+  const others = optionalReleases.filter((one) => wanted.includes(one.version) || built(one));
+  return [...kubernetesReleases, ...others];
 }
 
 /** Builds the images for hosts and imports them into podman's storage. */

@@ -17,6 +17,8 @@ export interface KubernetesRelease {
   readonly version: string;
   /** Whether its programs are downloaded from conda-forge. Default: false, they are compiled. */
   readonly prebuilt?: boolean;
+  /** The release of Go that compiles it, which is downloaded. Default: that of this machine. */
+  readonly go?: string;
   /** Whether its kubeadm needs crictl. Default: false. */
   readonly crictl?: boolean;
   /** Tags of the images that `kubeadm config images list` names. */
@@ -37,8 +39,15 @@ export const kubernetesReleases: readonly KubernetesRelease[] = [
   },
 ];
 
-/** Older releases: one or more of each minor version that the product accepts. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
-export const olderReleases: readonly KubernetesRelease[] = [
+/** Other releases: one or more of each other minor version that the product accepts. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
+export const optionalReleases: readonly KubernetesRelease[] = [
+  {
+    // Built from 1.38.0-rc.0, the newest version that is published. The product accepts only the number of a release.
+    version: "1.38.0",
+    go: "1.27.3",
+    tags: { coredns: "v1.15.0", pause: "3.10.2" },
+    etcd: { "3.7.3-0": versions.etcd },
+  },
   {
     // Not the real 1.37.1: its folder is a link to the sources of 1.37.2. Only the version that the programs report differs, which is
     // enough for a patch upgrade, and saves several minutes.

@@ -4,19 +4,22 @@ import path from "node:path";
 import { describe, expect, jest, test } from "@jest/globals";
 import { minor } from "semver";
 
-import { supportedMinors } from "../../config/facts/versions";
+import { newestReleasedMinor, supportedMinors } from "../../config/facts/versions";
 import { servedReleases } from "../build/artefacts";
 import { keyOf } from "../build/key";
+import type { BuildContext } from "../build/recipe";
+import { withGo } from "../build/goToolchain";
 import { images } from "../build/recipes/images";
 import { kubernetes } from "../build/recipes/kubernetes";
+import { releasePrograms } from "../build/recipes/releasePrograms";
 import { sites } from "../build/recipes/sites";
 import { requireMicromamba } from "../build/systemPackages";
-import { etcdVersions, kubernetesReleases, olderReleases, versions } from "../build/versions";
+import { etcdVersions, kubernetesReleases, optionalReleases, versions } from "../build/versions";
 import { scenarios } from "../../tests/runner/scenarios";
 
 const lab = path.join(__dirname, "..", "..", "lab");
 const nothing = (): boolean => false;
-const older = olderReleases.map(({ version }) => version);
+const optional = optionalReleases.map(({ version }) => version);
 
 /** The versions of the modules that a program is built from. */
 function moduleVersion(program: string, module: string): string | undefined {
@@ -33,7 +36,7 @@ test.each([versions.containerd, versions.containerdIo])(
 );
 
 describe("the releases of Kubernetes that the mirror has", () => {
-  test("are the lab's own, unless a stack or a scenario wants an older one", () => {
+  test("are the lab's own, unless a stack or a scenario wants another", () => {
     const served = (wanted?: string[]): string[] =>
       servedReleases(wanted, nothing).map(({ version }) => version);
     expect(served()).toEqual(kubernetesReleases.map(({ version }) => version));
@@ -47,12 +50,13 @@ describe("the releases of Kubernetes that the mirror has", () => {
   });
 
   test("are prebuilt, or built from sources of their version; only a patch release may be a link to others", () => {
-    for (const { version, prebuilt } of [...kubernetesReleases, ...olderReleases]) {
+    for (const { version, prebuilt } of [...kubernetesReleases, ...optionalReleases]) {
       if (prebuilt === true) continue;
       const folder = path.join(lab, "programs/kubernetes", version);
       const sources = path.basename(realpathSync(folder));
       expect(sources.split(".", 2)).toEqual(version.split(".", 2));
-      expect(moduleVersion(`kubernetes/${sources}`, "k8s.io/kubernetes")).toBe(sources);
+      const built = moduleVersion(`kubernetes/${sources}`, "k8s.io/kubernetes");
+      expect(built).toBe(minor(version) > newestReleasedMinor ? `${sources}-rc.0` : sources);
     }
   });
 
@@ -61,12 +65,30 @@ describe("the releases of Kubernetes that the mirror has", () => {
     expect(kubernetes("1.36.7").needs).toBeUndefined();
   });
 
+  test("get another release of Go only if their sources need it", async () => {
+    for (const release of optionalReleases.filter(({ prebuilt }) => prebuilt !== true)) {
+      const text = readFileSync(
+        path.join(lab, "programs/kubernetes", release.version, "go.mod"),
+        "utf8",
+      );
+      const go = releasePrograms(release).parameters?.["go"] ?? "1.26.0";
+      expect(text).toContain(`\ngo 1.${minor(go)}.`);
+    }
+    const run = jest.fn<BuildContext["run"]>();
+    const build = (context: BuildContext): Promise<void> =>
+      context.run("go", [], { env: { A: "1" } });
+    await withGo("1.27.3", { name: "one", inputs: [], build }).build({
+      run,
+    } as unknown as BuildContext);
+    expect(run).toHaveBeenCalledWith("go", [], { env: { A: "1", GOTOOLCHAIN: "go1.27.3" } });
+  });
+
   test("come with an etcd that is what its image's tag says", () => {
-    for (const version of etcdVersions(olderReleases)) {
+    for (const version of etcdVersions(optionalReleases)) {
       const program = version === versions.etcd ? "etcd" : `etcd-${version}`;
       expect(moduleVersion(program, "go.etcd.io/etcd/server/v3")).toBe(version);
     }
-    for (const { etcd } of [...kubernetesReleases, ...olderReleases]) {
+    for (const { etcd } of [...kubernetesReleases, ...optionalReleases]) {
       for (const [tag, version] of Object.entries(etcd)) {
         expect(version.split(".", 2)).toEqual(tag.split(".", 2));
       }
@@ -74,7 +96,7 @@ describe("the releases of Kubernetes that the mirror has", () => {
   });
 
   test("have recipes whose inputs exist", () => {
-    const all = servedReleases(older, nothing);
+    const all = servedReleases(optional, nothing);
     for (const recipe of [images(all), sites(all)]) {
       expect(keyOf(recipe, lab)).not.toBe(keyOf({ ...recipe, needs: [] }, lab));
     }
@@ -112,6 +134,6 @@ describe("the releases of Kubernetes that the mirror has", () => {
 
   test("include every version that a scenario names", () => {
     const named = scenarios.flatMap((scenario) => scenario.kubernetes ?? []);
-    expect(older).toEqual(expect.arrayContaining([...new Set(named)]));
+    expect(optional).toEqual(expect.arrayContaining([...new Set(named)]));
   });
 });

@@ -75,7 +75,7 @@ describe("the lab's view of a stack file", () => {
     const extrasWith = (settings: string): readonly string[] =>
       changed("config:\n", `config:\n  ${settings}\n`).extras;
     expect(parseStack(dev, "f", "/c").extras).toEqual([]);
-    const docker = dev.replace(/containerd:\n/, "$&    package: containerd.io\n");
+    const docker = dev.replace("containerd: {", "$& package: containerd.io,");
     expect(parseStack(docker, "f", "/c").extras).toEqual(["containerd.io"]);
     expect(extrasWith("kubeadm-ha:network: { cni: { plugin: cilium } }")).toEqual(["cilium"]);
     expect(extrasWith("metricsServer: true")).toEqual(["metrics-server"]);

@@ -26,7 +26,7 @@ export const tenMistakes = `config:
 
 /** The messages about these mistakes, in the order of the documentation. */
 export const tenLines: readonly string[] = [
-  "kubernetes.version: 1.29.9 is not supported; choose a version from 1.30 to 1.37",
+  "kubernetes.version: 1.29.9 is not supported; choose a version from 1.30 to 1.38",
   "ssh.privateKeyFile: cannot read the file /nowhere/id_ed25519; to create a new key, run `ssh-keygen -t ed25519 -f /nowhere/id_ed25519` and add the public key to the login user's authorized_keys on every host",
   "controlPlanes[0].address: 192.168.1.11 is already used by loadBalancer.hosts[0]; each machine must have exactly one entry",
   "controlPlanes[1].address: must be an IPv4 address such as 192.168.1.11",

@@ -1,10 +1,10 @@
 import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { kubeadmImages } from "../../config/facts/kubeadmImages";
-import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { kubernetesReleases, optionalReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { Sandbox } from "../support/sandbox";
 
-const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
+const releases = [...optionalReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
 const programsOf = buildReleasesFirst(releases);
 let machine: Sandbox;
 

@@ -1,4 +1,4 @@
-import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { kubernetesReleases, optionalReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { golden, goldenNames } from "../support/golden";
 import { Sandbox, type Outcome } from "../support/sandbox";
@@ -9,7 +9,7 @@ const oldRelease = "1.30.14";
 const oldKubeadm = "1.30.3";
 const programsOf = buildReleasesFirst([
   ...kubernetesReleases,
-  ...olderReleases.filter(({ version }) => version === oldKubeadm),
+  ...optionalReleases.filter(({ version }) => version === oldKubeadm),
 ]);
 let machine: Sandbox;
 

@@ -6,7 +6,7 @@ import { drainRbac } from "../../components/kubernetes/render/drainRbac";
 import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { ownParameters } from "../../components/kubernetes/render/ownSettings";
 import { assignments } from "../../components/steps/assignments";
-import { kubernetesReleases, olderReleases } from "../../lab/build/versions";
+import { kubernetesReleases, optionalReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { kubeadmCluster } from "../support/kubeadmCluster";
 import { RunningControlPlane } from "../support/runningControlPlane";
@@ -15,7 +15,7 @@ import { Sandbox, succeeded } from "../support/sandbox";
 import { specOf } from "../support/spec";
 import { withOwnSettings } from "../support/stackFile";
 
-const releases = [...olderReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
+const releases = [...optionalReleases.filter(({ prebuilt }) => prebuilt), ...kubernetesReleases];
 const versions = releases.map(({ version }) => version);
 const programsOf = buildReleasesFirst(releases);
 let machine: Sandbox;

@@ -16,7 +16,7 @@ import (
 )
 
 // One release of each supported minor version, in ascending order and without the leading "1.".
-var kubernetes = []string{"30.14", "31.14", "32.13", "33.13", "34.4", "35.12", "36.8", "37.2"}
+var kubernetes = []string{"30.14", "31.14", "32.13", "33.13", "34.4", "35.12", "36.8", "37.2", "38.0-rc.0"}
 
 // Hosts have any of these. containerd 2 passes the CRI section of configuration version 2 on to its runtime and its server.
 var containerd = []struct{ module, version, folder, root string }{
@@ -56,6 +56,9 @@ func main() {
 		// Not every patch release of these modules can be downloaded: Go takes the newest one that can.
 		for _, name := range strings.Fields("kubelet kube-proxy component-base apiserver controller-manager cloud-provider client-go apiextensions-apiserver") {
 			modules["k8s.io/"+name] = fmt.Sprintf("v0.%d", minor)
+			if strings.Contains(release, "-rc.") {
+				modules["k8s.io/"+name] = "v0." + release
+			}
 		}
 		api := "v1beta4"
 		if minor < 31 {
@@ -99,7 +102,7 @@ func write(file string, tables map[string]map[string]*entry) {
 		result[name] = lines
 	}
 	text := must(json.MarshalIndent(result, "", "  "))
-	must(0, os.WriteFile("config/fragments/"+file, append(text, '\n'), 0o644))
+	must(0, os.WriteFile("config/schema/fragments/"+file, append(text, '\n'), 0o644))
 }
 
 func (r reader) add(key, kind string) {

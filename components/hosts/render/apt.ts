@@ -1,7 +1,7 @@
 import { minor as minorOf } from "semver";
 
 import type { MirrorSpec } from "../../../config/schema/spec";
-import { supportedMinors } from "../../../config/facts/versions";
+import { newestReleasedMinor } from "../../../config/facts/versions";
 
 /** The mirror's line for apt's sources; empty without a mirror. os/debian.sh installs the key. */
 export function mirrorSource(mirror: MirrorSpec["apt"]): string {
@@ -18,6 +18,6 @@ export function kubernetesRepository(kubernetesVersion: string): string {
 
 /**
  * The key of all these repositories. It expires every two years, and only repositories with new releases get the renewed one: so it is
- * taken from the newest.
+ * taken from the newest that exists.
  */
-export const kubernetesKey = `${kubernetesRepository(`1.${supportedMinors.highest}.0`)}Release.key`;
+export const kubernetesKey = `${kubernetesRepository(`1.${newestReleasedMinor}.0`)}Release.key`;

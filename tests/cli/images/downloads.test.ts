@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { downloadsOf } from "../../../cli/images/downloads";
 import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
-import { supportedMinors } from "../../../config/facts/versions";
-import { kubernetesReleases, olderReleases } from "../../../lab/build/versions";
+import { newestReleasedMinor, supportedMinors } from "../../../config/facts/versions";
+import { kubernetesReleases, optionalReleases } from "../../../lab/build/versions";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
@@ -15,7 +15,7 @@ const mirror = { images: "https://mirror.example.com:5000", files: "http://mirro
 const folder = mkdtempSync(path.join(tmpdir(), "images-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it.each([...kubernetesReleases, ...olderReleases])(
+it.each([...kubernetesReleases, ...optionalReleases])(
   "has the lab's tags of $version",
   ({ version, tags, etcd }) => {
     expect(kubeadmImages(version, {}, true).slice(-3)).toEqual([
@@ -26,9 +26,10 @@ it.each([...kubernetesReleases, ...olderReleases])(
   },
 );
 
-it("knows every supported minor version, and warns of a later patch release", () => {
-  for (let minor: number = supportedMinors.lowest; minor <= supportedMinors.highest; minor++)
+it("knows every released minor version, and warns of a later patch release", () => {
+  for (let minor: number = supportedMinors.lowest; minor <= newestReleasedMinor; minor++)
     expect([minor, areImagesKnown(`1.${minor}.0`)]).toEqual([minor, true]);
+  expect(areImagesKnown(`1.${newestReleasedMinor + 1}.0`)).toBe(false);
   expect(downloadsOf(spec).warnings).toEqual([]);
   const later = { ...spec, kubernetes: { ...spec.kubernetes, version: "1.36.99" } };
   expect(downloadsOf(later).warnings).toEqual([

@@ -7,7 +7,7 @@ import { load } from "js-yaml";
 import { minor } from "semver";
 
 import { proposedVersion } from "../../../cli/init/options";
-import { supportedMinors } from "../../../config/facts/versions";
+import { newestReleasedMinor } from "../../../config/facts/versions";
 import { sshKey } from "../../support/sshKey";
 import { hostKey, World } from "./world";
 
@@ -74,7 +74,7 @@ describe("the project", () => {
   });
 
   it("the proposed version is of the newest supported release", () => {
-    expect(minor(proposedVersion)).toBe(supportedMinors.highest);
+    expect(minor(proposedVersion)).toBe(newestReleasedMinor);
   });
 
   it("an existing project only gets a stack", async () => {

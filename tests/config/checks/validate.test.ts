@@ -145,7 +145,7 @@ it("reports problems of the schema and of the rules together", () => {
     netwrok: {},
   };
   expect(problemsOf(invalid)).toEqual([
-    "kubernetes.version: 1.29.9 is not supported; choose a version from 1.30 to 1.37",
+    "kubernetes.version: 1.29.9 is not supported; choose a version from 1.30 to 1.38",
     "endpoint: 192.168.1.21 is the address of the host cp1; the endpoint must point to the load balancer",
     "loadBalancer.metrics.port: 6443 is already loadBalancer.port; choose another one",
     "etcd.hosts: 4 etcd hosts: an even number tolerates no more failures than 3; use 3, 5 or 7",
