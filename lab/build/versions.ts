@@ -1,10 +1,14 @@
-/** The versions of the programs that the lab always builds, as in the go.mod files in programs/. */
+/** The versions of the programs that the lab builds, as in the go.mod files in programs/. */
 export const versions = {
   etcd: "3.7.3",
   coredns: "1.14.6",
   cniPlugins: "1.9.1",
   flannel: "0.28.10",
   criTools: "1.34.0",
+  /** The package `containerd` of the host that imitates Ubuntu. */
+  containerd: "2.2.1",
+  /** The optional package `containerd.io`. */
+  containerdIo: "2.4.3",
 } as const;
 
 /** A release of Kubernetes in the lab, with the images that its kubeadm uses. */
@@ -13,6 +17,8 @@ export interface KubernetesRelease {
   readonly version: string;
   /** Whether its programs are downloaded from conda-forge. Default: false, they are compiled. */
   readonly prebuilt?: boolean;
+  /** The release of Go that compiles it, which is downloaded. Default: that of this machine. */
+  readonly go?: string;
   /** Whether its kubeadm needs crictl. Default: false. */
   readonly crictl?: boolean;
   /** Tags of the images that `kubeadm config images list` names. */
@@ -33,8 +39,15 @@ export const kubernetesReleases: readonly KubernetesRelease[] = [
   },
 ];
 
-/** Older releases: one or more of each minor version that the product accepts. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
-export const olderReleases: readonly KubernetesRelease[] = [
+/** Other releases: one or more of each other minor version that the product accepts. The lab builds one when a stack file asks for it: `servedReleases` in artefacts.ts. */
+export const optionalReleases: readonly KubernetesRelease[] = [
+  {
+    // Built from 1.38.0-rc.0, the newest version that is published. The product accepts only the number of a release.
+    version: "1.38.0",
+    go: "1.27.3",
+    tags: { coredns: "v1.15.0", pause: "3.10.2" },
+    etcd: { "3.7.3-0": versions.etcd },
+  },
   {
     // Not the real 1.37.1: its folder is a link to the sources of 1.37.2. Only the version that the programs report differs, which is
     // enough for a patch upgrade, and saves several minutes.
