@@ -44,6 +44,7 @@ export const lastingProblems = {
   DiskSpaceLow: "A file system has less than 10 % of its space left.",
   ClockWrong: "A host's clock is not synchronized.",
   MetricsOutdated: "A host does not update its metrics about certificates and backups.",
+  MaintenanceDue: "Updates, restarts of services or a reboot have waited for three days.",
 } as const;
 
 /** The name of a problem that `kubeadm-ha status` shows. */

@@ -50,6 +50,13 @@ export interface HighlyAvailableClusterArgs {
    * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
    */
   readonly monitoring?: MonitoringArgs;
+  /**
+   * Who updates and restarts the cluster's services, such as containerd and HAProxy. With `maintenance`,
+   * unattended-upgrades and needrestart leave them to `kubeadm-ha maintenance`, which takes one host at a time. With
+   * `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/maintenance.md. Default:
+   * `"maintenance"`.
+   */
+  readonly serviceUpdates?: "maintenance" | "system";
   /** The control planes: 1, 3, 5 or 7 with stacked etcd, otherwise 1 to 7. `kubeadm init` runs on the first one. */
   readonly controlPlanes: readonly ControlPlaneArgs[];
   /** The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned. */

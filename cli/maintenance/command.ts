@@ -14,18 +14,19 @@ interface Options extends StackOptions {
 export function createCommand(): Command {
   return stackCommand("maintenance", {
     summary: "update and reboot the hosts, one at a time",
-    description: `Goes through the hosts, one at a time: drains the node, reboots the host, and waits until it is healthy. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
+    description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
 
 If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
     examples: [
-      ["maintenance --stack prod --packages", "install updates, and reboot where they need it"],
+      ["maintenance --stack prod", "apply what `status` shows as waiting"],
+      ["maintenance --stack prod --packages", "install all updates, and reboot where they need it"],
       ["maintenance --reboot always worker1 worker2", "reboot two hosts"],
     ],
   })
     .argument("[hosts...]", "the names of the hosts (default: all)")
     .option(
       "--packages",
-      "first install the updates of the operating system; held packages, such as the kubelet, stay",
+      "install all updates of the operating system; packages on hold, such as the kubelet, stay",
     )
     .addOption(
       new Option("--reboot <when>", "reboot hosts that need it, as after a new kernel, or all")

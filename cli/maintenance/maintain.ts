@@ -21,7 +21,7 @@ import {
 export interface MaintenanceOptions {
   /** The wanted hosts; empty for all. */
   readonly names: readonly string[];
-  /** Whether to install the updates of the operating system. */
+  /** Whether to install all updates of the operating system, and not only those that it holds back for this command. */
   readonly packages: boolean;
   /** Whether to reboot hosts that do not need it, too. */
   readonly always: boolean;
@@ -35,6 +35,8 @@ interface Plan {
   readonly asked: boolean;
   readonly reboot: boolean;
   readonly updates: number;
+  /** The services that run with replaced files. Older scripts do not report them. */
+  readonly restarts?: readonly string[];
 }
 
 /** How long to wait for a host that reboots, and between two attempts to connect to it, in milliseconds. */
@@ -130,15 +132,18 @@ export async function maintain(
 
   async function maintainHost(host: MaintainedHost): Promise<void> {
     const { name, role } = host;
+    const packages = options.packages ? "yes" : "held";
     const planning = planOf(host, {
-      PACKAGES: options.packages ? "yes" : "no",
+      PACKAGES: packages,
       REBOOT: options.always ? "always" : "needed",
     });
     const plan = await withProgress(
       `${name}: looking for updates and a reason to reboot`,
       planning,
     );
-    if (!plan.reboot && plan.updates === 0) return print(`${name}: nothing to do`);
+    const { restarts = [] } = plan;
+    if (!plan.reboot && plan.updates === 0 && restarts.length === 0)
+      return print(`${name}: nothing to do`);
     const begin = Date.now();
     const outage = outageOf(spec, host);
     if (outage !== undefined) {
@@ -148,10 +153,11 @@ export async function maintain(
     const isNode = role === "worker" || role === "control-plane";
     if (isNode) print(`${name}: draining`);
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
+    if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
       const beginning = hosts.run(name, "begin-maintenance", {
         ...parametersOf(spec, host),
-        PACKAGES: plan.updates > 0 ? "yes" : "no",
+        PACKAGES: plan.updates > 0 ? packages : "no",
         REBOOT: options.always ? "yes" : "no",
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
         PORT: String(endpointOf(spec).port),

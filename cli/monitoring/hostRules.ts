@@ -85,6 +85,13 @@ export function hostRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: `${host} does not update its metrics about certificates and backups`,
     },
+    MaintenanceDue: {
+      // A reboot or a failed reading leaves a gap, which must not begin the three days again.
+      expr: `max without (what) (max_over_time(${series("kubeadm_ha_waiting_for_maintenance")}[15m])) > 0`,
+      for: "3d",
+      severity: "warning",
+      summary: `updates or restarts on ${host} wait for \`kubeadm-ha maintenance\``,
+    },
   };
 }
 

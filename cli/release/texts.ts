@@ -24,10 +24,12 @@ export function releasePlan(spec: NamedSpec): string {
     list("Removed:", [
       "kubeadm-ha's timers, scripts and logs, its copies of the keys, and the backups' credentials",
       "its roles, records and annotations in the cluster, and the rights of the join credential",
+      spec.serviceUpdates === "maintenance" &&
+        "the exemptions from automatic updates: the system may then restart the cluster's services on all hosts at once",
     ]),
     list("Kept:", [
       "all of /etc/kubernetes, whose folder files/ has the key of encrypted Secrets, if there is one",
-      "the settings of containerd, the kubelet, registries and the kernel",
+      "the settings of containerd, the kubelet, registries, systemd-networkd and the kernel",
       "the packages and their holds; their sources move to /etc/apt/sources.list.d",
       "the pod network and the add-ons",
       managedLoadBalancerOf(spec) !== undefined &&

@@ -5,13 +5,15 @@ import type { Command } from "commander";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
-import { StackHosts } from "../stackHosts";
+import { loginsAtOnce, StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
 import { waitForHealth } from "./waitForHealth";
+import { waitingIn } from "./waiting";
 
 interface Options extends StackOptions {
+  readonly allWorkers?: true;
   readonly json?: true;
   readonly metrics?: true;
   readonly probe?: true;
@@ -36,8 +38,12 @@ export function createCommand(): Command {
     exitStatus:
       "0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the command has failed",
   })
+    .option(
+      "--all-workers",
+      `look for waiting updates on all workers, not only on the first ${loginsAtOnce}`,
+    )
     .option("--json", "print it as JSON")
-    .option("--metrics", "print its problems as metrics for Prometheus")
+    .option("--metrics", "print its problems and waiting updates as metrics for Prometheus")
     .option(
       "--probe",
       "also prove that it works, with test pods on all nodes, which are deleted again",
@@ -58,7 +64,9 @@ async function run(options: Options): Promise<void> {
   // A plain look says nothing on standard error, because scheduled jobs report what is written there.
   const what =
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
-  const status = await (what === undefined ? looking : withProgress(what, looking));
+  const seen = await (what === undefined ? looking : withProgress(what, looking));
+  const waiting = await waitingIn(stack.settings.spec, seen, hosts, options.allWorkers === true);
+  const status = { ...seen, waiting };
   const text = options.json
     ? `${JSON.stringify(status, undefined, 2)}\n`
     : options.metrics

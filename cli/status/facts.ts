@@ -43,6 +43,17 @@ export interface HostFacts {
   readonly newestBackup?: number | null;
   /** When the first of the host's certificates expires, in seconds since 1970. */
   readonly certificatesExpire?: number;
+  /** Only there, and alone, if the host was asked for it. */
+  readonly waiting?: WaitingFacts;
+}
+
+/** What waits for `kubeadm-ha maintenance` on a host. */
+export interface WaitingFacts {
+  /** The packages whose update the system holds back. */
+  readonly updates: readonly string[];
+  /** The cluster's services that run with a replaced program or library, or with former settings. */
+  readonly restarts: readonly string[];
+  readonly reboot: boolean;
 }
 
 /** A Node, as the API describes it. */

@@ -1,6 +1,7 @@
 import { duration } from "../duration";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import type { Status } from "./status";
+import type { Waiting } from "./waiting";
 
 /** Gives a text a color. */
 export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) => string;
@@ -25,6 +26,9 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       ? []
       : row("certificates", [validity(until(certificatesExpire))])),
     ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
+    ...(status.waiting === undefined
+      ? []
+      : row("maintenance", waitingLines(status.waiting, paint))),
     ...(probe === null
       ? []
       : row("probe", [
@@ -83,6 +87,29 @@ function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Pai
       "not Ready",
       (up) => `${up.length} of ${workers.length} Ready${versions(up)}`,
     ),
+  ];
+}
+
+/** A line for all hosts where the same is waiting, and lines for those that were not looked at. */
+function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
+  const texts = hosts.map(({ name, updates, restarts, reboot }) => {
+    const parts = [
+      updates.length > 0 && `update ${updates.join(", ")}`,
+      restarts.length > 0 && `restart ${restarts.join(", ")}`,
+      reboot && "reboot",
+    ];
+    return { name, text: parts.filter(Boolean).join("; ") };
+  });
+  const lines = [...new Set(texts.map(({ text }) => text))]
+    .filter((text) => text !== "")
+    .map((text) => `${namesOf(texts.filter((one) => one.text === text))}: ${text}`);
+  const about = (names: readonly string[], text: string): string =>
+    names.length === 0 ? "" : paint("dim", `${namesOf(names.map((name) => ({ name })))}: ${text}`);
+  return [
+    ...lines,
+    lines.length === 0 ? "" : paint("yellow", "this waits for `kubeadm-ha maintenance`"),
+    about(unchecked, "not checked for updates"),
+    about(skipped, "only checked for updates with --all-workers"),
   ];
 }
 

@@ -6,6 +6,7 @@ import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import { newestBackupOf, problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
+import type { Waiting } from "./waiting";
 
 /** What `kubeadm-ha status` shows, and prints with `--json`. */
 export interface Status extends Cluster {
@@ -28,6 +29,8 @@ export interface Status extends Cluster {
   readonly unchecked: readonly string[];
   /** `null` without `--probe`, and if the API is unavailable. */
   readonly probe: Probe | null;
+  /** What waits for `kubeadm-ha maintenance`, which is no problem. Only `kubeadm-ha status` asks for it. */
+  readonly waiting?: Waiting;
 }
 
 /** The problems for a message, a line each. */

@@ -36,7 +36,6 @@ export function monitoringParameters(
 ): StepParameters["configure-monitoring"] {
   // The nodes' addresses are not among them: each new node would change all hosts.
   const readers = [spec.network.podSubnet, ...(spec.monitoring?.scrapers ?? [])];
-  const hasOwnMetrics = role === "control-plane" || role === "etcd";
   const services = [
     ...loadBalancerServices(role, spec),
     ...(isKubernetesNode(role) ? ["kubelet", "containerd"] : []),
@@ -46,7 +45,6 @@ export function monitoringParameters(
     ADDRESS: address,
     EXPORTER_PORT: String(metricsPorts.host),
     METRICS_RULES: metricsRules(plainMetricsPorts(role, spec), readers),
-    EXPORTER_UNIT: exporterUnit({ address, hasOwnMetrics, services }),
-    WRITES_METRICS: hasOwnMetrics ? "yes" : "no",
+    EXPORTER_UNIT: exporterUnit({ address, services }),
   };
 }

@@ -111,6 +111,7 @@ function baseParameters({ host, role, config, clusterId }: HostArgs) {
     APT_SOURCE: mirrorSource(spec.mirror.apt),
     APT_KEY: aptKey ?? "",
     ...packagesOf(role, spec),
+    ...(spec.serviceUpdates === "system" && { SERVICE_UPDATES: "system" as const }),
     PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
     HOSTS_ENTRIES: spec.network.hostsEntries ? hostsEntries(entriesOf(spec)) : "",
   } as const;

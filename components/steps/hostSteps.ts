@@ -104,8 +104,6 @@ export interface HostSteps {
     METRICS_RULES: string;
     /** See `exporterUnit`. */
     EXPORTER_UNIT: string;
-    /** Whether the host has certificates and backups, about which it writes metrics itself. */
-    WRITES_METRICS: "yes" | "no";
   };
   "remove-monitoring": { HOST_NAME: string };
   "write-metrics": { HOST_NAME: string; ADDRESS: string };
@@ -125,6 +123,8 @@ interface PrepareBaseParameters extends AdoptParameter {
   PACKAGES: string;
   /** Services that must not start at their packages' installation, separated by spaces; empty for none. */
   SERVICES: string;
+  /** Only given if the system may update and restart the cluster's services. */
+  SERVICE_UPDATES?: "system";
   /** The mirror as a line of apt's source list, which is then used alone; empty without a mirror. */
   APT_SOURCE: string;
   /** The mirror's key. */

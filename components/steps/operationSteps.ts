@@ -76,7 +76,7 @@ export interface OperationSteps {
   observe: {
     HOST_NAME: string;
     ADDRESS: string;
-    /** What the host has: `load-balancer`, `control-plane`, `etcd` and `existing-etcd`, separated by spaces. */
+    /** What the host has: `load-balancer`, `control-plane`, `etcd` and `existing-etcd`, separated by spaces. Or only `waiting`. */
     PARTS: string;
     /** The section of HAProxy's statistics; empty without HAProxy. */
     BACKEND: string;
@@ -122,14 +122,14 @@ export interface OperationSteps {
   };
   "plan-maintenance": {
     HOST_NAME: string;
-    /** Whether to count the updates of the operating system. */
-    PACKAGES: "yes" | "no";
+    /** Whether to count the updates of the operating system; `held`: only those that the system leaves to the maintenance. */
+    PACKAGES: "yes" | "held" | "no";
     /** When to reboot the host. After `ask` it remembers until its next boot that it always has to be. */
     REBOOT: "needed" | "always" | "ask";
   };
   "begin-maintenance": MaintenanceParameters & {
-    /** Whether to install the updates of the operating system. */
-    PACKAGES: "yes" | "no";
+    /** Whether to install the updates of the operating system; `held`: only those that the system leaves to the maintenance. */
+    PACKAGES: "yes" | "held" | "no";
     /** Whether to reboot the host in any case. Otherwise it is only rebooted if it needs that. */
     REBOOT: "yes" | "no";
     DRAIN_SECONDS: string;

@@ -34,6 +34,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // os/
   packages: everyHost,
   debian: everyHost,
+  "debian-updates": everyHost,
 
   // inspection/
   "etcd-service": everyHost,
@@ -48,6 +49,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "prepare-base": everyHost,
   "teardown-folders": everyHost,
   maintenance: everyHost,
+  networkd: everyHost,
+  "service-updates": everyHost,
   monitoring: everyHost,
   inotify: nodes,
   "containerd-drop-ins": nodes,
@@ -136,8 +139,8 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   teardown: everyHost,
   "configure-monitoring": everyHost,
   "remove-monitoring": everyHost,
-  "write-metrics": etcdMembers,
-  observe: allButWorkers,
+  "write-metrics": everyHost,
+  observe: everyHost,
   drift: everyHost,
   "begin-drill": allButWorkers,
   "plan-maintenance": everyHost,

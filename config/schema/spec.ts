@@ -72,6 +72,13 @@ export const specSchema = z.strictObject({
       "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
     )
     .meta({ examples: [{ scrapers: ["192.168.1.40"] }] }),
+  serviceUpdates: z
+    .enum(["maintenance", "system"])
+    .default("maintenance")
+    .describe(
+      "Who updates and restarts the cluster's services, such as containerd and HAProxy. With `maintenance`, unattended-upgrades and needrestart leave them to `kubeadm-ha maintenance`, which takes one host at a time. With `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/maintenance.md.",
+    )
+    .meta({ examples: ["system"] }),
   controlPlanes: z
     .array(controlPlane)
     .min(1)

@@ -128,7 +128,6 @@ export class HostToPrepare extends Sandbox {
         "mask swap.target") touch /tmp/masked ;;
       esac`,
     );
-    this.stub("networkctl");
     this.proc("swaps", "Filename Type Size Used Priority\n");
     this.proc("filesystems", "nodev\tproc\nnodev\toverlay\n");
     this.write("/sys/module/br_netfilter/version", "");

@@ -260,9 +260,33 @@ describe("alerts", () => {
     expectAlerts({ ...healthy, ...none, ...faults["ApiUnavailable"] }, ["ApiUnavailable"]);
   });
 
+  it.each([
+    ["fires after three days, also across a gap", "2x2000 stale _x5 2x2400", 1],
+    ["does not fire before", "0x120 2x4300", 0],
+    ["ends after a maintenance", "2x4340 0x60", 0],
+  ])("MaintenanceDue %s", (_, values, count) => {
+    const series = 'kubeadm_ha_waiting_for_maintenance{host="w1",what="restarts"}';
+    const test = {
+      interval: "1m",
+      input_series: ofCluster("prod", { [series]: values }),
+      promql_expr_test: [
+        {
+          expr: 'count(ALERTS{alertname="MaintenanceDue",alertstate="firing",host="w1"}) or vector(0)',
+          eval_time: "73h",
+          exp_samples: [{ labels: "{}", value: count }],
+        },
+      ],
+    };
+    write({
+      ...monitoringFiles(spec, access, "docs/runbooks.md"),
+      "test.yml": JSON.stringify({ rule_files: ["rules.yml"], tests: [test] }),
+    });
+    expect(promtool("test", "rules", "test.yml")).toContain("SUCCESS");
+  });
+
   it("are all tested here", () => {
     const rules = monitoringFiles(spec, access, "")["rules.yml"] ?? "";
     const names = [...rules.matchAll(/alert: (\w+)/g)].map(([, name]) => name);
-    expect(names).toEqual(Object.keys(faults));
+    expect(names).toEqual([...Object.keys(faults), "MaintenanceDue"]);
   });
 });

@@ -10,6 +10,9 @@ export const preparationRemarks: readonly Remark[] = [
     "each node loads overlay and br_netfilter at boot, gets the sysctls that the kubelet and pod networks need, and higher limits of inotify; swap.target is masked, and systemd-networkd leaves the interfaces of pods alone",
   ),
   note(
+    "automatic updates no longer replace or restart the cluster's services, such as containerd: `kubeadm-ha maintenance` does that, unless you set `serviceUpdates: system`; from its next start, systemd-networkd keeps other programs' addresses and routes",
+  ),
+  note(
     "on the control planes, only root can then read the CAs' certificates in /etc/kubernetes/pki",
   ),
 ];

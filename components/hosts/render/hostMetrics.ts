@@ -36,11 +36,9 @@ table ${metricsTable} {
 `;
 }
 
-/** What the exporter of a host reads beside its file systems, addresses and clock. */
+/** What the exporter of a host reads beside its file systems, addresses, clock and {@link ownMetricsFolder}. */
 export interface ExporterSettings {
   readonly address: string;
-  /** The host writes metrics itself: see {@link ownMetricsFolder}. */
-  readonly hasOwnMetrics: boolean;
   /** Services whose state and restarts are read. */
   readonly services: readonly string[];
 }
@@ -49,7 +47,7 @@ export interface ExporterSettings {
  * The systemd unit of Prometheus' exporter for hosts, with few collectors. It is separate from that of Debian's package, which belongs to
  * the user. After a boot it loads the rules before anything serves metrics.
  */
-export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSettings): string {
+export function exporterUnit({ address, services }: ExporterSettings): string {
   const flags = [
     `--web.listen-address=${address}:${metricsPorts.host}`,
     "--web.disable-exporter-metrics",
@@ -58,9 +56,8 @@ export function exporterUnit({ address, hasOwnMetrics, services }: ExporterSetti
     "--collector.netdev",
     "--collector.netdev.address-info",
     "--collector.timex",
-    ...(hasOwnMetrics
-      ? ["--collector.textfile", `--collector.textfile.directory=${ownMetricsFolder}`]
-      : []),
+    "--collector.textfile",
+    `--collector.textfile.directory=${ownMetricsFolder}`,
     ...(services.length > 0
       ? [
           "--collector.systemd",

@@ -8,6 +8,8 @@ leave_host() {
     keep_inotify_limits
     remove_our_node_units
   fi
+  # No `kubeadm-ha maintenance` would install the updates that are held back. The settings of systemd-networkd stay.
+  allow_automatic_updates
   # The exporter stays, because its unit loads the rules that protect the ports with metrics, which stay open.
   rm -f "$OWN_METRICS/kubeadm-ha.prom"
   run_logged systemctl daemon-reload

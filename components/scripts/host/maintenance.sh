@@ -22,3 +22,8 @@ step_runs() {
   done
   return 1
 }
+
+# json_list LINES: prints names as a list in JSON. Load balancers have no jq.
+json_list() {
+  printf '[%s]' "$(sed '/^$/d; s/.*/"&"/' <<<"$1" | paste -sd,)"
+}

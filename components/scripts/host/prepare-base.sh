@@ -2,7 +2,7 @@
 
 prepare_base() {
   : "${HOST_NAME:?}" "${ROLE:?}" "${CLUSTER_ID:?}" "${HOSTS_ENTRIES?}" "${PROXY_EXCEPTIONS:?}"
-  : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}"
+  : "${APT_SOURCE?}" "${APT_KEY?}" "${ADOPT:=}" "${SERVICE_UPDATES:=}"
   refuse_another_owner
   wait_for_cloud_init
   # The scripts come before the marker, because the teardown of a host with a marker needs them.
@@ -18,6 +18,7 @@ role=$ROLE"
   # With the claim, a teardown cleans this host only when it leaves the stack (launch/claim.sh).
   [[ -f $STATE/claim ]] || : >"$STATE/claim"
   write_hosts_entries "$HOSTS_ENTRIES"
+  reserve_service_updates "$SERVICE_UPDATES"
   use_proxy
   trust_mirror
 }

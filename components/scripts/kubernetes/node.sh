@@ -8,8 +8,6 @@ JOINED_FILE=$STATE/joined
 USERS_ETCD=$STATE/existing-etcd
 # What prepare-node has downloaded for the upgrade of a member's kubelet.
 KUBELET_PACKAGES=$STATE/kubelet-packages
-# Its name sorts first, because the first file that matches an interface decides.
-NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network
 # Its name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
 SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha.conf
 TMPFILES=/etc/tmpfiles.d/kubeadm-ha.conf
@@ -95,9 +93,4 @@ reset_with() {
   local skipped=()
   [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
   "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
-}
-
-# reload_networkd: if it runs.
-reload_networkd() {
-  ! systemctl is-active -q systemd-networkd || networkctl reload >>"$LOG" 2>&1 || note "systemd-networkd was not reloaded"
 }

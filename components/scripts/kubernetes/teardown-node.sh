@@ -27,10 +27,6 @@ clean_node() {
   return_original "$KUBELET_ARGUMENTS_FILE"
   rm -f "${NETWORK_FILES[@]}" /run/xtables.lock /etc/modules-load.d/kubeadm-ha.conf "$SYSCTLS" "$TMPFILES"
   if [[ -L $RESOLV_CONF ]]; then rm -f "$RESOLV_CONF"; fi
-  if [[ -f $NETWORKD_SETTINGS ]]; then
-    rm -f "$NETWORKD_SETTINGS"
-    reload_networkd
-  fi
   if [[ -f $STATE/swap-masked ]]; then
     attempt systemctl unmask swap.target
     attempt systemctl start swap.target

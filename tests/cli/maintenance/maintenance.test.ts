@@ -57,6 +57,10 @@ class FakeHosts {
   /** How often a host does not answer after its reboot. */
   readonly down = new Map<string, number>();
   readonly broken = new Map<string, string>();
+  /** What the system has held back. */
+  readonly held = new Map<string, { updates?: number; restarts?: string[] }>();
+  /** The parameter PACKAGES of each host that has left service without a reboot. */
+  readonly updated: string[] = [];
   readonly rebooted: string[] = [];
   readonly calls: string[] = [];
 
@@ -79,9 +83,14 @@ class FakeHosts {
         if (parameters["REBOOT"] === "ask") this.asked.add(name);
         const reboot = parameters["REBOOT"] !== "needed" && this.asked.has(name);
         const [begun, asked] = [this.begun.has(name), this.asked.has(name)];
-        return JSON.stringify({ begun, asked: begun || asked, reboot, updates: 0 });
+        const held = parameters["PACKAGES"] === "no" ? {} : this.held.get(name);
+        return JSON.stringify({ begun, asked: begun || asked, reboot, updates: 0, ...held });
       }
       case "begin-maintenance":
+        if (this.held.delete(name)) {
+          this.updated.push(`${name} ${parameters["PACKAGES"]}`);
+          return "";
+        }
         this.asked.delete(name);
         this.rebooted.push(name);
         this.down.set(name, 2);
@@ -110,6 +119,24 @@ describe("a round", () => {
       (line) => printed.push(line),
       { limit: 1000, pause: 0 },
     );
+
+  it.each([
+    [false, "held"],
+    [true, "yes"],
+  ])(
+    "applies what is waiting without a reboot, also only a restart (--packages: %s)",
+    async (packages, word) => {
+      fleet.held.set("w2", { updates: 1 }).set("lb1", { restarts: ["haproxy", "keepalived"] });
+      await round({ always: false, packages });
+      expect([fleet.updated, fleet.rebooted, [...fleet.begun]]).toEqual([
+        [`w2 ${word}`, "lb1 no"],
+        [],
+        [],
+      ]);
+      expect(printed).toContain("lb1: restarting haproxy, keepalived");
+      expect(printed).toContain("w1: nothing to do");
+    },
+  );
 
   it("reboots one host after the other, each when the one before is back in service", async () => {
     await round();

@@ -17,11 +17,9 @@ testGoldens("hostMetrics", {
   "control-plane.service": () =>
     exporterUnit({
       address: "192.168.1.21",
-      hasOwnMetrics: true,
       services: ["nginx", "keepalived"],
     }),
-  "worker.service": () =>
-    exporterUnit({ address: "192.168.1.101", hasOwnMetrics: false, services: [] }),
+  "worker.service": () => exporterUnit({ address: "192.168.1.101", services: [] }),
 });
 
 it("the scripts on hosts use the same table, file and folder", () => {

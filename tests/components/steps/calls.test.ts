@@ -114,6 +114,7 @@ it.each([
       "install_scripts",
       "adopt_host",
       "write_hosts_entries",
+      "reserve_service_updates",
       "use_proxy",
       "trust_mirror",
       "waited",
@@ -129,10 +130,13 @@ it("a release brings a control plane every function that it calls", () => {
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
-it("only os/debian.sh runs apt or dpkg", () => {
+it("only the files of Debian in os/ run apt or dpkg", () => {
   const ofDebian = ({ calls }: { calls: string[] }) =>
     calls.some((name) => /^(apt|dpkg)([-_]|$)/.test(name));
-  expect([...parsed].filter(([, file]) => ofDebian(file)).map(([name]) => name)).toEqual([
-    "debian",
-  ]);
+  expect(
+    [...parsed]
+      .filter(([, file]) => ofDebian(file))
+      .map(([name]) => name)
+      .sort(),
+  ).toEqual(["debian", "debian-updates"]);
 });

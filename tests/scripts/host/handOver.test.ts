@@ -188,6 +188,17 @@ describe("a released control plane", () => {
     },
   );
 
+  it("gets automatic updates again, and keeps the settings of systemd-networkd", () => {
+    const files = [
+      "/etc/apt/apt.conf.d/99zz-kubeadm-ha",
+      "/etc/needrestart/conf.d/zz-kubeadm-ha.conf",
+      "/etc/systemd/networkd.conf.d/kubeadm-ha.conf",
+    ];
+    for (const file of files) host.write(file, "");
+    perform("mark", "clean-host");
+    expect(files.map((file) => host.has(file))).toEqual([false, false, true]);
+  });
+
   it("waits for its disks and has inotify's limits without our scripts", () => {
     const dropIn = `${units}/kubelet.service.d/kubeadm-ha.conf`;
     const mounts = "[Unit]\nRequiresMountsFor=/var/lib/etcd\n[Service]\n";

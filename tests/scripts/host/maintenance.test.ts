@@ -2,6 +2,7 @@ import type { StepParameters } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
 import { FakeCluster } from "../../support/fakeCluster";
 import { FakeEtcd } from "../../support/fakeEtcd";
+import { holdBack, offerUpdates, runWithReplacedFiles } from "../../support/heldBack";
 import { makeProvable } from "../../support/provableHost";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
@@ -69,7 +70,7 @@ const end = (): Outcome =>
 /** What a reboot does: /run is in memory. */
 const reboot = (): void => machine.delete("/run/kubeadm-ha");
 const isCordoned = (): boolean => machine.has("/cluster/nodes/cp1/cordoned");
-const nothing = { begun: false, asked: false, reboot: false, updates: 0 };
+const nothing = { begun: false, asked: false, reboot: false, updates: 0, restarts: [] };
 
 describe("a control plane", () => {
   it("is drained, hands over etcd's leadership, ends its API server first, and reboots after the step", () => {
@@ -296,5 +297,70 @@ describe("the operating system's updates", () => {
     expect(code).toBe(1);
     expect(stderr).toContain("the operating system's updates cannot be installed:\n    E: Broken");
     expect(machine.calls("systemd-run")).toEqual([]);
+  });
+});
+
+describe("what the system has held back", () => {
+  const restarts = (): string[] => machine.calls("systemctl").filter((c) => / restart /.test(c));
+  const held = { PACKAGES: "held", REBOOT: "no" } as const;
+  beforeEach(() => holdBack(machine, ["containerd", "kubelet", "haproxy", "keepalived"]));
+
+  it("is planned with fresh package lists, which a host without such updates does not need", () => {
+    const refreshes = () => machine.calls("apt-get").filter((call) => / update /.test(call));
+    offerUpdates(machine, ["libc6"]);
+    expect([plan({ PACKAGES: "held" }), refreshes()]).toEqual([nothing, []]);
+    offerUpdates(machine, ["libc6", "containerd", "runc"]);
+    runWithReplacedFiles(machine, ["haproxy"]);
+    expect(plan({ PACKAGES: "held" })).toEqual({ ...nothing, updates: 2, restarts: ["haproxy"] });
+    expect(refreshes()).toHaveLength(1);
+  });
+
+  it("includes an interrupted installation, during which apt may not answer", () => {
+    machine.stub("dpkg-query", "echo 'iU |containerd'");
+    machine.stub("apt-get", "exit 100");
+    expect(plan({ PACKAGES: "held" })).toEqual({ ...nothing, updates: 1 });
+  });
+
+  it("is not taken for nothing if apt does not answer", () => {
+    machine.stub("apt-get", "exit 100");
+    const parameters = { HOST_NAME: "cp1", PACKAGES: "held", REBOOT: "needed" } as const;
+    const { code, stderr } = machine.step("plan-maintenance", parameters);
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/^cp1: plan-maintenance: apt does not say which .*\n {2}fix: .*\n$/);
+  });
+
+  it("is installed and restarted after the host has left service, and then nothing waits", () => {
+    machine.listen("192.168.1.9", 6443);
+    offerUpdates(machine, ["libc6", "containerd"]);
+    runWithReplacedFiles(machine, ["keepalived", "haproxy", "containerd"]);
+    expect(begin({ ...held, VIRTUAL_IP: "192.168.1.9" })).toEqual(succeeded);
+    const parts = /drain cp1|move-leader|stop keepalived|--only-upgrade.*|restart .*|reboot/;
+    expect([...new Set(machine.calls().flatMap((call) => parts.exec(call) ?? []))]).toEqual([
+      ...["move-leader", "drain cp1", "stop keepalived", "--only-upgrade --no-remove containerd"],
+      ...["restart containerd", "restart haproxy"],
+    ]);
+    expect(plan({ PACKAGES: "held" })).toEqual({ ...nothing, begun: true });
+  });
+
+  it("is not restarted if etcd has lost a member during the drain", () => {
+    runWithReplacedFiles(machine, ["containerd"]);
+    machine.extendStub("kubectl", "[[ $* != *drain* ]] || touch /drained");
+    machine.extendStub("etcdctl", "[[ ! -e /drained ]] || exit 1");
+    expect(begin(held).stderr).toContain("no other etcd member serves");
+    expect(restarts()).toEqual([]);
+  });
+
+  it("is not restarted before a reboot", () => {
+    runWithReplacedFiles(machine, ["containerd"]);
+    machine.write("/run/reboot-required", "");
+    expect([begin(held).stdout, restarts()]).toEqual(["rebooting\n", []]);
+  });
+
+  it("stops the maintenance if a service does not start again", () => {
+    runWithReplacedFiles(machine, ["haproxy"]);
+    machine.extendStub("systemctl", "[[ $1 != restart ]] || exit 1");
+    const { code, stderr } = begin(held);
+    expect(code).toBe(1);
+    expect(stderr).toContain("cp1: begin-maintenance: haproxy does not start again");
   });
 });

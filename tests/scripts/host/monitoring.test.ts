@@ -30,7 +30,6 @@ describe("a host", () => {
         EXPORTER_PORT: "9110",
         METRICS_RULES: "the rules\n",
         EXPORTER_UNIT: "the unit\n",
-        WRITES_METRICS: "yes",
         ...more,
       },
       "control-plane",
@@ -63,11 +62,6 @@ ExecStopPost=-/usr/sbin/nft -f ${rules}
     expect(configure({ METRICS_RULES: "others\n" })).toEqual(succeeded);
     expect(machine.calls("systemctl").filter((call) => call.includes("restart"))).toEqual([]);
     expect(machine.calls("nft")).toEqual([`nft -f ${rules}`]);
-  });
-
-  it("writes no metrics if it has neither certificates nor etcd", () => {
-    expect(configure({ WRITES_METRICS: "no" })).toEqual(succeeded);
-    expect(machine.has(timer)).toBe(false);
   });
 
   it.each([
@@ -123,7 +117,9 @@ describe("the metrics that a host writes", () => {
   const write = (): string[] => {
     const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21" };
     expect(machine.step("write-metrics", parameters, "control-plane")).toEqual(succeeded);
-    return (machine.read(written) ?? "").split("\n").filter((line) => /^[^#]/.test(line));
+    return (machine.read(written) ?? "")
+      .split("\n")
+      .filter((line) => /^kubeadm_ha_(?!waiting)/.test(line));
   };
 
   it("are what `observe` reports: the newest backup and the first certificate that expires", () => {

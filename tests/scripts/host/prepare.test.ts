@@ -197,23 +197,6 @@ describe("a kernel module", () => {
   });
 });
 
-describe("systemd-networkd", () => {
-  const settings = "/etc/systemd/network/00-kubeadm-ha.network";
-
-  it("leaves pods' interfaces alone, from the first preparation on", () => {
-    expect(host.prepare()).toEqual(succeeded);
-    expect(host.read(settings)).toMatch(/^Name=.* veth\* .*\n\n\[Link\]\nUnmanaged=yes$/m);
-    expect(host.prepare()).toEqual(succeeded);
-    expect(host.calls("networkctl")).toEqual(["networkctl reload"]);
-  });
-
-  it("is not reloaded where it does not run", () => {
-    host.extendStub("systemctl", '[[ $* != "is-active -q systemd-networkd" ]] || exit 3');
-    expect(host.prepare()).toEqual(succeeded);
-    expect(host.calls("networkctl")).toEqual([]);
-  });
-});
-
 describe("swap", () => {
   const fstab = "/dev/sda1 / ext4 defaults 0 1\n/dev/sda2 none swap sw 0 0\n";
 

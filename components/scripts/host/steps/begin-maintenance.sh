@@ -1,6 +1,7 @@
 # shellcheck disable=SC2034 # shared scripts use what seems unused here
-# Takes this host out of service, if the cluster can do without it, installs the operating system's updates (PACKAGES=yes), and reboots
-# it if that is needed, or wanted (REBOOT=yes). Prints `rebooting` then. verify-host and end-maintenance follow.
+# Takes this host out of service, if the cluster can do without it, and installs the operating system's updates: all (PACKAGES=yes), or
+# those that the system leaves to this step (PACKAGES=held). Then it reboots the host if that is needed, or wanted (REBOOT=yes), and prints
+# `rebooting`. Otherwise it restarts the cluster's services that are outdated. verify-host and end-maintenance follow.
 # MEMBERS has a line for each host with an etcd member: name address; it is empty if this host has none. VIRTUAL_IP is empty if no other
 # load balancer can take it over.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
@@ -18,7 +19,24 @@ main() {
   # A kernel whose installation is unfinished may be unable to boot.
   finish_interrupted_updates
   if [[ $PACKAGES == yes ]]; then install_updates; fi
-  if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; fi
+  if [[ $PACKAGES == held ]]; then install_held_updates; fi
+  if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; else restart_outdated_services; fi
+}
+
+install_held_updates() {
+  find_held_updates
+  # shellcheck disable=SC2086 # a list of names
+  [[ -z $HELD_UPDATES ]] || install_updates_of $HELD_UPDATES
+}
+
+# restart_outdated_services: a keepalived that has released the virtual IP is not among them, because it does not run.
+restart_outdated_services() {
+  find_outdated_services
+  [[ -n $OUTDATED_SERVICES ]] || return 0
+  # The other hosts are checked again, because draining may have taken an hour.
+  release_host
+  # shellcheck disable=SC2086 # a list of names
+  restart_one_by_one $OUTDATED_SERVICES
 }
 
 # release_host: makes sure that the API and etcd go on without this host. Where they cannot, `kubeadm-ha maintenance` has warned.

@@ -1,6 +1,5 @@
-# Makes this host readable for Prometheus, and for nobody else. WRITES_METRICS says whether it has certificates and backups, about which it
-# writes metrics itself. The firewall rules come first, because other steps open ports with metrics later.
-: "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}" "${WRITES_METRICS:?}"
+# Makes this host readable for Prometheus, and for nobody else. The firewall rules come first, because other steps open ports with metrics later.
+: "${HOST_NAME:?}" "${ADDRESS:?}" "${EXPORTER_PORT:?}" "${METRICS_RULES:?}" "${EXPORTER_UNIT:?}"
 
 main() {
   if [[ ! -f $EXPORTER_UNIT_FILE ]]; then stop_packaged_exporter; fi
@@ -8,11 +7,9 @@ main() {
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
   to_baseline nftables "inet kubeadm-ha-metrics"
   if nftables_settings | write_file "$NFTABLES_SETTINGS" 0644; then run_logged systemctl daemon-reload; fi
-  if [[ $WRITES_METRICS == yes ]]; then
-    schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
+  schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
-    run_logged systemctl start --no-block kubeadm-ha-write-metrics
-  fi
+  run_logged systemctl start --no-block kubeadm-ha-write-metrics
   if write_file "$EXPORTER_UNIT_FILE" 0644 <<<"${EXPORTER_UNIT%$'\n'}"; then
     run_logged systemctl daemon-reload
     run_logged systemctl restart "$EXPORTER"

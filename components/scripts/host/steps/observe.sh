@@ -1,6 +1,7 @@
 # Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
 # A part that does not answer has no line. All are asked at the same time and have two seconds, so that this host answers in any case.
-# PARTS are load-balancer, control-plane, etcd and existing-etcd, separated by spaces.
+# PARTS are load-balancer, control-plane, etcd and existing-etcd, separated by spaces. Or PARTS is `waiting`: then this host, which may
+# be a worker, only says what waits for `kubeadm-ha maintenance`.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
@@ -9,6 +10,10 @@
 export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
+  if [[ $PARTS == waiting ]]; then
+    waiting
+    return
+  fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
     <(for_part existing-etcd apart_from_etcd)
@@ -26,6 +31,14 @@ changes() {
   if step_runs || [[ -e $IN_MAINTENANCE ]] || systemctl is-active -q kubeadm-ha-end-drill.timer; then
     printf '{"changing":true}\n'
   fi
+}
+
+# waiting: prints nothing unless all is known.
+waiting() {
+  local updates restarts reboot=false
+  updates=$(exempted_updates 3) && restarts=$(outdated_services) || return 0
+  if reboot_needed; then reboot=true; fi
+  printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
 }
 
 # for_part NAME COMMAND: runs the command if this host has that part.

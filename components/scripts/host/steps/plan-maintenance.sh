@@ -1,7 +1,11 @@
+# shellcheck disable=SC2034 # shared scripts use what seems unused here
 # Reports what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here, as JSON. REBOOT is `needed`,
 # `always`, or `ask`: then the host remembers that `--reboot always` has to reboot it. With PACKAGES=yes the updates of the operating
-# system are counted, and the packages whose installation was interrupted.
+# system are counted, and the packages whose installation was interrupted. With PACKAGES=held only the updates are counted that the system
+# leaves to this command.
 : "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}"
+
+RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
 # This step has a lock of its own, because another step may still hold the host's.
 export LOCK=/run/kubeadm-ha/plan-lock
@@ -12,10 +16,27 @@ main() {
   if [[ $PACKAGES == yes ]]; then
     refresh_package_lists
     updates=$(pending_updates | wc -l)
+  elif [[ $PACKAGES == held ]]; then
+    updates=$(unfinished_updates | wc -l)
+    # apt may refuse to answer until an interrupted installation is finished.
+    if ((updates == 0)); then
+      find_current_held_updates
+      updates=$(wc -w <<<"$HELD_UPDATES")
+    fi
   fi
+  find_outdated_services
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
   # Reboots that were interrupted long ago are not continued: the next call is for other updates.
   if [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"; then asked=true; fi
   if reboot_needed || [[ $REBOOT != needed && -e $REBOOT_ASKED ]]; then reboot=true; fi
-  printf '{"begun":%s,"asked":%s,"reboot":%s,"updates":%d}\n' "$begun" "$asked" "$reboot" "$updates"
+  printf '{"begun":%s,"asked":%s,"reboot":%s,"updates":%d,"restarts":%s}\n' \
+    "$begun" "$asked" "$reboot" "$updates" "$(json_list "$OUTDATED_SERVICES")"
+}
+
+# find_current_held_updates: the servers may no longer have the packages of older lists. A host without such updates needs no server.
+find_current_held_updates() {
+  find_held_updates
+  [[ -n $HELD_UPDATES ]] || return 0
+  refresh_package_lists
+  find_held_updates
 }

@@ -10,7 +10,7 @@ main() {
   refuse_lost_settings
   load_modules
   set_sysctls
-  keep_networkd_away
+  fit_networkd
   provide_resolv_conf
   turn_swap_off
   wait_for_disks

@@ -22,6 +22,8 @@ main() {
   clean_role
   # The rules of the monitoring protect the ports with metrics, so they stay until the services have ended.
   remove_monitoring
+  remove_networkd_files
+  allow_automatic_updates
   [[ ! -e /etc/hosts ]] || write_hosts_entries ""
   remove_packages
   clean_prometheus

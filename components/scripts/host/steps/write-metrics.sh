@@ -1,6 +1,6 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter
-# Writes metrics that no program has: when this host's first certificate expires, when etcd's newest backup was created, and on a
-# control plane the state of the cluster's own pods. systemd runs it every two minutes.
+# Writes metrics that no program has: what waits for `kubeadm-ha maintenance`, when this host's first certificate expires, when etcd's
+# newest backup was created, and on a control plane the state of the cluster's own pods. systemd runs it every two minutes.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 # Metrics are also written while another step runs.
@@ -14,6 +14,8 @@ main() {
 
 metrics() {
   local expiry newest
+  waiting_metrics
+  [[ $(owner) != *" "@(worker|load-balancer) ]] || return 0
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
   # Only hosts with an etcd member know the newest backup. Its time is 0 if there is none.
@@ -23,6 +25,16 @@ metrics() {
   fi
   # The role is not a parameter, because the timer may still have the parameters that an earlier release has stored.
   if [[ $(owner) == *" control-plane" ]]; then read_system_pods | pod_metrics; fi
+}
+
+# waiting_metrics: what cannot be read has no value.
+waiting_metrics() {
+  local name=kubeadm_ha_waiting_for_maintenance found reboot=0
+  printf '# HELP %s How many updates, restarts of services and reboots wait for kubeadm-ha maintenance.\n# TYPE %s gauge\n' $name $name
+  if found=$(exempted_updates 60); then printf '%s{what="updates"} %d\n' $name "$(wc -w <<<"$found")"; fi
+  if found=$(outdated_services); then printf '%s{what="restarts"} %d\n' $name "$(wc -w <<<"$found")"; fi
+  if reboot_needed; then reboot=1; fi
+  printf '%s{what="reboot"} %d\n' $name $reboot
 }
 
 pod_metrics() {

@@ -3,6 +3,7 @@
 
 main() {
   prepare_base
+  fit_networkd
   # shellcheck disable=SC2086 # a list of names
   install_without_start "$SERVICES" $PACKAGES
 }

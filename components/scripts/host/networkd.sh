@@ -1,0 +1,101 @@
+# Keeps systemd-networkd from deleting what the cluster has set up. At each start it deletes the addresses, routes and routing rules
+# that it does not know. So does a reload once netplan has written its files again, which it does at every `systemctl daemon-reload`.
+
+# Its name sorts first, because the first file that matches an interface decides.
+NETWORKD_SETTINGS=/etc/systemd/network/00-kubeadm-ha.network
+# networkd reads this file only when it starts.
+NETWORKD_CONF=/etc/systemd/networkd.conf.d/kubeadm-ha.conf
+# This file has the id of the networkd process that was running when its files changed.
+NETWORKD_OUTDATED=/run/kubeadm-ha/networkd-outdated
+
+# fit_networkd: all hosts are prepared at once, so networkd is neither reloaded nor restarted on a host that serves a cluster. Its next
+# start reads the files before it deletes anything, and `kubeadm-ha maintenance` causes that start.
+fit_networkd() {
+  local file
+  if [[ $ROLE != load-balancer ]]; then keep_networkd_from_pods; fi
+  for file in $(networkd_files); do keep_addresses "$file"; done
+  networkd_has_former_settings || return 0
+  systemctl is-active -q kubelet haproxy nginx keepalived || restart_networkd
+}
+
+# keep_networkd_from_pods: where somebody's configuration matches every Ethernet interface, networkd also manages those of pods, and takes
+# them off their bridge.
+keep_networkd_from_pods() {
+  write_networkd_file "$NETWORKD_SETTINGS" "[Match]
+Name=cni* flannel* veth* cali* vxlan.calico cilium* lxc* kube-*
+
+[Link]
+Unmanaged=yes"
+  write_networkd_file "$NETWORKD_CONF" "[Network]
+ManageForeignRoutes=no
+ManageForeignRoutingPolicyRules=no"
+}
+
+# networkd_files: prints the .network files with which networkd has configured an interface. networkctl would need D-Bus.
+networkd_files() {
+  grep -hs '^NETWORK_FILE=' /run/systemd/netif/links/* | cut -d = -f 2- | sort -u || true
+}
+
+# keep_addresses NETWORK-FILE: keeps addresses without a lifetime, such as a virtual IP. The value `yes` would also keep an address whose
+# DHCP lease has expired. The host's own choice stays, and so does networkd's default for a root file system on the network, which is `yes`.
+keep_addresses() {
+  local name=${1##*/}
+  local ours=/etc/systemd/network/$name.d/kubeadm-ha.conf
+  if grep -qsE --exclude=kubeadm-ha.conf '^\s*(KeepConfiguration|CriticalConnection)\s*=' "$1" \
+    {/etc,/run,/usr/lib}/systemd/network/"$name".d/*.conf ||
+    grep -qsE '^\S+\s+/\s+(nfs|\S+\s+\S*_netdev)' /proc/mounts /etc/fstab; then
+    rm -f "$ours"
+  else
+    write_networkd_file "$ours" "[Network]
+KeepConfiguration=static"
+  fi
+}
+
+# write_networkd_file PATH TEXT
+write_networkd_file() {
+  write_file "$1" 0644 remember_networkd <<<"# Written by kubeadm-ha.
+$2" || true
+}
+
+remember_networkd() {
+  main_pid_of systemd-networkd >"$NETWORKD_OUTDATED"
+}
+
+# networkd_has_former_settings: succeeds if networkd runs, and has not started since its files changed.
+networkd_has_former_settings() {
+  [[ -f $NETWORKD_OUTDATED && $(<"$NETWORKD_OUTDATED") == [1-9]* && $(<"$NETWORKD_OUTDATED") == "$(main_pid_of systemd-networkd)" ]]
+}
+
+# main_pid_of SERVICE: prints 0 if it does not run.
+main_pid_of() {
+  systemctl show --property=MainPID --value "$1" 2>>"$LOG"
+}
+
+# restart_networkd: also waits for the host's addresses, because networkd asks a DHCP server for them again.
+restart_networkd() {
+  local before
+  before=$(leased_addresses)
+  run_or_die "systemd-networkd does not start again" "journalctl -u systemd-networkd; then $RUN_AGAIN" systemctl restart systemd-networkd
+  [[ -n $before ]] || return 0
+  sleep 2
+  wait_until 60 "the host's addresses" has_leases "$before" || note "these addresses have not all come back: ${before//$'\n'/ }"
+}
+
+leased_addresses() {
+  ip -4 -oneline address show dynamic | awk '{ print $4 }' | sort
+}
+
+# has_leases ADDRESSES
+has_leases() {
+  [[ $(leased_addresses) == "$1" ]]
+}
+
+# remove_networkd_files: networkd is not reloaded, which could cut this host off. It forgets the settings at its next start.
+remove_networkd_files() {
+  local file
+  rm -f "$NETWORKD_SETTINGS"
+  for file in "$NETWORKD_CONF" /etc/systemd/network/*.network.d/kubeadm-ha.conf; do
+    rm -f "$file"
+    rmdir "${file%/*}" 2>/dev/null || true
+  done
+}

@@ -1,0 +1,65 @@
+# shellcheck disable=SC2034,SC2153 # steps use what seems unused here, and SERVICES is a parameter
+# The cluster's services on this host, which only `kubeadm-ha maintenance` updates and restarts, and what is waiting for that command.
+
+# Their names, one a line, in the order in which they are restarted.
+CLUSTER_SERVICES=$STATE/services
+
+# reserve_service_updates [system]: the system's automatic updates reach all hosts within an hour, so they must leave the cluster's
+# services alone. With `system` they may do as they like.
+reserve_service_updates() {
+  # With DHCP, a restart of systemd-networkd takes the host's address away until the server has answered.
+  local service services=(systemd-networkd)
+  # An update of nftables restarts its service where that runs, which drops the rules of kube-proxy and keepalived.
+  case $ROLE in
+    etcd) services+=(etcd) ;;
+    load-balancer) services+=(nftables) ;;
+    *) services+=(nftables containerd kubelet) ;;
+  esac
+  for service in haproxy nginx keepalived; do
+    [[ " $SERVICES " != *" $service "* ]] || services+=("$service")
+  done
+  write_if_changed "$CLUSTER_SERVICES" 0644 "$(printf '%s\n' "${services[@]}")"
+  if [[ ${1:-} == system ]]; then allow_automatic_updates; else exempt_from_automatic_updates "${services[@]}"; fi
+}
+
+# outdated_services: prints those that run with a replaced program or library, or with former settings, one a line. Only a service's main
+# process counts: containerd's shims belong to their pods, and outlive its restart. Fails if systemd does not answer.
+outdated_services() {
+  local service pid
+  [[ -f $CLUSTER_SERVICES ]] || return 0
+  while read -r service; do
+    pid=$(main_pid_of "$service") || return 1
+    [[ $pid == [1-9]* ]] || continue
+    if grep -qsE '^\S+ ..x. .* /(usr|lib|lib64|bin|sbin|opt)/.* \(deleted\)$' "/proc/$pid/maps" ||
+      { [[ $service == systemd-networkd ]] && networkd_has_former_settings; }; then
+      printf '%s\n' "$service"
+    fi
+  done <"$CLUSTER_SERVICES"
+}
+
+# find_outdated_services: sets OUTDATED_SERVICES to the list of outdated_services, or ends the step.
+find_outdated_services() {
+  OUTDATED_SERVICES=$(outdated_services) ||
+    die "systemd does not say which services run" "try \`systemctl status\` on this host, then $RUN_AGAIN"
+}
+
+# find_held_updates: sets HELD_UPDATES to the list of exempted_updates, or ends the step.
+find_held_updates() {
+  HELD_UPDATES=$(exempted_updates 120) ||
+    die "apt does not say which updates there are" "try \`apt-get upgrade --simulate\` on this host, then $RUN_AGAIN"
+}
+
+# restart_one_by_one SERVICE...
+restart_one_by_one() {
+  local service
+  for service; do
+    note "restarting $service"
+    if [[ $service == systemd-networkd ]]; then
+      restart_networkd
+    else
+      # etcd's unit has no time limit of its own.
+      run_or_die "$service does not start again" "journalctl -u $service; then $RUN_MAINTENANCE_AGAIN" \
+        timeout 600 systemctl restart "$service"
+    fi
+  done
+}

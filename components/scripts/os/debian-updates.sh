@@ -1,0 +1,78 @@
+# What Debian and Ubuntu update and restart by themselves: unattended-upgrades and needrestart. The rules of debian.sh apply.
+
+# Both programs read these files whenever they run, also if they are installed later. The names sort last, so that a file of the host
+# that assigns the whole list does not drop our entries.
+APT_EXEMPTIONS=/etc/apt/apt.conf.d/99zz-kubeadm-ha
+NEEDRESTART_EXEMPTIONS=/etc/needrestart/conf.d/zz-kubeadm-ha.conf
+# apt's last answer: a line with the time of the last change of apt's files, and then the packages that had an update.
+APT_ANSWER=/run/kubeadm-ha/upgradable
+
+# apt_patterns_of SERVICE...: prints the packages whose update replaces or restarts these services. unattended-upgrades takes each line
+# as a regular expression for the beginning of a name.
+apt_patterns_of() {
+  local service
+  for service; do
+    case $service in
+      containerd) printf '%s\n' 'containerd$' 'containerd.io$' 'runc$' ;;
+      nginx) printf '%s\n' 'nginx$' nginx- libnginx-mod- ;;
+      # An adopted member may have come from this package, whose update restarts etcd.service.
+      etcd) printf '%s\n' 'etcd-server$' ;;
+      haproxy | keepalived | nftables) printf '%s$\n' "$service" ;;
+    esac
+  done
+}
+
+# exempt_from_automatic_updates SERVICE...: the system then neither replaces nor restarts them.
+exempt_from_automatic_updates() {
+  local services
+  write_if_changed "$APT_EXEMPTIONS" 0644 "// Written by kubeadm-ha. \`kubeadm-ha maintenance\` updates these packages, on one host at a time.
+Unattended-Upgrade::Package-Blacklist {
+$(apt_patterns_of "$@" | sed 's/.*/  "&";/')
+};"
+  services=$(tr ' ' '|' <<<"$*")
+  write_if_changed "$NEEDRESTART_EXEMPTIONS" 0644 "# Written by kubeadm-ha. \`kubeadm-ha maintenance\` restarts these services, on one host at a time.
+\$nrconf{override_rc}{qr(^($services)(\\.service)?\$)} = 0;
+# These end by themselves, and a restart would interrupt their work.
+\$nrconf{override_rc}{qr(^kubeadm-ha-(backup|renew-certificates)\\.service\$)} = 0;"
+}
+
+# allow_automatic_updates: undoes exempt_from_automatic_updates.
+allow_automatic_updates() {
+  rm -f "$APT_EXEMPTIONS" "$NEEDRESTART_EXEMPTIONS"
+  # These folders are only empty without needrestart.
+  rmdir /etc/needrestart{/conf.d,} 2>/dev/null || true
+}
+
+# exempted_updates SECONDS: prints the exempted packages that have an update in the host's package lists, one a line. The lists are not
+# refreshed. Fails if apt does not answer in time.
+exempted_updates() {
+  local patterns names
+  [[ -f $APT_EXEMPTIONS ]] || return 0
+  patterns=$(sed -nE 's/^ *"(.*)";$/^\1/p' "$APT_EXEMPTIONS")
+  names=$(apt_upgradable "$1") || return 1
+  grep -E "${patterns:-^$}" <<<"$names" | grep . || true
+}
+
+# apt_upgradable SECONDS: prints the packages that `apt-get upgrade` would replace, which leaves out those on hold and phased updates.
+# apt needs about a second for that, so it is only asked again when its files have changed.
+apt_upgradable() {
+  local changed said
+  changed=$(find /var/lib/dpkg/status /var/lib/apt/lists /etc/apt -printf '%C@\n' 2>/dev/null | sort -n | tail -n 1) || true
+  if [[ ! -f $APT_ANSWER || $(head -n 1 "$APT_ANSWER") != "$changed" ]]; then
+    said=$(timeout "$1" apt-get -q -o APT::Get::Upgrade-Allow-New=true upgrade --simulate 2>>"$LOG") || return 1
+    write_if_changed "$APT_ANSWER" 0644 "$changed
+$(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"
+  fi
+  tail -n +2 "$APT_ANSWER"
+}
+
+# unfinished_updates: prints the packages whose installation was interrupted, one a line.
+unfinished_updates() {
+  dpkg_unfinished
+}
+
+# install_updates_of PACKAGE...: updates only these packages, and what their new versions need.
+install_updates_of() {
+  run_or_die "the updates of $* cannot be installed" "try \`apt-get install --only-upgrade $*\` on this host, then $RUN_AGAIN" \
+    apt_retry apt_of_host install --only-upgrade --no-remove "$@"
+}

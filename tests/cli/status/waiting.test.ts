@@ -1,0 +1,99 @@
+import { Failure } from "../../../cli/failure";
+import type { StackHosts } from "../../../cli/stackHosts";
+import type { HostFacts, WaitingFacts } from "../../../cli/status/facts";
+import { metricsOf } from "../../../cli/status/metrics";
+import { picture } from "../../../cli/status/picture";
+import { statusOf, type Status } from "../../../cli/status/status";
+import { waitingIn } from "../../../cli/status/waiting";
+import { ObservedCluster } from "../../support/observedCluster";
+import { specOf } from "../../support/spec";
+import { stackFile } from "../../support/stackFile";
+
+const nothing: WaitingFacts = { updates: [], restarts: [], reboot: false };
+let asked: string[];
+
+async function look(
+  answers: Readonly<Record<string, Partial<WaitingFacts> | string | Failure>>,
+  { workers = 2, allWorkers = false, down = [] as string[] } = {},
+): Promise<Status> {
+  const file = stackFile({ workers }, { backup: { enabled: false } });
+  const spec = { ...specOf(file), name: "prod" };
+  const cluster = new ObservedCluster(file);
+  const factsOf = (name: string): HostFacts | Failure => {
+    if (down.includes(name)) return new Failure("no answer");
+    const { certificatesExpire: _, nodes, ...facts } = cluster.factsOf(name);
+    const seen = nodes?.map((node) => ({ ...node, ready: !down.includes(node.name) }));
+    return { ...facts, ...(seen && { nodes: seen }) };
+  };
+  const seen = statusOf({
+    spec,
+    answers: new Map(["lb1", "cp1", "cp2", "cp3"].map((name) => [name, factsOf(name)])),
+    newerPatch: undefined,
+    now: new Date(),
+  });
+  asked = [];
+  const run: StackHosts["run"] = (name) => {
+    asked.push(name);
+    const answer = answers[name] ?? {};
+    if (answer instanceof Failure) return Promise.reject(answer);
+    return Promise.resolve(
+      typeof answer === "string" ? answer : JSON.stringify({ waiting: { ...nothing, ...answer } }),
+    );
+  };
+  return { ...seen, waiting: await waitingIn(spec, seen, { run }, allWorkers) };
+}
+
+/** The lines of the row `maintenance`, which is the last one in a healthy cluster. */
+function rowOf(status: Status): string[] {
+  const [, row = ""] = picture(status, new Date(), (_, text) => text).split("  maintenance  ");
+  return row.split("\n").flatMap((line) => line.trim() || []);
+}
+
+it("shows nothing if nothing waits on any host", async () => {
+  const status = await look({});
+  expect(asked).toEqual(["cp1", "cp2", "cp3", "lb1", "w1", "w2"]);
+  expect(rowOf(status)).toEqual([]);
+  expect(status.waiting?.hosts).toEqual(asked.map((name) => ({ name, ...nothing })));
+});
+
+it("names what waits, once for hosts with the same, in a cluster that stays healthy", async () => {
+  const node = { updates: ["containerd", "runc"], restarts: ["kubelet"] };
+  const status = await look({ cp1: node, w2: node, lb1: { reboot: true } });
+  expect([status.state, status.problems]).toEqual(["healthy", []]);
+  expect(rowOf(status)).toEqual([
+    "cp1, w2: update containerd, runc; restart kubelet",
+    "lb1: reboot",
+    "this waits for `kubeadm-ha maintenance`",
+  ]);
+  expect(metricsOf(status).match(/.* [1-9]$/gm)).toEqual([
+    'kubeadm_ha_status_waiting{cluster="prod",host="cp1",what="updates"} 2',
+    'kubeadm_ha_status_waiting{cluster="prod",host="cp1",what="restarts"} 1',
+    'kubeadm_ha_status_waiting{cluster="prod",host="lb1",what="reboot"} 1',
+    'kubeadm_ha_status_waiting{cluster="prod",host="w2",what="updates"} 2',
+    'kubeadm_ha_status_waiting{cluster="prod",host="w2",what="restarts"} 1',
+  ]);
+});
+
+it("names hosts that do not answer or have older scripts, and gives them no metrics", async () => {
+  const status = await look({ cp2: '{"certificatesExpire":1}\n', w1: new Failure("no answer") });
+  expect([status.state, rowOf(status)]).toEqual(["healthy", ["cp2, w1: not checked for updates"]]);
+  expect(metricsOf(status)).not.toMatch(/host="(cp2|w1)"/);
+});
+
+it("does not wait for hosts that are known to be down", async () => {
+  const { waiting } = await look({}, { down: ["cp3", "w1"] });
+  expect([asked, waiting?.unchecked]).toEqual([
+    ["cp1", "cp2", "lb1", "w2"],
+    ["cp3", "w1"],
+  ]);
+});
+
+it("asks eight workers and names the others, unless all are wanted", async () => {
+  const status = await look({}, { workers: 10 });
+  expect([asked.length, rowOf(status)]).toEqual([
+    12,
+    ["w9, w10: only checked for updates with --all-workers"],
+  ]);
+  const { waiting } = await look({}, { workers: 10, allWorkers: true });
+  expect([waiting?.hosts.length, waiting?.skipped]).toEqual([14, []]);
+});
