@@ -151,7 +151,6 @@ export class HostToPrepare extends Sandbox {
       "containerd",
       'echo "containerd github.com/containerd/containerd $(</tmp/containerd-version) 1234"',
     );
-    this.stub("networkctl");
     this.proc("swaps", "Filename Type Size Used Priority\n");
     this.proc("filesystems", "nodev\tproc\nnodev\toverlay\n");
     this.write("/sys/module/br_netfilter/version", "");
