@@ -42,7 +42,8 @@ export async function preflight(
       ...ofAdoption,
       ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
     });
-    const script = withSudo(name, login.user) + parameters + preflightProgram(ofAdoption);
+    const script =
+      withSudo(name, login.user) + parameters + preflightProgram({ ...ofAdoption, ROLE: role });
     const { code, stdout, stderr } = await connections.run(access, login, script);
     if (code === 255) throw cannotConnect(access, login, stderr);
     const problem =

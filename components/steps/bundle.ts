@@ -46,8 +46,14 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 }
 
 /** The program of a preflight, which runs before anything is installed on a host. */
-export function preflightProgram({ ADOPT }: { readonly ADOPT?: unknown }): string {
-  return `${compact(preflightText(script, ADOPT !== undefined))}run_step preflight\n`;
+export function preflightProgram({
+  ADOPT,
+  ROLE,
+}: {
+  readonly ADOPT?: unknown;
+  readonly ROLE?: unknown;
+}): string {
+  return `${compact(preflightText(script, ADOPT !== undefined, ROLE === "worker"))}run_step preflight\n`;
 }
 
 const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {

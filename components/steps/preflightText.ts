@@ -1,15 +1,17 @@
-/** The files of a preflight, in the order in which they are read. */
+/** The files of every preflight, in the order in which they are read. */
 const ownFiles = [
   "lib",
   "peers",
   "sftp",
   "preflight-warnings",
   "former-network",
-  "adoptee",
+  "former-installer",
   "preflight",
 ];
 /** Files that only run on a host with the parameter `ADOPT`. */
-const digestFiles = ["etcd-service", "settings-digest"];
+const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];
+/** What these files answer on every other host. */
+const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { false; }\n";
 /** Files of which a preflight needs only some functions. */
 const libraries = ["versions", "debian"];
 
@@ -20,8 +22,16 @@ const libraries = ["versions", "debian"];
  * @param script reads a script by its name.
  * @param isAdoptee whether the host is to be taken over.
  */
-export function preflightText(script: (name: string) => string, isAdoptee: boolean): string {
-  const own = [...(isAdoptee ? digestFiles : []), ...ownFiles].map(script).join("");
+export function preflightText(
+  script: (name: string) => string,
+  isAdoptee: boolean,
+  isWorker: boolean,
+): string {
+  const own = [
+    isAdoptee ? adoptionFiles.map(script).join("") : withoutAdoption,
+    isWorker ? "" : script("preflight-servers"),
+    ...ownFiles.map(script),
+  ].join("");
   const words = new Set(own.split(/\W+/));
   const functions = libraries
     .flatMap((name) => [...script(name).matchAll(/^(\w+)\(\) \{\n[^]*?^\}\n/gm)])

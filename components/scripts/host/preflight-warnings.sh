@@ -7,8 +7,11 @@ warn_of_firewall() {
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
     firewall="the firewall ufw is active"
     # shellcheck disable=SC2086 # a list of words
-    printf -v fix 'ufw allow %s; ' $OPEN_PORTS
-    fix=${fix/allow vrrp/allow proto vrrp from any}${POD_SUBNET:+ufw allow from $POD_SUBNET}
+    printf -v fix 'ufw allow %s; ' ${OPEN_PORTS/ vrrp/}
+    fix+=${POD_SUBNET:+ufw allow from $POD_SUBNET; ufw route allow from $POD_SUBNET; ufw route allow to $POD_SUBNET; }
+    # Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
+    [[ $OPEN_PORTS != *vrrp* ]] ||
+      fix+="sed -i -e '/^-A ufw-before-input -p 112 -j ACCEPT/d' -e '/^:ufw-not-local /a -A ufw-before-input -p 112 -j ACCEPT' /etc/ufw/before.rules; ufw reload"
   elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
     firewall="the firewall firewalld is active"
     # shellcheck disable=SC2086 # a list of words
@@ -79,11 +82,4 @@ warn_of_containerd() {
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/operations.md); the file is kept as $file.before-kubeadm-ha"
-}
-
-# The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.
-warn_of_dhcp() {
-  [[ $ROLE == worker || -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
-    warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \
-      "reserve it in the DHCP server (a cloud has done that), or make it static"
 }

@@ -56,7 +56,7 @@ it("reports all problems at once", () => {
     "has 512 MiB of memory; its role, control-plane, needs 1700",
     "has 100 MiB free in /var/lib; its role, control-plane, needs 4096",
     expect.stringMatching(/^has no interface with the address 10\.9\.9\.9; it has /),
-    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir",
+    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes",
     portInUse(6443),
     portInUse(10250),
   ]);

@@ -40,18 +40,29 @@ describe("a firewall", () => {
     expect(warnings()).toEqual([
       warning(
         "the firewall ufw is active",
-        "ufw allow 6443/tcp; ufw allow 8472/udp; ufw allow from 10.244.0.0/16",
-      ),
-    ]);
-    expect(
-      warnings({ ROLE: "load-balancer", OPEN_PORTS: "6443/tcp vrrp", POD_SUBNET: "" }),
-    ).toEqual([
-      expect.stringContaining(
-        "ufw allow 6443/tcp; ufw allow proto vrrp from any (kubeadm-ha/docs/",
+        "ufw allow 6443/tcp; ufw allow 8472/udp; ufw allow from 10.244.0.0/16; " +
+          "ufw route allow from 10.244.0.0/16; ufw route allow to 10.244.0.0/16",
       ),
     ]);
     host.stub("ufw", "echo 'Status: inactive'");
     expect(warnings()).toEqual([]);
+  });
+
+  it("by ufw lets VRRP in with commands that ufw 0.36.1 has, and that can run twice", () => {
+    host.stub("ufw", `[[ $* != *vrrp* ]] && echo 'Status: active'`);
+    const required = "*filter\n:ufw-before-input - [0:0]\n:ufw-not-local - [0:0]\n";
+    const others = "-A ufw-before-input -p tcp --dport 22 -j ACCEPT\nCOMMIT\n";
+    host.write("/etc/ufw/before.rules", required + others);
+    const OPEN_PORTS = "6443/tcp vrrp 9110/tcp";
+    const [text = ""] = warnings({ ROLE: "load-balancer", OPEN_PORTS, POD_SUBNET: "" });
+    const line = /not so yet: (.*) \(kubeadm-ha/.exec(text)?.[1] ?? "false";
+    host.forget();
+    expect(host.run(["bash", "-ec", `${line}; ${line}`], "").code).toBe(0);
+    const calls = ["ufw allow 6443/tcp", "ufw allow 9110/tcp", "ufw reload"];
+    expect(host.calls()).toEqual([...calls, ...calls]);
+    expect(host.read("/etc/ufw/before.rules")).toBe(
+      `${required}-A ufw-before-input -p 112 -j ACCEPT\n${others}`,
+    );
   });
 
   it("by firewalld is reported with firewalld's commands", () => {

@@ -18,7 +18,7 @@ main() {
   check_resources
   check_address
   check_owner
-  check_control_plane
+  [[ $ROLE == worker ]] || check_control_plane
   check_ports
   check_swap
   check_cgroups
@@ -43,7 +43,7 @@ main() {
   warn_of_name_servers
   warn_of_firewall
   warn_of_clock
-  warn_of_dhcp
+  [[ $ROLE == worker ]] || warn_of_dhcp
   warn_of_containerd
 }
 
@@ -111,8 +111,7 @@ check_address() {
   fi
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
-  [[ -z $VIRTUAL_IP || -n $(ip -4 route show match "$VIRTUAL_IP" dev "$interface" scope link) ]] ||
-    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/topologies.md)"
+  [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
 }
 
 # A host that carries our marker is ours only with this very cluster, name and role.
@@ -125,9 +124,10 @@ check_owner() {
   fi
   if [[ ! -f $MARKER ]]; then
     if [[ -n $(find /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt 2>/dev/null) ]]; then
-      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir"
+      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes"
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
+    [[ -z $KUBERNETES_VERSION ]] || check_former_installer
     # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
     if [[ $ROLE != load-balancer && -n $(find /var/lib/etcd/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
@@ -142,18 +142,6 @@ check_owner() {
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
     finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, \"Replacing a host\")"
   fi
-}
-
-# The endpoint and the address cannot change once a control plane has joined, or `kubeadm init` has ended.
-check_control_plane() {
-  local endpoint address
-  [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
-  endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
-  [[ $endpoint == "$ENDPOINT" ]] ||
-    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT; set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
-  address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
-  [[ $address == "$ADDRESS" ]] ||
-    finding "has the address $address in etcd, which cannot change to $ADDRESS; set it back, or reinstall this machine"
 }
 
 # A port may be in use only on a host that is already ours.

@@ -1,0 +1,27 @@
+# shellcheck disable=SC2153 # ADDRESS is a parameter of preflight.sh
+# What a preflight checks of the hosts whose address others depend on. Workers do not get this file.
+
+# check_virtual_ip INTERFACE
+check_virtual_ip() {
+  [[ -n $(ip -4 route show match "$VIRTUAL_IP" dev "$1" scope link) ]] ||
+    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/topologies.md)"
+}
+
+# The endpoint and the address cannot change once a control plane has joined, or `kubeadm init` has ended.
+check_control_plane() {
+  local endpoint address
+  [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
+  endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
+  [[ $endpoint == "$ENDPOINT" ]] ||
+    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT; set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
+  address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
+  [[ $address == "$ADDRESS" ]] ||
+    finding "has the address $address in etcd, which cannot change to $ADDRESS; set it back, or reinstall this machine"
+}
+
+# The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.
+warn_of_dhcp() {
+  [[ -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
+    warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \
+      "reserve it in the DHCP server (a cloud has done that), or make it static"
+}
