@@ -10,8 +10,8 @@ export interface HostFacts {
     /** Whether keepalived runs. */
     readonly keepalived: boolean;
     readonly virtualIp: boolean;
-    /** The API servers that HAProxy sees down. */
-    readonly down: readonly string[];
+    /** The API servers that HAProxy sees down; `null` if it does not say. */
+    readonly down: readonly string[] | null;
   };
   readonly apiServerReady?: boolean;
   /** Only there with an existing etcd, if the API server passes all checks that are not about etcd. */

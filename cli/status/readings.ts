@@ -51,11 +51,20 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
     [...kubelets.values()].some((own) => Object.hasOwn(own, name));
+  const hosts = [...answers.keys()].map((name) => factsOf(answers, name));
   const checked = {
     leaders: leaders.every((leader) => leases.has(leader)),
     kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
     "system pods": readings.pods !== undefined,
     "waiting pods": readings.waitingPods !== undefined,
+    "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
+    certificates: hosts
+      .filter(({ apiServerReady, etcd }) => apiServerReady === true || etcd !== undefined)
+      .every(({ certificatesExpire }) => certificatesExpire !== undefined),
+    backups:
+      !spec.backup.enabled ||
+      spec.etcd.topology === "existing" ||
+      hosts.some(({ newestBackup }) => newestBackup !== undefined),
   };
   const unchecked = Object.entries(checked).flatMap(([what, is]) =>
     is || !cluster.apiAnswers ? [] : [what],

@@ -145,6 +145,7 @@ function healthyVersions(
       if (!entry.isVoter) return `the member at ${entry.address} has not finished its join`;
       return versionOf(entry) === "" ? `the member at ${entry.address} does not answer` : [];
     }),
+    ...(/^Error: /m.test(answers.get("alarms") ?? "") ? ["it does not list its alarms"] : []),
     ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((one) => `it has the ${one}`),
   ];
   if (faults.length === 0) return [...new Set(entries.map(versionOf))];

@@ -173,5 +173,16 @@ replace_data() {
 
 # is_restored RESTORE: succeeds if etcd's data come from this restore. Sets HEALTHY_MEMBER if etcd serves.
 is_restored() {
-  find_healthy_member && [[ $(etcdctl_at "$HEALTHY_MEMBER" get kubeadm-ha/restored --print-value-only) == "$1" ]]
+  local restored
+  wait_until 60 "etcd's record of restores" read_restored ||
+    cannot_check "whether etcd has been restored already: $(tail -n 1 "$LOG" | cut -c 1-300)" "let etcd answer, or stop it on all members"
+  [[ $restored == "$1" ]]
+}
+
+# read_restored: sets the caller's `restored`, to nothing if etcd has no majority. It may lose that at any moment, because a restore stops
+# all other members at once.
+read_restored() {
+  restored=''
+  find_healthy_member || return 0
+  restored=$(etcdctl_at "$HEALTHY_MEMBER" get kubeadm-ha/restored --print-value-only)
 }

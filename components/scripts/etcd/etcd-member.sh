@@ -62,13 +62,16 @@ refuse_another_etcd() {
 # refuse_alarms: ends the step at once if etcd has an alarm. A full store accepts no write until somebody has made room, so waiting would
 # not help.
 refuse_alarms() {
-  local id kind name alarms=''
+  local id kind name listed alarms=''
+  # It is asked twice, because a leader that dies does not answer.
+  listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || listed=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") ||
+    cannot_check "whether etcd has an alarm: $(tail -n 1 "$LOG" | cut -c 1-300)" "see that a majority of its members is healthy"
   while read -r id kind; do
     [[ -n $id ]] || continue
     # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
     name=$(etcd_members | pick etcd name id="$(printf '%x' "$id")")
     alarms+="${alarms:+, }$kind on ${name:-the member $id}"
-  done <<<"$(etcdctl_at "$HEALTHY_MEMBER" alarm list | sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p')"
+  done <<<"$(sed -n 's/^memberID:\([0-9]*\) *alarm:\([A-Z]*\).*/\1 \2/p' <<<"$listed")"
   case $alarms in
     "") ;;
     *NOSPACE*) die "etcd refuses all writes: alarm $alarms" "$ETCD_IS_FULL" ;;

@@ -88,8 +88,10 @@ replace_former_files() {
 
 # move_member FROM TO: renames the data. It never copies them, because an interruption would leave half of them in each place.
 move_member() {
+  local mount
   [[ ! $1 -ef $2 && -e $1/member ]] || return 0
-  [[ $(findmnt -no TARGET -T "$1/member") == "$(findmnt -no TARGET -T "$2")" && ! -e $2/member ]] ||
+  mount=$(findmnt -no TARGET -T "$1/member") || cannot_check "whether $1/member is on the file system of $2" "make findmnt work on this host"
+  [[ $mount == "$(findmnt -no TARGET -T "$2")" && ! -e $2/member ]] ||
     die "$1/member cannot be renamed to $2/member: that exists, or is on another file system" \
       "mount the data's disk at $ETCD_DATA, or move what is in the way, then $RUN_AGAIN"
   run_logged mv -T "$1/member" "$2/member"

@@ -33,12 +33,20 @@ warn_of_firewall() {
 # refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
 # iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
 refuses_the_rest() {
-  nft list ruleset 2>/dev/null | awk -v pods="$POD_SUBNET" '
+  local rules
+  if ! rules=$(nft list ruleset 2>/dev/null); then
+    # A host without either program has nothing that loads rules.
+    [[ -n $(type -P nft iptables) ]] || return 1
+    rules=$(iptables -S INPUT 2>/dev/null) || not_checked "the firewall's rules" "see why \`nft list ruleset\` fails"
+    grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
+    return
+  fi
+  awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
     /^\t}/ { checked = 0 }
     checked && /^\t\t(counter [a-z0-9 ]+ )?(reject|drop)/ { found = 1 }
-    END { exit !found }'
+    END { exit !found }' <<<"$rules"
 }
 
 # The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
@@ -68,7 +76,8 @@ warn_of_name_servers() {
 warn_of_clock() {
   local synchronized
   if in_container; then return; fi
-  synchronized=$(timeout 5 timedatectl show --property NTPSynchronized --value 2>/dev/null) || return 0
+  synchronized=$(timeout 5 timedatectl show --property NTPSynchronized --value 2>/dev/null) ||
+    not_checked "whether the clock is synchronized" "see why \`timedatectl\` fails"
   [[ $synchronized != no ]] || warn "nothing synchronizes this host's clock; certificates and etcd need clocks that agree" \
     "install chrony, or \`timedatectl set-ntp true\`"
 }

@@ -22,7 +22,10 @@ refuse_other_networks() {
 # network_came_with_cluster: succeeds if the stack has taken the cluster over, and has never applied a pod network. One that was released
 # before still has our annotation.
 network_came_with_cluster() {
-  [[ $(cluster_record adopted) == yes && -z $(recorded_objects pod-network) ]]
+  local adopted applied
+  { adopted=$(cluster_record adopted) && applied=$(recorded_objects pod-network); } ||
+    cannot_check "whether this stack has installed the cluster's pod network" "see that the API answers"
+  [[ $adopted == yes && -z $applied ]]
 }
 
 # refuse_unknown_network: before flannel or Cilium is first installed, looks on this node for the configuration of any other pod network.

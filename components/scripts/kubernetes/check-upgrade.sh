@@ -21,7 +21,10 @@ check_upgrade() {
   minor=$(minor_of "$KUBERNETES_VERSION")
   note "an upgrade from Kubernetes $lowest to $KUBERNETES_VERSION"
   # This ends the step if no member answers, which is not possible in the subshell below.
-  if [[ $ETCD_TOPOLOGY == stacked ]]; then find_stacked_etcd; fi
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then
+    find_stacked_etcd
+    warn_of_unknown_etcd_release
+  fi
   problems=$(
     unhealthy_nodes
     if [[ $ETCD_TOPOLOGY == stacked ]]; then stacked_etcd_problems; fi
@@ -41,6 +44,7 @@ check_etcd_release() {
   local problems
   [[ $ETCD_TOPOLOGY == stacked ]] && etcd_release_changes || return 0
   find_stacked_etcd
+  warn_of_unknown_etcd_release
   problems=$(etcd_release_problem)
   [[ -z $problems ]] || die "etcd cannot get this release:
 $problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no node was changed"
@@ -48,7 +52,15 @@ $problems" "correct kubernetes.cluster.etcd.local.imageTag, then $RUN_AGAIN; no 
 
 # etcd_release_changes: succeeds if the wanted release of etcd is not the one in kubeadm's record.
 etcd_release_changes() {
-  [[ $(KUBEADM_CONFIG=$(recorded_settings) etcd_release) != "$(etcd_release)" ]]
+  local wanted
+  wanted=$(etcd_release) || cannot_check "whether etcd's release changes: $(tail -n 1 "$LOG" | cut -c 1-300)" \
+    "see why \`kubeadm config images list\` fails on this host"
+  [[ $(KUBEADM_CONFIG=$(recorded_settings) etcd_release) != "$wanted" ]]
+}
+
+warn_of_unknown_etcd_release() {
+  [[ -n $(etcd_release) ]] || not_checked "whether etcd can change to its new image, whose tag is no version" \
+    "let kubernetes.cluster.etcd.local.imageTag begin with etcd's version"
 }
 
 # etcd_release: prints the wanted release, or nothing if the image's tag is no version. The new kubeadm is already installed on this host.
@@ -136,7 +148,11 @@ etcd_release_problem() {
   running=$(for client in $(etcd_members | pick etcd client); do
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
   done | sort -V | sed -n 1p)
-  [[ -n $wanted && -n $running ]] || return 0
+  [[ -n $wanted ]] || return 0
+  if [[ -z $running ]]; then
+    problem "not checked: whether etcd can change to $wanted, because no member reports its version"
+    return
+  fi
   minor=$(minor_of "$wanted")
   lowest=$(lowest_etcd_before "$minor")
   if (($(minor_of "$running") > minor)); then

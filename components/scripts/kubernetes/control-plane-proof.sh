@@ -19,9 +19,9 @@ prove_control_plane() {
     fi
     begin=$SECONDS before=$(static_containers)
     if [[ $ACTED_BEFORE == yes ]]; then
-      lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
+      lease=$(own_lease)
       control_plane_acts || fault "$FAULT; $(last_error "$FAILED")" || return 1
-      wait_until 60 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
+      wait_for_own_lease 60 "$lease" || fault "the kubelet cannot use it: $(kubelet_error)" || return 1
     fi
     hold_since "$begin"
     FAILED=$(grep -vxF "$(static_containers | awk 'NF > 1')" <<<"$before" | awk '{ print $1; exit }') || true

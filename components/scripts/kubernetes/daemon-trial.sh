@@ -20,6 +20,8 @@ try_on_this_node() {
     if ! { restart_daemons "$now" && { [[ $worked == no ]] || prove_cluster "$HOST_NAME" "$HOST_NAME"; }; }; then
       give_up_daemons "$1" "$2" "$former" "$file"
     fi
+    [[ $worked == yes ]] || not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
+      "see the verification at the end of this run"
     remove_probes
   fi
   rm -f "$file"
@@ -40,7 +42,7 @@ effective() {
 
 # restart_daemons OBJECTS: replaces the pods of their DaemonSets on this node. Succeeds if the new ones stay up.
 restart_daemons() {
-  end_daemons "$1"
+  end_daemons "$1" || fault "its pods were not checked, because the API does not list them" || return 1
   wait_until "$PATIENCE" "the new pods" daemons_have_started "$1" && daemons_run "$1" || fault "$(daemon_error "$1")" || return 1
   hold_since "$SECONDS"
   daemons_run "$1" || fault "$(daemon_error "$1")"
@@ -48,13 +50,14 @@ restart_daemons() {
 
 # end_daemons OBJECTS: deletes the pods of their DaemonSets on this node, and sets ENDED_DAEMONS to their number.
 end_daemons() {
-  local namespace pod
+  local pods namespace pod
   ENDED_DAEMONS=0
+  pods=$(own_daemons "$1") || return 1
   while read -r namespace pod; do
     [[ -n $pod ]] || continue
     attempt kube -n "$namespace" delete pod "$pod" --ignore-not-found --timeout=120s
     ENDED_DAEMONS=$((ENDED_DAEMONS + 1))
-  done <<<"$(own_daemons "$1" | pick daemon-pod 'namespace pod')"
+  done <<<"$(pick daemon-pod 'namespace pod' <<<"$pods")"
 }
 
 # own_daemons OBJECTS: prints a line of the layout `daemon-pod` for each pod of their DaemonSets on this node. The condition is `ready`, or

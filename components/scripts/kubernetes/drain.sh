@@ -12,7 +12,7 @@ lease_of() {
 # lease_moved NODE LEASE: has its kubelet renewed its lease since then?
 lease_moved() {
   local now
-  now=$(lease_of "$1")
+  now=$(lease_of "$1") || return 1
   [[ -n $now && $now != "$2" ]]
 }
 
@@ -22,6 +22,32 @@ renews_lease() {
   [[ -n $2 ]] && wait_until $((${2#* } / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
 }
 
+# kubelet_runs NODE LEASE: works like renews_lease, but ends the step if the API does not answer, which would look like a dead kubelet.
+kubelet_runs() {
+  local now
+  [[ -n $2 ]] || return 1
+  if renews_lease "$1" "$2"; then return; fi
+  now=$(lease_of "$1") || cannot_check "whether the kubelet of $1 runs" "see that the API answers"
+  [[ -n $now && $now != "$2" ]]
+}
+
+# own_lease: prints the lease of this node, or `unknown` if the API does not answer.
+own_lease() {
+  lease_of "$HOST_NAME" 2>>"$LOG" || printf unknown
+}
+
+# wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed the lease that own_lease has printed.
+wait_for_own_lease() {
+  local before=$2
+  wait_until "$1" "the kubelet" own_lease_moved
+}
+
+# own_lease_moved: an unknown lease is read first, because any old one would differ from it.
+own_lease_moved() {
+  [[ $before != unknown ]] || before=$(own_lease)
+  [[ $before != unknown ]] && lease_moved "$HOST_NAME" "$before"
+}
+
 # drain NODE: evicts its pods, with the grace period that they ask for. If that fails, the node becomes schedulable again, unless it was
 # cordoned before. A node whose kubelet does not run is not drained: it may count as Ready for another 40 seconds, but nothing there can end
 # its pods.
@@ -29,8 +55,9 @@ drain() {
   local name=$1 ready lease cordoned said held
   { ready=$(readiness_of "$name") && lease=$(lease_of "$name"); } ||
     die "the API does not say whether $name runs, so it was not drained" "see that the API answers, then $RUN_AGAIN"
-  [[ $ready == True ]] && renews_lease "$name" "$lease" || return 0
-  cordoned=$(kube get node "$name" -o 'jsonpath={.spec.unschedulable}')
+  [[ $ready == True ]] && kubelet_runs "$name" "$lease" || return 0
+  cordoned=$(kube get node "$name" -o 'jsonpath={.spec.unschedulable}') ||
+    cannot_check "whether $name is cordoned, so it was not drained" "see that the API answers"
   note "draining $name"
   if said=$(kube drain "$name" --ignore-daemonsets --delete-emptydir-data --force --timeout="${DRAIN_SECONDS}s" 2>&1); then
     wait_until 60 "the volumes of $name to be detached" has_no_volumes "$name" || note "$name still has volumes"

@@ -21,24 +21,27 @@ fault() {
 
 # remember_pods: is called before a change, so that the proof does not blame the change for pods that had already failed.
 remember_pods() {
+  local room
   PODS_BEFORE=$(own_pods) || true
-  if is_full "$PODS_BEFORE"; then WAS_FULL=yes; fi
+  if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
 # prove_node: is called after a start of the kubelet or containerd.
 prove_node() {
-  local lease pods refused pressure
-  lease=$(lease_of "$HOST_NAME" 2>>"$LOG") || true
+  local lease pods refused pressure room
+  lease=$(own_lease)
   services_stay_up || return 1
   # A new kubelet may restart all containers, as that of 1.31 does, and on a control plane these include its API server.
-  wait_until 180 "the kubelet" lease_moved "$HOST_NAME" "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
-  pressure=$(bad_conditions 2>>"$LOG" | grep Pressure) || true
+  wait_for_own_lease 180 "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
+  pressure=$(bad_conditions 2>>"$LOG") || fault "not checked: the node's conditions, because the API does not answer" || return 1
+  pressure=$(grep Pressure <<<"$pressure") || true
   [[ -z $pressure ]] || fault "the node takes no new pods: $pressure" || return 1
   pods=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
   refused=$(grep -E '^Failed \S+ (OutOf|\S*Admission)' <<<"$pods" | grep -vxF "$PODS_BEFORE" | head -n 1) || true
   [[ -z $refused ]] || fault "the kubelet has ended a pod that ran before: ${refused#* }" || return 1
   # The kubelet would end one of the user's pods to make room for a static one.
-  if ! is_full "$pods"; then
+  room=$(room_for_pods) || fault "not checked: the node's room for a test pod, because the API does not answer" || return 1
+  if ! is_full "$pods" "$room"; then
     prove_new_pod
   elif [[ $WAS_FULL == yes ]]; then
     note "no room for a test pod, as before the change: only the kubelet and containerd were verified"
@@ -131,10 +134,13 @@ own_pods() {
     -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.status.reason}{"\n"}{end}'
 }
 
-# is_full PODS: succeeds if the node has no room beside these pods, which own_pods has listed.
+room_for_pods() {
+  kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG"
+}
+
+# is_full PODS ROOM: succeeds if the node has no room beside these pods, which own_pods has listed.
 is_full() {
-  local room used
-  room=$(kube get node "$HOST_NAME" -o 'jsonpath={.status.allocatable.pods}' 2>>"$LOG") || return 1
+  local room=$2 used
   used=$(grep -v "/$NODE_PROBE-" <<<"$1" | grep -cE '^(Running|Pending) ') || true
   # The API writes 1000 as 1k.
   ((used >= ${room/k/000}))
@@ -143,7 +149,7 @@ is_full() {
 # bad_conditions: prints the conditions of this node that keep pods from starting, a line each.
 bad_conditions() {
   kube get node "$HOST_NAME" -o 'jsonpath={range .status.conditions[*]}{.type}={.status} ({.message}){"\n"}{end}' |
-    grep -E '^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)' || true
+    sed -nE '/^(Ready=(False|Unknown)|(Memory|Disk|PID)Pressure=True)/p'
 }
 
 # kubelet_error [ABOUT]: prints why the kubelet has ended, or else its last error. Errors that contain the text are preferred.

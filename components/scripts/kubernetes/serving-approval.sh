@@ -92,7 +92,8 @@ warn_of_objections() {
   local found
   approves_kubelets || return 0
   found=$(waiting_requests 2>>"$LOG" | jq -rs --arg key "$OBJECTION_KEY" 'map(select(.metadata.annotations[$key])) | unique_by(.spec.username)[:3]
-    | map("\(.metadata.name) of \(.spec.username): \(.metadata.annotations[$key])") | join("; ") | gsub("[^ -~]"; " ")[:1000]') || return 0
+    | map("\(.metadata.name) of \(.spec.username): \(.metadata.annotations[$key])") | join("; ") | gsub("[^ -~]"; " ")[:1000]') ||
+    not_checked "whether requests for serving certificates are waiting" "\`kubectl get csr\` shows them"
   [[ -z $found ]] || warn "requests for serving certificates are not approved: $found" \
     "kubeadm-ha/docs/certificates.md says what is approved, and how to approve more"
 }

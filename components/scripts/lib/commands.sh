@@ -15,6 +15,12 @@ attempt() {
   "$@" >>"$LOG" 2>&1 || note "\`${*:1:3}\` failed; continuing"
 }
 
+# cannot_check WHAT FIX: ends the step, because a check that protects data or the API could not run. It must not be called inside
+# wait_until, which would hide the message, or inside a command substitution whose status is not tested.
+cannot_check() {
+  die "not checked: $1" "$2, then $RUN_AGAIN"
+}
+
 # unmask UNIT: undoes `systemctl mask`, after which a unit can neither be enabled nor started.
 unmask() {
   [[ ! /etc/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask "$1"

@@ -37,6 +37,11 @@ warn() {
   printf 'warning %s: %s: %s\t%s\n' "$HOST_NAME" "$STEP" "$1" "$2"
 }
 
+# not_checked WHAT FIX: warns that a check could not run. Where data or the API are at risk, `cannot_check` ends the step instead.
+not_checked() {
+  warn "not checked: $1" "$2"
+}
+
 # die WHAT [FIX]: ends the step with a message that names the host. A full file system is reported first, whatever else has failed:
 # programs that cannot write often cannot say so either.
 die() {

@@ -21,17 +21,22 @@ vrrp_peers() {
   done <<<"$VRRP_HOSTS"
 }
 
-# link_address ADDRESS [own]: prints the MAC address of another machine that answers for this address on INTERFACE, if there is one.
-# `own` says that this host has the address, too.
+# link_address ADDRESS: prints the MAC address of another machine that answers for this address on INTERFACE, if there is one. It fails
+# if it cannot ask.
 link_address() {
   # This host's neighbour cache may be out of date.
-  run_logged ip -4 neighbour flush to "$1" dev "$INTERFACE"
-  if [[ ${2:-} == own ]]; then
-    # A connection to its own address would not leave this host, so the kernel is told to ask the network.
-    run_logged ip -4 neighbour replace "$1" dev "$INTERFACE" use
-    sleep 1
-  else
-    tcp_open "$1" "$PORT" || true
-  fi
+  ip -4 neighbour flush to "$1" dev "$INTERFACE" >&2 || return 1
+  tcp_open "$1" "$PORT" || true
   ip -4 neighbour show to "$1" dev "$INTERFACE" | awk '$2 == "lladdr" { print $3 }'
+}
+
+# claims_virtual_ip MAC-ADDRESS: prints `yes` if that machine answers an ARP request for the virtual IP, and fails if it cannot be asked.
+# A connection to an address that this host has, too, would not leave it. So the kernel gets a neighbour entry that it has to confirm.
+claims_virtual_ip() {
+  local entry
+  ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >&2 || return 1
+  sleep 1
+  entry=$(ip -4 neighbour show to "$VIRTUAL_IP" dev "$INTERFACE") || return 1
+  ip -4 neighbour flush to "$VIRTUAL_IP" dev "$INTERFACE" >&2 || return 1
+  [[ $entry != *"lladdr $1 REACHABLE"* ]] || echo yes
 }

@@ -131,6 +131,13 @@ describe("on a load balancer", () => {
     });
   });
 
+  it("does not say that no server is down if HAProxy gives no statistics", () => {
+    machine.stub("socat", "exit 1");
+    expect(
+      observe(machine, "load-balancer", { ...parameters, BACKEND: "kubernetes-backend" }),
+    ).toMatchObject({ loadBalancer: { answers: true, down: null } });
+  });
+
   it("prints the same for nginx, which has no statistics", () => {
     machine.stub("systemctl", "exit 3");
     machine.delete("/.usr-local/lib/kubeadm-ha/check-load-balancer");

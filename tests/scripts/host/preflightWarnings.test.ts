@@ -27,7 +27,7 @@ it("warns of a clock that is not synchronized, except in a container", () => {
   expect(warnings()).toEqual([]);
   host.stub("systemd-detect-virt", "exit 1");
   host.stub("timedatectl", "exit 1");
-  expect(warnings()).toEqual([]);
+  expect(warnings()).toEqual([expect.stringContaining("not checked: whether the clock is")]);
 });
 
 describe("a firewall", () => {

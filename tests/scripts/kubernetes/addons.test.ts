@@ -124,7 +124,10 @@ describe("new settings of a DaemonSet", () => {
 
   it("may repair a network that one node alone cannot repair", () => {
     host.cluster.breaks("services-cp1");
-    expect(install({}, network("v2"))).toEqual(succeeded);
+    expect(install({}, network("v2"))).toEqual({
+      ...succeeded,
+      stdout: expect.stringContaining("not checked: whether pods reach each other") as string,
+    });
     expect(reachedOthers("v2")).toBe(true);
   });
 });

@@ -86,6 +86,12 @@ it("reports cordoned nodes", () => {
   expect(summary({ NODES })).toEqual({ nodes: 4, unavailable: ["cp3"], warnings });
 });
 
+it("says if it cannot tell whether nodes are cordoned", () => {
+  host.extendStub("kubectl", "[[ $* != *spec.unschedulable=true* ]] || exit 1");
+  const warnings = [expect.stringContaining("not checked: whether nodes are cordoned")];
+  expect(summary()).toEqual({ nodes: 4, unavailable: [], warnings });
+});
+
 it("reports a node that has no room for the test's pod", () => {
   host.write("/cluster/probes", "cp1 127.0.0.1\ncp2 127.0.0.1\ncp3 127.0.0.1\n");
   const message = "0/4 nodes are available: 1 Too many pods.";

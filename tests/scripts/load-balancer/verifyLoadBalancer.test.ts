@@ -1,6 +1,7 @@
 import { loadBalancerCheck } from "../../../components/loadBalancer/render/loadBalancerCheck";
 import type { StepParameters } from "../../../components/steps/steps";
 import { warningsIn } from "../../../components/engine/warningHook";
+import { around } from "../../support/nodeNetworks";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;
@@ -102,26 +103,57 @@ describe("verify-load-balancer", () => {
     expect(stderr).toContain(`lb1: verify-load-balancer: no API server answers ${text}\n`);
   });
 
-  it("fails if a peer has the virtual IP too, but not for a machine that has left the stack", () => {
-    statistics({ cp1: "UP", cp10: "UP" });
-    ready("127.0.0.1:8443", "192.0.2.9:8443");
-    machine.stub("systemctl");
-    const withRival = (answer: string): Outcome => {
+  describe("with the virtual IP, on a real network and with the ip of Ubuntu 22.04", () => {
+    /** Runs the step beside two other machines, `peer` and `former`. @param holders those that have the virtual IP, too. */
+    const beside = (...holders: string[]): Outcome => {
+      const others = Object.entries({ peer: 12, former: 13 }).map(
+        ([name, number]) => `
+          touch /run/${name}; unshare --net=/run/${name} true
+          ip link add ${name} type veth peer name card netns /run/${name}
+          ip link set ${name} master eth0 up
+          nsenter --net=/run/${name} sh -ec 'ip link set card up; ip address add 192.0.2.${number}/24 dev card
+            ${holders.includes(name) ? "ip address add 192.0.2.9/32 dev card" : ""}'`,
+      );
+      const own = `ip link add eth0 type bridge; ip link set eth0 up
+        for own in 192.0.2.11/24 192.0.2.9/32; do ip address add $own dev eth0; done`;
+      around(machine, own + others.join(""));
+      const VRRP_HOSTS = "lb1 192.0.2.11\nlb3 192.0.2.14\nlb2 192.0.2.12\n";
+      return verify({ VIRTUAL_IP: "192.0.2.9", VRRP_HOSTS });
+    };
+    beforeEach(() => {
+      statistics({ cp1: "UP", cp10: "UP" });
+      ready("127.0.0.1:8443", "192.0.2.9:8443");
+      machine.stub("systemctl");
+      // The sandbox's `sleep` does not wait for an answer.
       machine.stub(
         "ip",
-        `case $* in
-          *"address show"*) echo "2: eth0    inet 192.0.2.9/32 scope global eth0" ;;
-          *"show to 192.0.2.9 "*) echo "192.0.2.9 ${answer}" ;;
-          *"show to 192.0.2.12 "*) echo "192.0.2.12 lladdr 02:00:00:00:00:02 REACHABLE" ;;
-        esac`,
+        `[[ " $* " != *" use "* ]] || exit 255
+        /usr/sbin/ip "$@" || exit
+        [[ $* != *probe* ]] || /usr/bin/sleep 0.5`,
       );
-      return verify({ VIRTUAL_IP: "192.0.2.9" });
-    };
-    expect(withRival("INCOMPLETE")).toEqual(succeeded);
-    expect(withRival("lladdr 02:00:00:00:00:03 REACHABLE")).toEqual(succeeded);
-    const { code, stderr } = withRival("lladdr 02:00:00:00:00:02 REACHABLE");
-    expect(code).toBe(1);
-    expect(stderr).toMatch(/and 192\.0\.2\.12 have the virtual IP .*\n.*allow IP protocol 112/);
+    });
+
+    it("succeeds alone, although one peer is down and a machine that has left the stack has it", () => {
+      expect(beside("former")).toEqual(succeeded);
+    });
+
+    it("fails if a peer has it, too", () => {
+      const { code, stderr } = beside("peer", "former");
+      expect(code).toBe(1);
+      expect(stderr).toMatch(/and 192\.0\.2\.12 have the virtual IP .*\n.*allow IP protocol 112/);
+    });
+
+    it.each(["address show", "neighbour flush", "neighbour replace", "neighbour show"])(
+      "fails as not checked if `ip %s` fails",
+      (call) => {
+        machine.extendStub("ip", `[[ $* != *"${call}"* ]] || { echo "ip: refused" >&2; exit 1; }`);
+        const { code, stderr } = beside();
+        expect(code).toBe(1);
+        expect(stderr).toContain(
+          "not checked: whether another load balancer has the virtual IP 192.0.2.9, too: ip: refused\n",
+        );
+      },
+    );
   });
 
   it("starts keepalived if it is stopped, and refuses to share the virtual IP", () => {

@@ -7,7 +7,10 @@ main() {
   local newest age
   [[ ! -f $BACKUP_WARNINGS ]] || cat "$BACKUP_WARNINGS"
   ETCD_HOSTS=$MEMBERS
-  find_healthy_member || return 0
+  if ! find_healthy_member; then
+    not_checked "the age of etcd's newest backup, because no member answers" "\`kubeadm-ha status\` shows etcd and its backups"
+    return
+  fi
   newest=$(newest_backup "$HEALTHY_MEMBER")
   if [[ -z $newest ]]; then
     warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`kubeadm-ha backup\` creates one now"

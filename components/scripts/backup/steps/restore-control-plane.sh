@@ -14,7 +14,21 @@ main() {
 }
 
 cluster_is_restored() {
-  api_answers "$ENDPOINT" /readyz && [[ $(cluster_record restored) == "$RESTORE" ]]
+  local restored
+  wait_until 60 "the cluster's record of restores" read_restored_cluster ||
+    cannot_check "whether the cluster has been restored already: $(tail -n 1 "$LOG" | cut -c 1-300)" "let the API answer, or stop all API servers"
+  [[ $restored == "$RESTORE" ]]
+}
+
+# read_restored_cluster: sets the caller's `restored`, to nothing if the API is down. A cluster that lacks the record or the administrator's
+# rights has not been restored.
+read_restored_cluster() {
+  local error=/run/kubeadm-ha/record-error
+  restored=''
+  api_answers "$ENDPOINT" /readyz || return 0
+  restored=$(cluster_record restored 2>"$error") && return
+  cat "$error"
+  grep -qE '\((NotFound|Forbidden|Unauthorized)\)' "$error"
 }
 
 restore_control_plane() {

@@ -14,7 +14,10 @@ main() {
 ADDRESS=$ADDRESS"
   run_logged systemctl start --no-block "$SERVICE"
   # A large backup, or one over a slow connection, takes longer, and continues after this step.
-  wait_until 180 "the first backup" first_backup_ended || return 0
+  if ! wait_until 180 "the first backup" first_backup_ended; then
+    not_checked "whether the first backup succeeds, because it still runs after three minutes" "look for it later: \`kubeadm-ha backup list\`"
+    return
+  fi
   [[ $(systemctl show -p Result --value "$SERVICE") != success ]] || return 0
   said=$(journalctl -u "$SERVICE" -n 20 -o cat --no-pager 2>>"$LOG" | sed -n "/^$HOST_NAME: backup: /,/^  fix: /p" | tail -n 20)
   warn "the first backup failed: $(sed "1s/^$HOST_NAME: backup: //; /^  fix: /d" <<<"$said" | xargs -d '\n' | tr -s ' ')" \

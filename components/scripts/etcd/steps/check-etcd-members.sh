@@ -38,7 +38,8 @@ entries_of() {
 refuse_another_release() {
   local running lowest highest
   running=$(running_versions)
-  [[ -n $running ]] || return 0
+  [[ -n $running ]] || cannot_check "whether etcd can change to $ETCD_VERSION, because no member reports its version" \
+    "see that a majority of its members is healthy"
   lowest=$(head -n 1 <<<"$running") highest=$(tail -n 1 <<<"$running")
   ! older "$ETCD_VERSION" "$highest" ||
     die "etcd runs $highest and the stack file wants $ETCD_VERSION: etcd cannot be downgraded" \
@@ -63,10 +64,11 @@ keep_snapshot_of_version() {
   write_etcd_record version "$KUBERNETES_VERSION"
 }
 
-# running_versions: prints the versions of the members that answer, the oldest first.
+# running_versions: prints the versions of the members that answer, the oldest first. A member that has not been taken over yet may
+# advertise a client URL that this host cannot use.
 running_versions() {
   local client
-  for client in $(etcd_members | pick etcd client client!=-); do
+  for client in "$HEALTHY_MEMBER" $(etcd_members | pick etcd client client!=- client!="https://$HEALTHY_MEMBER:2379"); do
     tcp_open "$(host_of "$client")" 2379 || continue
     etcdctl_at "$(host_of "$client")" endpoint status -w fields 2>>"$LOG" | status_field Version || true
   done | sort -V -u

@@ -34,14 +34,15 @@ for_part() {
 }
 
 load_balancer() {
-  local answers=false keepalived=false virtual_ip=false down=''
+  local answers=false keepalived=false virtual_ip=false down='[]'
   if timeout 2 "$LIBRARY/check-load-balancer" once 2>>"$LOG"; then answers=true; fi
   if systemctl is-active -q keepalived; then keepalived=true; fi
   if [[ -n $VIRTUAL_IP ]] && has_address "$VIRTUAL_IP"; then virtual_ip=true; fi
   if [[ $answers == true && -n $BACKEND ]]; then
-    down=$(server_states "$BACKEND" 2>>"$LOG" | awk '$2 == "DOWN" { printf "%s\"%s\"", comma, $1; comma = "," }') || true
+    down=[$(server_states "$BACKEND" 2>>"$LOG" | awk '$2 == "DOWN" { printf "%s\"%s\"", comma, $1; comma = "," } END { exit !NR }')] ||
+      down=null
   fi
-  printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":[%s]}}\n' "$answers" "$keepalived" "$virtual_ip" "$down"
+  printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down"
 }
 
 api_server() {

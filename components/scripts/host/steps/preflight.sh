@@ -10,6 +10,7 @@
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
 FINDINGS=()
+LATE_WARNING=''
 # A preflight that fails must not end with status 1, which means that sudo has refused.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
@@ -38,6 +39,7 @@ main() {
   announce_sftp
   identities
   routes
+  printf %s "$LATE_WARNING"
   warn_of_other_interface <<<"$SUSPECTED"
   warn_of_networks
   warn_of_name_servers
@@ -123,13 +125,13 @@ check_owner() {
     return
   fi
   if [[ ! -f $MARKER ]]; then
-    if [[ -n $(find /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt 2>/dev/null) ]]; then
+    if has_files /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt; then
       finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes"
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
     [[ -z $KUBERNETES_VERSION ]] || check_former_installer
     # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
-    if [[ $ROLE != load-balancer && -n $(find /var/lib/etcd/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
+    if [[ $ROLE != load-balancer ]] && has_files /var/lib/etcd -mindepth 1 -maxdepth 1 ! -name lost+found; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
     fi
     return
@@ -142,6 +144,13 @@ check_owner() {
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
     finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, \"Replacing a host\")"
   fi
+}
+
+# has_files FOLDER TEST...: succeeds if `find` finds something. A folder that cannot be read is a finding, because a reset would empty it.
+has_files() {
+  local found=''
+  [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
+  [[ -n $found ]]
 }
 
 # A port may be in use only on a host that is already ours.
@@ -216,7 +225,11 @@ check_kernel() {
 check_kubelet() {
   local version
   [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
-  version=$(kubelet --version 2>/dev/null) || return 0
+  if ! version=$(kubelet --version 2>/dev/null); then
+    # Nothing may be printed before announce_sftp. The run may be what installs the kubelet again, so it is not refused.
+    LATE_WARNING=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
+    return
+  fi
   version=${version#*v}
   if (($(minor_of "$KUBERNETES_VERSION") < $(minor_of "$version"))); then
     finding "runs Kubernetes $version, which cannot go back to an older minor version; set kubernetes.version to $version or later"

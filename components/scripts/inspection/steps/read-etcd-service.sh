@@ -17,7 +17,7 @@ main() {
 
 # list_hindrances: prints what on this host keeps our service from taking the place of this one, each in a line.
 list_hindrances() {
-  local system path data target=/var/lib/etcd
+  local system path data mount target=/var/lib/etcd
   # shellcheck disable=SC1091
   system=$(. /etc/os-release && printf '%s %s' "$ID" "$VERSION_ID")
   is_supported_system "$system" || echo "runs $system, and supported are $(supported_systems)"
@@ -37,8 +37,11 @@ list_hindrances() {
     echo "has its data in $data, and other ones in $target"
   else
     [[ -e $target ]] || target=/var/lib
-    [[ $(findmnt -no TARGET -T "$data/member") == "$(findmnt -no TARGET -T "$target")" ]] ||
+    if ! mount=$(findmnt -no TARGET -T "$data/member"); then
+      echo "has its data in $data, whose file system findmnt cannot name"
+    elif [[ $mount != "$(findmnt -no TARGET -T "$target")" ]]; then
       echo "has its data in $data, on another file system than /var/lib/etcd"
+    fi
   fi
 }
 

@@ -19,7 +19,8 @@ main() {
 # be replaced.
 ignore_nodes_that_are_down() {
   local down daemons daemon
-  down=$(nodes_down | grep -c .) || return 0
+  down=$(nodes_down)
+  down=$(grep -c . <<<"$down") || return 0
   daemons=$(network_daemons)
   for daemon in $daemons; do
     run_logged kube -n "${daemon%/*}" patch daemonset "${daemon#*/}" --type merge \

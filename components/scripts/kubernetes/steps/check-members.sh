@@ -106,7 +106,7 @@ refuse_running_machine() {
   lease=$(lease_of "$1")
   read -r renewed holds <<<"$lease"
   [[ -n $renewed ]] && (($(date +%s) - $(date -d "$renewed" +%s) < holds * 3 / 2)) || return 0
-  if renews_lease "$1" "$lease"; then
+  if kubelet_runs "$1" "$lease"; then
     ! is_same_machine "$1" "$2" || die "$1 is a member with another address than in the stack file" \
       "if it is a worker: set \`gone: true\` in its entry, run \`pulumi up\`, remove it, and run \`pulumi up\` again; if it is a control plane: set \`address\` back, or reinstall the machine"
     die "the old machine of $1 still runs, and the stack file now has another one under this name" \

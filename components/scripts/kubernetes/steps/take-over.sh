@@ -26,10 +26,11 @@ main() {
 
 # refuse_other_keys: the updates copy the stack's keys over kubeadm's, which would break the cluster if they were others.
 refuse_other_keys() {
-  local ours used
+  local ours used key
   while read -r ours used; do
     [[ $used =~ (ca|sa)\.key$ ]] || continue
-    [[ $(openssl pkey -pubout -in "$ours") == "$(openssl pkey -pubout -in "$used" 2>>"$LOG")" ]] || [[ ! -f $used ]] ||
+    key=$(openssl pkey -pubout -in "$ours") || cannot_check "whether the stack has the cluster's keys" "see why openssl cannot read $ours"
+    [[ $key == "$(openssl pkey -pubout -in "$used" 2>>"$LOG")" ]] || [[ ! -f $used ]] ||
       die "${ours#"$PKI"/} in the secret pki is not the key that the cluster uses, $used; the cluster was not changed" \
         "give this stack up with \`pulumi stack rm --force\`, and run \`kubeadm-ha adopt\` again"
   done < <(key_copies)

@@ -45,8 +45,9 @@ summarize() {
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
   warn_of_full_nodes
   warn_of_objections
-  cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name |
-    grep -vxF "$unavailable" | paste -sd ' ') || true
+  cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name) ||
+    not_checked "whether nodes are cordoned" "\`kubectl get nodes\` shows them"
+  cordoned=$(grep -vxF "$unavailable" <<<"$cordoned" | paste -sd ' ') || true
   [[ -z $cordoned ]] || warn "cordoned, so no new pods start there: $cordoned" \
     "unless you want that, for example after an interrupted \`kubeadm-ha maintenance\`: \`kubectl uncordon NAME\`"
 }

@@ -109,7 +109,8 @@ enable() {
 # A virtual IP that is new to this host must be free, or be held by another load balancer of this cluster.
 refuse_taken_address() {
   local holder peer
-  holder=$(link_address "$VIRTUAL_IP")
+  holder=$(link_address "$VIRTUAL_IP") ||
+    cannot_check "whether loadBalancer.virtualIp $VIRTUAL_IP is free" "make \`ip neighbour\` work on this host"
   [[ -n $holder ]] || return 0
   while read -r peer; do
     [[ $(link_address "$peer") != "$holder" ]] || return 0

@@ -30,21 +30,30 @@ verify_virtual_ip() {
     die "no API server answers at the virtual IP $VIRTUAL_IP: $(ready "$VIRTUAL_IP" "$PORT" 2>&1)" \
       "journalctl -u keepalived on the load balancers"
   # While the virtual IP moves, two load balancers have it for a moment.
-  wait_until 20 "a single holder of the virtual IP" holds_alone ||
-    die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
-      "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
+  wait_until 20 "a single holder of the virtual IP" holds_alone && return
+  [[ -n $RIVAL ]] || cannot_check "whether another load balancer has the virtual IP $VIRTUAL_IP, too: $(tail -n 1 "$LOG" | cut -c 1-300)" \
+    "make \`ip neighbour\` work on this host"
+  die "both this load balancer and $RIVAL have the virtual IP $VIRTUAL_IP: they do not receive each other's VRRP packets" \
+    "allow IP protocol 112 between the load balancers, then $RUN_AGAIN"
 }
 
-# holds_alone: fails if both this host and a peer have the virtual IP, and sets RIVAL to that peer. Other machines do not count, because
-# a load balancer that this run removes keeps the address until the end.
+# holds_alone: fails if both this host and a peer have the virtual IP, and sets RIVAL to that peer. It fails without a RIVAL if it cannot
+# tell. Other machines do not count, because a load balancer that this run removes keeps the address until the end.
 holds_alone() {
-  local holder
-  # shellcheck disable=SC2034 # for link_address
-  read -r _ INTERFACE _ < <(ip -4 -oneline address show to "$VIRTUAL_IP") || return 0
-  holder=$(link_address "$VIRTUAL_IP" own)
-  [[ -n $holder ]] || return 0
-  for RIVAL in $(vrrp_peers); do
-    [[ $(link_address "$RIVAL") != "$holder" ]] || return 1
+  local own peer link claims
+  RIVAL=''
+  own=$(ip -4 -oneline address show to "$VIRTUAL_IP") || return 1
+  [[ -n $own ]] || return 0
+  # shellcheck disable=SC2034 # for virtual-ip.sh
+  read -r _ INTERFACE _ <<<"$own"
+  for peer in $(vrrp_peers); do
+    link=$(link_address "$peer") || return 1
+    # A peer that is down has no address at all.
+    [[ -n $link ]] || continue
+    claims=$(claims_virtual_ip "$link") || return 1
+    [[ $claims == yes ]] || continue
+    RIVAL=$peer
+    return 1
   done
 }
 

@@ -216,6 +216,7 @@ describe("an etcd that stays the user's", () => {
     ["cannot connect to 192.168.1.32", () => (cluster.member(2).isReachable = false)],
     ["192.168.1.32 does not answer", () => (cluster.member(2).version = "")],
     ["192.168.1.33 has not finished its join", () => (cluster.member(3).isLearner = true)],
+    ["does not list its alarms", () => (cluster.alarms = "Error: context deadline exceeded")],
     ["alarm:NOSPACE", () => (cluster.alarms = "memberID:1 alarm:NOSPACE")],
     ["has the setting wal-dir", () => (cluster.member(2).flags["wal-dir"] = "/wal")],
   ])("is not chosen for a user who may want otherwise: %s", async (reason, change) => {
