@@ -56,12 +56,14 @@ export async function probe(
   );
 }
 
+/** How sudo and sudo-rs, which Ubuntu 26.04 has, refuse a command. */
+const sudoRefusal =
+  /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
+
 function lacksStep(host: string, message: string): boolean {
   return (
     !message.includes(`${host}: probe: `) &&
-    /steps\/probe\.sh: No such file|sudo: a password is required|is not allowed to execute/.test(
-      message,
-    )
+    (message.includes("steps/probe.sh: No such file") || sudoRefusal.test(message))
   );
 }
 

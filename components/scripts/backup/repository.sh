@@ -22,6 +22,9 @@ open_repository() {
   # This takes no lock, because another member may hold it while it deletes old copies.
   said=$(restic_within 60 cat config --no-lock 2>&1) || code=$?
   if ((code == 0)) || { [[ $said == *'wrong password'* ]] && use_former_password; }; then return; fi
+  [[ $said != *'unsupported repository version'* ]] ||
+    die "this host's restic is too old for the backup repository $RESTIC_REPOSITORY, which a newer restic has created" \
+      "install a current release of restic (https://restic.net) as /usr/local/bin/restic on this host; the repository's format 2 needs 0.14 or later"
   # The status is 124 if `timeout` has ended restic, and 125 for the same on Ubuntu 26.04. It is 137 if restic had to be killed, as on a
   # file system that does not answer.
   if [[ $code == @(124|125|137) && $said != *'bucket does not exist'* ]]; then
@@ -73,8 +76,24 @@ exec /usr/bin/ssh -i $folder/key -o IdentitiesOnly=yes -o BatchMode=yes -o Conne
 restic_within() {
   (
     PROXY_EXCEPTIONS=localhost use_proxy
+    put_login_into_address
     timeout --kill-after=5 "$1" restic "${@:2}"
   )
+}
+
+# put_login_into_address: before 0.16.1, restic only finds the login of a REST server in its address. That is a variable, too, and restic
+# hides the password in its messages.
+put_login_into_address() {
+  [[ $RESTIC_REPOSITORY =~ ^(rest:https?://)([^/@]+(/.*)?)$ && -n ${RESTIC_REST_USERNAME:-} ]] || return 0
+  RESTIC_REPOSITORY=${BASH_REMATCH[1]}$(for_url "$RESTIC_REST_USERNAME"):$(for_url "${RESTIC_REST_PASSWORD:-}")@${BASH_REMATCH[2]}
+}
+
+# for_url TEXT: prints it in percent-encoding. It runs no program, whose arguments everybody could see.
+for_url() {
+  local i
+  for ((i = 0; i < ${#1}; i++)); do
+    if [[ ${1:i:1} == [A-Za-z0-9] ]]; then printf %s "${1:i:1}"; else printf %%%02X "'${1:i:1}"; fi
+  done
 }
 
 # run_restic ARGUMENTS...: waits while another member deletes old snapshots, which locks the repository.

@@ -140,6 +140,15 @@ describe("the probe", () => {
     expect((await look({ probe: true })).probe).toMatchObject({ host: "cp3", failure: null });
   });
 
+  it.each([
+    "sudo: a password is required",
+    "sudo-rs: interactive authentication is required",
+    "sudo: I'm sorry admin. I'm afraid I can't do that",
+  ])("advises a newer sudo rule after: %s", async (words) => {
+    onProbe = (host) => new Failure(`${host}: ${words}`);
+    await expect(look({ probe: true })).rejects.toThrow(/or sudo refuses it\n.*update its rule/);
+  });
+
   it("on hosts with older scripts is an error of the status, and a warning after a drill or a maintenance", async () => {
     onProbe = noStep;
     const message = "no test pods were run: the step `probe` is not installed on cp1, cp2, cp3";

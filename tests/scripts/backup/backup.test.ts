@@ -163,6 +163,26 @@ describe("a repository", () => {
     expect(machine.mode("/var/lib/kubeadm-ha/sftp/key")).toBe("600");
   });
 
+  it("on a REST server gets its login in the address, where every restic finds it", () => {
+    const login = { RESTIC_REST_USERNAME: "me@x", RESTIC_REST_PASSWORD: "p/ä ss%" };
+    settings({ repository: "rest:https://b:8000/prod" }, { ...credentials, ...login });
+    machine.stub("restic", 'echo "$RESTIC_REPOSITORY" >/tmp/address');
+    expect(backup().code).toBe(0);
+    expect(machine.read("/tmp/address")).toBe(
+      "rest:https://me%40x:p%2F%C3%A4%20ss%25@b:8000/prod\n",
+    );
+    expect(machine.calls().join("\n")).not.toContain("me%40x");
+    machine.stub("restic", "exit 1");
+    expect(backup().stderr).toContain("repository rest:https://b:8000/prod cannot be used");
+  });
+
+  it("of a newer format is reported with the restic that it needs", () => {
+    const error = "Fatal: config cannot be loaded: unsupported repository version";
+    machine.stub("restic", `echo '${error}' >&2; exit 1`);
+    expect(backup().stderr).toMatch(/restic is too old .*\n {2}fix: .* \/usr\/local\/bin\/restic/);
+    expect(machine.calls("restic")).toEqual(["restic cat config --no-lock"]);
+  });
+
   it("with another password is reported; the snapshot on the host stays", () => {
     machine.stub("restic", "echo 'Fatal: wrong password or no key found' >&2; exit 1");
     const { code, stderr } = backup();
