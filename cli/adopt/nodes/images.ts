@@ -39,12 +39,14 @@ export function imageRemarks(
     ];
   }
   const missing = wantedImages(inventory, cluster, addons).filter((one) => !present.includes(one));
-  const pulls = missing.map((image) => `crictl pull ${image}`).join(" && ");
+  // Without a configuration, crictl does not know containerd's socket.
+  const crictl = "crictl -r unix:///run/containerd/containerd.sock";
+  const pulls = missing.map((image) => `${crictl} pull ${image}`).join(" && ");
   const login = logins.length > 0 ? "; if the registry needs a login, add -u USER after pull" : "";
   return naming(missing, (list) =>
     obstacle(
       `the node lacks ${list}, which kubeadm-ha would pull without ${unused}`,
-      `run \`${pulls}\` there (package cri-tools)${login}`,
+      `run \`apt-get install cri-tools\` there, because kubeadm's package no longer brings crictl, and then \`${pulls}\`${login}`,
     ),
   );
 }

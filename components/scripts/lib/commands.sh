@@ -29,13 +29,15 @@ unmask() {
 
 # run_or_die WHAT FIX COMMAND...: works like run_logged, with a message that explains the failure.
 run_or_die() {
-  local what=$1 advice=$2 lines said
+  local what=$1 advice=$2 lines said cause
   shift 2
   lines=$(wc -l <"$LOG")
   if "$@" >>"$LOG" 2>&1; then return; fi
   what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
   said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
+  cause=$(tail -n "+$((lines + 1))" "$LOG" | package_advice)
+  [[ -z $cause ]] || advice="$cause${advice:+. If that was not the reason: $advice}"
   die "$what:
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"
 }

@@ -18,6 +18,9 @@ APT_SOURCES=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
 SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN"
+# How apt reports an expired key, with gpgv and with Debian 13's sqv; and what its messages have of the source of Kubernetes.
+APT_EXPIRED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on '
+APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes'
 # These entries of apt's source list are either a mirror, which is used alone, or what is needed beside the host's own entries.
 REPOSITORIES=${APT_SOURCE:-}
 
@@ -108,7 +111,11 @@ record_containerd_source() {
 publish_repositories() {
   local list=/etc/apt/sources.list.d/kubeadm-ha.list entry url wanted=$APT_SOURCE text=''
   [[ ! -f $list ]] || return 0
-  [[ -z $KUBERNETES_REPOSITORY || ! -f $KEYRINGS/kubeadm-ha.asc ]] || wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
+  if [[ -n $KUBERNETES_REPOSITORY && -f $KEYRINGS/kubeadm-ha.asc ]]; then
+    wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
+    # The key is as old as the last installation, and an expired one would fail the host's own updates.
+    (PROXY_EXCEPTIONS=localhost use_proxy && apt_renew_key)
+  fi
   [[ ! -f $CONTAINERD_SOURCE ]] || wanted+=$'\n'$(<"$CONTAINERD_SOURCE")
   while read -r entry; do
     read -r _ _ url _ <<<"$entry"
@@ -142,6 +149,38 @@ apt_add_repository() {
       "let this host reach that address (by a proxy: /etc/environment), or set mirror.apt"
   fi
   REPOSITORIES+="deb [signed-by=$keyring] $3"$'\n'
+}
+
+# apt_renew_key: fetches the key of the newest repository of Kubernetes, which may be newer than any that this release knows. All have the
+# same key, but only those with new releases get its later expiry. The last key stays unless the server says where its repositories end.
+apt_renew_key() {
+  local new=$KEYRINGS/kubeadm-ha.asc.new minor last said
+  [[ ${KUBERNETES_KEY:-${KUBERNETES_REPOSITORY:-}} =~ ^(.*/v1\.)([0-9]+)/deb/ ]] || return 0
+  local begin=${BASH_REMATCH[1]} first=${BASH_REMATCH[2]}
+  for ((minor = first; minor < first + 30; minor++)); do
+    said=$(curl -fsSL --connect-timeout 10 -m 60 -o "$new" "$begin$minor/deb/Release.key" 2>&1) || break
+    last=$(<"$new")
+  done
+  rm -f "$new"
+  [[ -z ${last:-} || ! $said =~ "error: 40"[34] ]] || write_if_changed "${new%.new}" 0644 "$last"
+}
+
+# package_advice < OUTPUT: prints what to do if the package manager has met an expired key, and otherwise nothing.
+package_advice() {
+  local lines url
+  lines=$(grep -E "^[EW]: .*($APT_EXPIRED_KEY)") || return 0
+  url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
+  if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
+    printf 'the signing key of %s has expired: renew it (that of a mirror in mirror.apt.keyFile, with `pulumi up`)' "${url:-a package source}"
+  elif [[ $STEP == prepare-* && -z $APT_SOURCE ]]; then
+    printf '%s' "the signing key of pkgs.k8s.io has expired, and no renewed one could be fetched from there: check this host's clock, and" \
+      " that it reaches pkgs.k8s.io; until Kubernetes publishes a new key, set mirror.apt"
+  elif [[ $STEP == prepare-* ]]; then
+    printf 'the signing key of Kubernetes has expired: put the Release.key of its newest minor version into mirror.apt.keyFile'
+  else
+    printf '%s' "the signing key of pkgs.k8s.io has expired in this host's own sources: delete that entry, which kubeadm-ha does not need" \
+      " (\`grep -r pkgs.k8s.io /etc/apt\` finds it), or give it the Release.key of the newest minor version"
+  fi
 }
 
 # apt_write_sources: writes a separate folder of sources for our installations. The host's own entries for our repositories are left
@@ -266,6 +305,8 @@ apt_install_once() {
   "${APT[@]}" --simulate "${install[@]}" 2>/dev/null |
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }' >>"$OUR_PACKAGES" || true
   "${APT[@]}" "${install[@]}" && return
+  # apt_retry tries again with the renewed key.
+  if grep -qE "($APT_OF_KUBERNETES).*($APT_EXPIRED_KEY)" <<<"$complaints"; then apt_renew_key; fi
   # If a source does not answer, apt only reports here that it does not know its packages.
   printf '%s\n' "$complaints"
   return 1

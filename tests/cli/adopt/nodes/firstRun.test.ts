@@ -38,7 +38,12 @@ describe("a missing image", () => {
   ])("is an obstacle where ctr pulls in another way than the kubelet (%#)", async (node) => {
     const { findings } = await described({ w1: having(images, node) });
     expect(findings.filter(({ kind }) => kind === "obstacle")).toMatchObject([
-      { hosts: ["w1"], fix: text(`\`crictl pull ${coreDns}\``) },
+      {
+        hosts: ["w1"],
+        fix: text(
+          `\`apt-get install cri-tools\` there, because kubeadm's package no longer brings crictl, and then \`crictl -r unix:///run/containerd/containerd.sock pull ${coreDns}\``,
+        ),
+      },
     ]);
     expect(troubles(await described({ w1: having(`${images}\n${coreDns}`, node) }))).toEqual([]);
     const unread = await described({ w1: node });
