@@ -5,6 +5,7 @@ import { z } from "zod";
 import { localPath } from "../../config/schema/values";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
 import { shellPath } from "../../config/sources/shellPath";
+import { mayHaveSshAgent } from "../../config/sources/sshAgent";
 import { privateKeyFault } from "../../config/sources/sshPrivateKey";
 import { Failure } from "../failure";
 import type { Overrides } from "./overrides";
@@ -13,7 +14,7 @@ import type { Overrides } from "./overrides";
 export type LoginKey = string | undefined;
 
 const addToAgent = (file: string): string =>
-  `run \`eval "$(ssh-agent)"\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
+  `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
 
 /**
  * The keys to try, in this order: the one that the user has chosen, or else the files that Pulumi can use, and the agent.
@@ -22,7 +23,7 @@ const addToAgent = (file: string): string =>
  * @throws Failure if there is none.
  */
 export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
-  const hasAgent = Boolean(process.env["SSH_AUTH_SOCK"]);
+  const hasAgent = mayHaveSshAgent();
   if (overrides.get("ssh.agent", z.boolean()) === true) {
     if (hasAgent) return [undefined];
     throw new Failure(`no SSH agent is running\n  fix: ${addToAgent("KEY")}`);

@@ -30,7 +30,7 @@ export async function resolveTarget(target: Target): Promise<Server> {
   if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);
   const all = (key: string): string[] =>
     stdout
-      .split("\n")
+      .split(/\r?\n/)
       .flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
   const one = (key: string): string | undefined => all(key).find((value) => value !== "none");
   const server = {
@@ -39,8 +39,8 @@ export async function resolveTarget(target: Target): Promise<Server> {
     user: one("user") ?? "",
     keyFiles: all("identityfile"),
     knownHostsFiles: [...all("userknownhostsfile"), ...all("globalknownhostsfile")].flatMap(
-      // The names are separated by spaces, and may contain some.
-      (files) => files.split(/ (?=[/~])/),
+      // The names are separated by spaces, and may contain some. On Windows they begin with a drive or a placeholder.
+      (files) => files.split(/ (?=[/~]|[A-Za-z]:[\\/]|__PROGRAMDATA__)/),
     ),
     hostKeyAlias: one("hostkeyalias"),
     jump: jumpIn({ proxyJump: one("proxyjump"), proxyCommand: one("proxycommand") }),

@@ -8,6 +8,7 @@ import type { Problem } from "./problem";
 import { readCaFile } from "../sources/caFile";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import { shellPath } from "../sources/shellPath";
+import { mayHaveSshAgent } from "../sources/sshAgent";
 import { privateKeyFault } from "../sources/sshPrivateKey";
 
 /**
@@ -46,7 +47,7 @@ function sshKeyProblems(
   secretKey: string | null | undefined,
 ): Problem[] {
   if (agent) {
-    if (process.env["SSH_AUTH_SOCK"]) return [];
+    if (mayHaveSshAgent()) return [];
     const message =
       'no SSH agent is running ($SSH_AUTH_SOCK is not set); start one and add your key with `eval "$(ssh-agent)" && ssh-add`';
     return [{ path: "ssh.agent", message }];

@@ -1,0 +1,34 @@
+import { loginKeys } from "../../../cli/setup/loginKeys";
+import type { Overrides } from "../../../cli/setup/overrides";
+import { resolveTarget } from "../../../cli/setup/sshConfig";
+import { runSsh } from "../../../cli/sshClient";
+import { mayHaveSshAgent } from "../../../config/sources/sshAgent";
+
+jest.mock("../../../cli/sshClient");
+afterEach(() => jest.restoreAllMocks());
+
+it("reads what `ssh -G` prints on Windows", async () => {
+  const files = ["C:\\Users\\A B/.ssh/known_hosts", "C:\\Users\\A B/.ssh/known_hosts2"];
+  const lines = [
+    ...["user admin", "hostname cp1", "port 22", "identityfile ~/.ssh/id_ed25519"],
+    ...[`userknownhostsfile ${files.join(" ")}`, "proxycommand none", ""],
+  ];
+  jest.mocked(runSsh).mockResolvedValue({ code: 0, stdout: lines.join("\r\n"), stderr: "" });
+  expect(await resolveTarget({ host: "cp1", user: undefined, port: undefined })).toEqual({
+    ...{ host: "cp1", port: 22, user: "admin" },
+    ...{ keyFiles: ["~/.ssh/id_ed25519"], knownHostsFiles: files },
+  });
+});
+
+it("needs no variable for the SSH agent on Windows", () => {
+  jest.replaceProperty(process, "env", {});
+  expect(mayHaveSshAgent()).toBe(false);
+  const { platform } = process;
+  Object.defineProperty(process, "platform", { value: "win32" });
+  try {
+    expect(mayHaveSshAgent()).toBe(true);
+    expect(loginKeys([], { get: () => true } as unknown as Overrides)).toEqual([undefined]);
+  } finally {
+    Object.defineProperty(process, "platform", { value: platform });
+  }
+});
