@@ -8,7 +8,7 @@ export interface NetworkCheckParameters {
   readonly NETWORK_PLUGIN: CniSpec["plugin"];
   /** See `otherNetworks`. */
   readonly OTHER_NETWORKS: string;
-  /** Cilium's version, `routing` and `replaceKubeProxy`, separated by spaces; empty with another pod network. */
+  /** Cilium's version, `routing`, `replaceKubeProxy` and `encryption`, separated by spaces; empty with another pod network. */
   readonly CILIUM_SETTINGS: string;
 }
 
@@ -26,6 +26,8 @@ export function networkCheckParameters(
     NETWORK_PLUGIN: cni.plugin,
     OTHER_NETWORKS: otherNetworks(podNetworkOf(spec).manifest(ownManifest) ?? ""),
     CILIUM_SETTINGS:
-      cni.plugin === "cilium" ? `${ciliumVersion} ${cni.routing} ${cni.replaceKubeProxy}` : "",
+      cni.plugin === "cilium"
+        ? `${ciliumVersion} ${cni.routing} ${cni.replaceKubeProxy} ${cni.encryption}`
+        : "",
   };
 }

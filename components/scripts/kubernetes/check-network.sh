@@ -46,10 +46,10 @@ refuse_network() {
  pods: $3, then $RUN_AGAIN"
 }
 
-# check_cilium: CILIUM_SETTINGS has the wanted version, routing and replaceKubeProxy.
+# check_cilium: CILIUM_SETTINGS has the wanted version, routing, replaceKubeProxy and encryption.
 check_cilium() {
-  local version routing replaces installed proxy
-  read -r version routing replaces <<<"$CILIUM_SETTINGS"
+  local version routing replaces encryption installed proxy
+  read -r version routing replaces encryption <<<"$CILIUM_SETTINGS"
   installed=$(cilium_daemon)
   if [[ -n $installed ]]; then
     ! is_left_to_user kube-system/cilium || die "the cluster has a Cilium that kubeadm-ha did not install, and whose settings would be lost" \
@@ -57,6 +57,7 @@ check_cilium() {
     refuse_cilium_jump "$(jq -r '.metadata.labels["helm.sh/chart"] // "" | ltrimstr("cilium-")' <<<"$installed")" "$version"
     refuse_cilium_change routing routing-mode "$routing"
     refuse_cilium_change replaceKubeProxy kube-proxy-replacement "$replaces"
+    [[ $routing != tunnel ]] || refuse_encryption_change "$encryption"
   elif [[ $replaces == true ]]; then
     proxy=$(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name)
     [[ -z $proxy ]] || die "the cluster has kube-proxy, and network.cni.replaceKubeProxy is only for a new cluster" "remove this setting"
@@ -77,8 +78,26 @@ refuse_cilium_jump() {
 # refuse_cilium_change SETTING KEY WANTED: KEY is the setting's name in Cilium's ConfigMap. If somebody has deleted that, the run restores it.
 refuse_cilium_change() {
   local now
-  now=$(kube -n kube-system get configmap cilium-config --ignore-not-found -o "jsonpath={.data.$2}")
+  now=$(cilium_setting "$2")
   [[ -z $now || $now == "$3" ]] ||
     die "network.cni.$1 is $now in the cluster, $3 in the stack file; it cannot change in a running cluster, whose pods would lose their connections" \
       "set it back, or create a new cluster"
+}
+
+# refuse_encryption_change WANTED: an agent with WireGuard sends all packets of the tunnel through it, also to nodes that have no key. So
+# the first node with the new setting would be cut off. Without WireGuard its key is missing, so another one shows that the ConfigMap exists.
+refuse_encryption_change() {
+  local exists enabled now=none wanted=false
+  exists=$(cilium_setting routing-mode)
+  enabled=$(cilium_setting enable-wireguard)
+  [[ $enabled != true ]] || now=wireguard
+  [[ -n $exists && $now != "$1" ]] || return 0
+  [[ $1 != wireguard ]] || wanted=true
+  die "network.cni.encryption is $now in the cluster, $1 in the stack file; with the tunnel, nodes that differ in it cannot reach each other's pods" \
+    "set it back; or accept an outage of the pod network, set enable-wireguard to $wanted yourself, and $RUN_AGAIN (kubeadm-ha/docs/pod-networks.md)"
+}
+
+# cilium_setting KEY: prints its value in Cilium's ConfigMap, or nothing.
+cilium_setting() {
+  kube -n kube-system get configmap cilium-config --ignore-not-found -o "jsonpath={.data.$1}"
 }

@@ -142,7 +142,26 @@ describe("our Cilium", () => {
 
   it.each([-1, 0, 1])("may be %d minor versions ahead, and get other settings", (minors) => {
     installCilium(minors);
-    expect(check({ ...cilium, mtu: 1400, encryption: "wireguard" })).toEqual(checked);
+    expect(check({ ...cilium, mtu: 1400 })).toEqual(checked);
+  });
+
+  it("cannot turn WireGuard on or off with the tunnel, until the user has done that on all nodes", () => {
+    installCilium();
+    const encrypted = { ...cilium, encryption: "wireguard" } as const;
+    expect(check(encrypted)).toEqual(refused("encryption is none in the cluster, wireguard in"));
+    host.write("/cluster/cilium-config/enable-wireguard", "true");
+    expect(check(encrypted)).toEqual(checked);
+    expect(check(cilium)).toEqual(refused("encryption is wireguard in the cluster, none in"));
+    host.write("/cluster/cilium-config/enable-wireguard", "false");
+    expect(check(cilium)).toEqual(checked);
+  });
+
+  it("gets WireGuard with native routing, and gets a deleted ConfigMap back", () => {
+    installCilium();
+    host.write("/cluster/cilium-config/routing-mode", "native");
+    expect(check({ ...cilium, routing: "native", encryption: "wireguard" })).toEqual(checked);
+    host.delete("/cluster/cilium-config");
+    expect(check({ ...cilium, encryption: "wireguard" })).toEqual(checked);
   });
 
   it.each([-2, 2])("must not be %d minor versions ahead", (minors) => {
