@@ -7,8 +7,11 @@ warn_of_firewall() {
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
     firewall="the firewall ufw is active"
     # shellcheck disable=SC2086 # a list of words
-    printf -v fix 'ufw allow %s; ' $OPEN_PORTS
-    fix=${fix/allow vrrp/allow proto vrrp from any}${POD_SUBNET:+ufw allow from $POD_SUBNET}
+    printf -v fix 'ufw allow %s; ' ${OPEN_PORTS/ vrrp/}
+    fix+=${POD_SUBNET:+ufw allow from $POD_SUBNET; ufw route allow from $POD_SUBNET; ufw route allow to $POD_SUBNET; }
+    # Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
+    [[ $OPEN_PORTS != *vrrp* ]] ||
+      fix+="sed -i -e '/^-A ufw-before-input -p 112 -j ACCEPT/d' -e '/^:ufw-not-local /a -A ufw-before-input -p 112 -j ACCEPT' /etc/ufw/before.rules; ufw reload"
   elif [[ $(firewall-cmd --state 2>&1) == running ]]; then
     firewall="the firewall firewalld is active"
     # shellcheck disable=SC2086 # a list of words
@@ -30,12 +33,20 @@ warn_of_firewall() {
 # refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
 # iptables, which nft lists too, does not count, because flannel and kube-proxy add rules there that accept their packets.
 refuses_the_rest() {
-  nft list ruleset 2>/dev/null | awk -v pods="$POD_SUBNET" '
+  local rules
+  if ! rules=$(nft list ruleset 2>/dev/null); then
+    # A host without either program has nothing that loads rules.
+    [[ -n $(type -P nft iptables) ]] || return 1
+    rules=$(iptables -S INPUT 2>/dev/null) || not_checked "the firewall's rules" "see why \`nft list ruleset\` fails"
+    grep -qE '^-(P INPUT|A INPUT -j) (DROP|REJECT)' <<<"$rules"
+    return
+  fi
+  awk -v pods="$POD_SUBNET" '
     /^table / { table = $2 " " $3 }
     / hook input / || (pods != "" && / hook forward / && table !~ /^ip6? filter$/) { checked = 1; if (/policy drop/) found = 1 }
     /^\t}/ { checked = 0 }
     checked && /^\t\t(counter [a-z0-9 ]+ )?(reject|drop)/ { found = 1 }
-    END { exit !found }'
+    END { exit !found }' <<<"$rules"
 }
 
 # The cluster's networks would hide another one that this host reaches. This is only a warning, because an existing cluster cannot
@@ -65,7 +76,8 @@ warn_of_name_servers() {
 warn_of_clock() {
   local synchronized
   if in_container; then return; fi
-  synchronized=$(timeout 5 timedatectl show --property NTPSynchronized --value 2>/dev/null) || return 0
+  synchronized=$(timeout 5 timedatectl show --property NTPSynchronized --value 2>/dev/null) ||
+    not_checked "whether the clock is synchronized" "see why \`timedatectl\` fails"
   [[ $synchronized != no ]] || warn "nothing synchronizes this host's clock; certificates and etcd need clocks that agree" \
     "install chrony, or \`timedatectl set-ntp true\`"
 }
@@ -79,11 +91,4 @@ warn_of_containerd() {
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
     "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/containerd.md); the file is kept as $file.before-kubeadm-ha"
-}
-
-# The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.
-warn_of_dhcp() {
-  [[ $ROLE == worker || -f $MARKER || $(ip -4 -oneline address show to "$ADDRESS") != *" dynamic "* ]] ||
-    warn "the address $ADDRESS is from DHCP, and this host fails if it gets another" \
-      "reserve it in the DHCP server (a cloud has done that), or make it static"
 }

@@ -15,6 +15,12 @@ attempt() {
   "$@" >>"$LOG" 2>&1 || note "\`${*:1:3}\` failed; continuing"
 }
 
+# cannot_check WHAT FIX: ends the step, because a check that protects data or the API could not run. It must not be called inside
+# wait_until, which would hide the message, or inside a command substitution whose status is not tested.
+cannot_check() {
+  die "not checked: $1" "$2, then $RUN_AGAIN"
+}
+
 # unmask UNIT: undoes `systemctl mask`, after which a unit can neither be enabled nor started.
 unmask() {
   [[ ! /etc/systemd/system/$1 -ef /dev/null ]] || run_logged systemctl unmask "$1"
@@ -23,13 +29,15 @@ unmask() {
 
 # run_or_die WHAT FIX COMMAND...: works like run_logged, with a message that explains the failure.
 run_or_die() {
-  local what=$1 advice=$2 lines said
+  local what=$1 advice=$2 lines said cause
   shift 2
   lines=$(wc -l <"$LOG")
   if "$@" >>"$LOG" 2>&1; then return; fi
   what=${what:-"\`$(cut -c 1-120 <<<"$*")\` failed"}
   said=$(tail -n "+$((lines + 1))" "$LOG" | error_lines | cut -c 1-400 | sed 's/^/    /')
   if [[ $said =~ "database space exceeded"|NOSPACE ]]; then advice=$ETCD_IS_FULL; fi
+  cause=$(tail -n "+$((lines + 1))" "$LOG" | package_advice)
+  [[ -z $cause ]] || advice="$cause${advice:+. If that was not the reason: $advice}"
   die "$what:
 $said" "${advice:+$advice; }the whole output is in $LOG on the host"
 }

@@ -10,6 +10,7 @@
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
 FINDINGS=()
+LATE_WARNING=''
 # A preflight that fails must not end with status 1, which means that sudo has refused.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
@@ -18,7 +19,7 @@ main() {
   check_resources
   check_address
   check_owner
-  check_control_plane
+  [[ $ROLE == worker ]] || check_control_plane
   check_ports
   check_swap
   check_cgroups
@@ -39,12 +40,13 @@ main() {
   announce_sftp
   identities
   routes
+  printf %s "$LATE_WARNING"
   warn_of_other_interface <<<"$SUSPECTED"
   warn_of_networks
   warn_of_name_servers
   warn_of_firewall
   warn_of_clock
-  warn_of_dhcp
+  [[ $ROLE == worker ]] || warn_of_dhcp
   warn_of_containerd
 }
 
@@ -112,8 +114,7 @@ check_address() {
   fi
   [[ -z $NETWORK_CARD_FOR || $interface != lo ]] ||
     finding "has the address $ADDRESS on its loopback interface, from which $NETWORK_CARD_FOR cannot send; use the address of a network card, or another pod network: network.cni"
-  [[ -z $VIRTUAL_IP || -n $(ip -4 route show match "$VIRTUAL_IP" dev "$interface" scope link) ]] ||
-    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/topologies.md)"
+  [[ -z $VIRTUAL_IP ]] || check_virtual_ip "$interface"
 }
 
 # A host that carries our marker is ours only with this very cluster, name and role.
@@ -125,12 +126,13 @@ check_owner() {
     return
   fi
   if [[ ! -f $MARKER ]]; then
-    if [[ -n $(find /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt 2>/dev/null) ]]; then
-      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir"
+    if has_files /etc/kubernetes -name '*.conf' -o -name '*.yaml' -o -name ca.crt; then
+      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes"
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
+    [[ -z $KUBERNETES_VERSION ]] || check_former_installer
     # Workers are checked too, because a reset of any node deletes this folder's data. A new file system contains lost+found.
-    if [[ $ROLE != load-balancer && -n $(find /var/lib/etcd/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
+    if [[ $ROLE != load-balancer ]] && has_files /var/lib/etcd -mindepth 1 -maxdepth 1 ! -name lost+found; then
       finding "already has data in /var/lib/etcd that kubeadm-ha did not write; move them away first"
     fi
     return
@@ -145,16 +147,11 @@ check_owner() {
   fi
 }
 
-# The endpoint and the address cannot change once a control plane has joined, or `kubeadm init` has ended.
-check_control_plane() {
-  local endpoint address
-  [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
-  endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
-  [[ $endpoint == "$ENDPOINT" ]] ||
-    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT; set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
-  address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
-  [[ $address == "$ADDRESS" ]] ||
-    finding "has the address $address in etcd, which cannot change to $ADDRESS; set it back, or reinstall this machine"
+# has_files FOLDER TEST...: succeeds if `find` finds something. A folder that cannot be read is a finding, because a reset would empty it.
+has_files() {
+  local found=''
+  [[ ! -e $1 ]] || found=$(find "$1/" "${@:2}" 2>/dev/null) || finding "not checked: what is in $1; make it readable"
+  [[ -n $found ]]
 }
 
 # A port may be in use only on a host that is already ours.
@@ -229,7 +226,11 @@ check_kernel() {
 check_kubelet() {
   local version
   [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
-  version=$(kubelet --version 2>/dev/null) || return 0
+  if ! version=$(kubelet --version 2>/dev/null); then
+    # Nothing may be printed before announce_sftp. The run may be what installs the kubelet again, so it is not refused.
+    LATE_WARNING=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
+    return
+  fi
   version=${version#*v}
   if (($(minor_of "$KUBERNETES_VERSION") < $(minor_of "$version"))); then
     finding "runs Kubernetes $version, which cannot go back to an older minor version; set kubernetes.version to $version or later"
