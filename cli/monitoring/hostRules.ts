@@ -55,6 +55,12 @@ export function hostRules(spec: NamedSpec): Rules {
           summary: "etcd has no new backup",
         },
       }),
+    ContainerdDropInConflict: {
+      expr: `${series(problemMetric, 'problem="ContainerdDropInConflict"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "a drop-in of containerd cannot be read, or undoes a setting of the stack",
+    },
     LastRunFailed: {
       expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
       for: "15m",

@@ -10,7 +10,6 @@ import { readStack, type StackOptions } from "../stack";
 import { metricsOf } from "./metrics";
 import { picture } from "./picture";
 import { waitForHealth } from "./waitForHealth";
-import { waitingIn } from "./waiting";
 
 interface Options extends StackOptions {
   readonly allWorkers?: true;
@@ -40,7 +39,7 @@ export function createCommand(): Command {
   })
     .option(
       "--all-workers",
-      `look for waiting updates on all workers, not only on the first ${loginsAtOnce}`,
+      `look for waiting updates and wrong drop-ins of containerd on all workers, not only on the first ${loginsAtOnce}`,
     )
     .option("--json", "print it as JSON")
     .option("--metrics", "print its problems and waiting updates as metrics for Prometheus")
@@ -60,13 +59,12 @@ async function run(options: Options): Promise<void> {
   const looking = waitForHealth(stack, hosts, Date.now() + wait, {
     lastRun: true,
     probe: options.probe === true,
+    waiting: { allWorkers: options.allWorkers === true },
   });
   // A plain look says nothing on standard error, because scheduled jobs report what is written there.
   const what =
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
-  const seen = await (what === undefined ? looking : withProgress(what, looking));
-  const waiting = await waitingIn(stack.settings.spec, seen, hosts, options.allWorkers === true);
-  const status = { ...seen, waiting };
+  const status = await (what === undefined ? looking : withProgress(what, looking));
   const text = options.json
     ? `${JSON.stringify(status, undefined, 2)}\n`
     : options.metrics

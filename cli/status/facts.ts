@@ -43,8 +43,10 @@ export interface HostFacts {
   readonly newestBackup?: number | null;
   /** When the first of the host's certificates expires, in seconds since 1970. */
   readonly certificatesExpire?: number;
-  /** Only there, and alone, if the host was asked for it. */
+  /** Only there if the host was asked for it. */
   readonly waiting?: WaitingFacts;
+  /** What is wrong with a node's drop-ins for containerd. It comes with `waiting`, for which workers are asked too. */
+  readonly dropInProblem?: string;
 }
 
 /** What waits for `kubeadm-ha maintenance` on a host. */

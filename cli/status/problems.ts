@@ -138,6 +138,10 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const down = nodes.filter((one) => isDown(one) && !follows(one));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
   },
+  ContainerdDropInConflict: ({ waiting }) =>
+    (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
+      dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
+    ),
   CertificateExpiresSoon(seen) {
     const { spec, answers, now } = seen;
     const soon = soonOf(spec);

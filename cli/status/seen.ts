@@ -4,6 +4,7 @@ import type { Answers } from "./facts";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import type { Readings } from "./readings";
+import type { Waiting } from "./waiting";
 
 /** What problems are found in. */
 export interface Seen {
@@ -15,5 +16,6 @@ export interface Seen {
   readonly ownNetwork: readonly string[];
   readonly lastRun: LastRun | undefined;
   readonly probe: Probe | undefined;
+  readonly waiting: Waiting | undefined;
   readonly now: Date;
 }

@@ -48,12 +48,13 @@ export interface Known {
   /** Missing if there is none, or if it does not matter. */
   readonly lastRun?: LastRun | "unknown" | undefined;
   readonly probe?: Probe | undefined;
+  readonly waiting?: Waiting;
   readonly now: Date;
 }
 
 /** Evaluates what the hosts have answered. */
 export function statusOf(known: Known): Status {
-  const { spec, answers, newerPatch, ownNetwork = [], probe, now } = known;
+  const { spec, answers, newerPatch, ownNetwork = [], probe, waiting, now } = known;
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
   const lastRun = known.lastRun === "unknown" ? undefined : known.lastRun;
@@ -65,6 +66,7 @@ export function statusOf(known: Known): Status {
     ownNetwork,
     lastRun,
     probe,
+    waiting,
     now,
   });
   const expire = [...answers.keys()].flatMap(
@@ -84,5 +86,6 @@ export function statusOf(known: Known): Status {
     changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
     unchecked: [...readings.unchecked, ...(known.lastRun === "unknown" ? ["the last run"] : [])],
     probe: probe ?? null,
+    ...(waiting && { waiting }),
   };
 }

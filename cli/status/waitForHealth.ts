@@ -8,6 +8,7 @@ import { ownNetworkOf } from "./networkDaemons";
 import { newerPatchOf, observe } from "./observe";
 import { probe } from "./probe";
 import { statusOf, type Status } from "./status";
+import { waitingIn } from "./waiting";
 
 /** What else a healthy cluster needs. */
 export interface Demands {
@@ -15,6 +16,8 @@ export interface Demands {
   readonly lastRun?: boolean;
   /** That test pods work in it. */
   readonly probe?: boolean;
+  /** That the hosts are asked in the end what waits there, and whether containerd's drop-ins are right: see {@link waitingIn}. */
+  readonly waiting?: { readonly allWorkers: boolean };
 }
 
 /**
@@ -46,8 +49,11 @@ export async function waitForHealth(
     if (demands.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
       status = statusOf({ ...known, probe: await probe(spec, hosts, proversOf(status)) });
     }
-    if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline))
-      return status;
+    if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline)) {
+      if (demands.waiting === undefined) return status;
+      const waiting = await waitingIn(spec, status, hosts, demands.waiting.allWorkers);
+      return statusOf({ ...known, probe: status.probe ?? undefined, waiting });
+    }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
     if (problems !== reported) process.stderr.write(`waiting: ${problems}\n`);
     reported = problems;

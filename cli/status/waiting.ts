@@ -8,6 +8,8 @@ import { factsIn, type WaitingFacts } from "./facts";
 /** What waits for `kubeadm-ha maintenance` on a host. */
 export interface HostWaiting extends WaitingFacts {
   readonly name: string;
+  /** Only there if a drop-in of containerd is wrong, which shows at containerd's next start. */
+  readonly dropInProblem?: string;
 }
 
 /** What waits for `kubeadm-ha maintenance`. Hosts with `maintenance: true` are in none of the lists. */
@@ -72,8 +74,8 @@ async function ask(
   const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "waiting", ...unused };
   try {
     const printed = await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit));
-    const { waiting } = factsIn(printed);
-    return waiting && { name, ...waiting };
+    const { waiting, dropInProblem } = factsIn(printed);
+    return waiting && { name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) };
   } catch (error) {
     if (error instanceof Failure) return undefined;
     throw error;

@@ -35,7 +35,7 @@ export const snapshotKeys: readonly string[] = [
   "discard_unpacked_layers",
 ];
 
-/** The oldest containerd that a version of Kubernetes works with; undefined for any. From 1.38 on, the kubelet needs the CRI call RuntimeConfig. */
+/** The oldest containerd that a version of Kubernetes works with; undefined for any. From 1.38 on, Kubernetes only supports runtimes with the CRI call RuntimeConfig. */
 export function lowestContainerdFor(kubernetesVersion: string): string | undefined {
   return minorOf(kubernetesVersion) >= 38 ? "2.0" : undefined;
 }

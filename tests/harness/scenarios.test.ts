@@ -109,6 +109,16 @@ describe("the choice of what fits into the time", () => {
     expect(within(20)).toEqual(["a1", "b1"]);
   });
 
+  test("never leaves out a group with `always`, and counts it first", () => {
+    const [a, b] = groups as [Group, Group];
+    const withAlways = (minutesLeft: number): string[] =>
+      fitting([a, { ...b, always: true }], { minutesLeft, slowness: 1, buildMinutes: () => 0 }).map(
+        ({ scenario }) => scenario,
+      );
+    expect([0, 12, 20].map(withAlways)).toEqual([["b1"], ["b1"], ["a1", "b1"]]);
+    expect(chosen({ part: "ci" }).filter(({ always }) => always)).toMatchObject([{ name: "installed" }]);
+  });
+
   test("counts a slow machine, and the builds that are missing", () => {
     expect(within(46, { slowness: 2 })).toEqual(["a1", "b1"]);
     const buildMinutes: Budget["buildMinutes"] = (some) => versionsOf(some).length * 7;

@@ -117,6 +117,7 @@ const healthy: Series = {
   [pod("ready", "kube-dns", "w1")]: constant(1),
   [pod("ready", "kube-dns", "w2")]: constant(0),
   [pod("restarts_total", "kube-scheduler", "cp3")]: constant(40),
+  [found("ContainerdDropInConflict")]: constant(0),
   [found("LastRunFailed")]: constant(0),
   [found("ProbeFailed")]: constant(0),
   [service("haproxy", "lb1")]: constant(1),
@@ -199,6 +200,7 @@ const faults: Readonly<Record<string, Series>> = {
   BackupTooOld: {
     [onHost("kubeadm_ha_newest_backup_timestamp_seconds")]: constant(-3 * 24 * hour),
   },
+  ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   LastRunFailed: { [found("LastRunFailed")]: constant(1) },
   ProbeFailed: { [found("ProbeFailed")]: constant(1) },
   ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),

@@ -25,12 +25,12 @@ async function look(
     const seen = nodes?.map((node) => ({ ...node, ready: !down.includes(node.name) }));
     return { ...facts, ...(seen && { nodes: seen }) };
   };
-  const seen = statusOf({
+  const known = {
     spec,
     answers: new Map(["lb1", "cp1", "cp2", "cp3"].map((name) => [name, factsOf(name)])),
     newerPatch: undefined,
     now: new Date(),
-  });
+  };
   asked = [];
   const run: StackHosts["run"] = (name) => {
     asked.push(name);
@@ -40,7 +40,7 @@ async function look(
       typeof answer === "string" ? answer : JSON.stringify({ waiting: { ...nothing, ...answer } }),
     );
   };
-  return { ...seen, waiting: await waitingIn(spec, seen, { run }, allWorkers) };
+  return statusOf({ ...known, waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers) });
 }
 
 /** The lines of the row `maintenance`, which is the last one in a healthy cluster. */
@@ -96,4 +96,13 @@ it("asks eight workers and names the others, unless all are wanted", async () =>
   ]);
   const { waiting } = await look({}, { workers: 10, allWorkers: true });
   expect([waiting?.hosts.length, waiting?.skipped]).toEqual([14, []]);
+});
+
+it("a worker's drop-in that undoes a setting of containerd makes the cluster degraded", async () => {
+  const dropInProblem = "a file in /etc/containerd/conf.d undoes settings of kubeadm-ha: a.b";
+  const status = await look({ w2: JSON.stringify({ waiting: nothing, dropInProblem }) });
+  expect([status.state, status.problems]).toMatchObject([
+    "degraded",
+    [{ name: "ContainerdDropInConflict", text: `w2: ${dropInProblem}` }],
+  ]);
 });

@@ -1,61 +1,30 @@
-import { copyFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import path from "node:path";
 
-import yaml from "js-yaml";
-
 import { run } from "../../../lab/process";
-import { passphrase } from "../../../lab/pulumi";
 import { copySources } from "../../support/package";
-import { commandsBelow, followIn } from "../support/runbooks/manual";
-import { Project, settingsOf } from "../support/suite/project";
-import {
-  allRolesWork,
-  machines,
-  three,
-  threeMachines,
-  virtualIp,
-} from "../support/suite/threeMachines";
+import { followIn } from "../support/runbooks/manual";
+import { Project } from "../support/suite/project";
+import { prepareForReadme, readmeCommands } from "../support/suite/readme";
+import { allRolesWork, machines, removeUbuntuMachines, three, virtualIp } from "../support/suite/threeMachines";
 
 // The project's backend stays set: `pulumi login --local`, which `init` would run, ignores $HOME and uses the real one.
 const project = new Project({ PULUMI_CONFIG_PASSPHRASE: undefined });
 // Another folder of the same user.
 const fromGit = new Project({ HOME: project.home, PULUMI_BACKEND_URL: `file://${project.home}` });
 
-const labSettings = path.join(project.home, "lab.yaml");
-
-/**
- * The README's commands with the lab's addresses. `init` has no terminal, and gets the settings that containers need as hosts. It would
- * propose Cilium, whose build only the shard `cilium` has.
- */
-function readmeCommands(): string[] {
-  return commandsBelow("README.md", "Create a cluster").map((command) =>
-    command
-      .replaceAll("192.168.1.", `${three.origin.network[1]}.`)
-      .replace("…", passphrase)
-      .replace(/ init .*/, `$& --yes --pod-network flannel --settings ${labSettings}`),
-  );
-}
-
-beforeAll(async () => {
-  three.writeStackFile(threeMachines);
-  await Promise.all([three.freshHosts(), project.packInClone()]);
-  const { ssh, kubernetes, containerd } = settingsOf(three);
-  // The version is left to `init`.
-  delete kubernetes.version;
-  writeFileSync(labSettings, yaml.dump({ kubernetes, containerd }));
-  mkdirSync(path.join(project.home, ".ssh"));
-  copyFileSync(ssh.privateKeyFile, path.join(project.home, ".ssh", "id_ed25519"));
-});
+beforeAll(() => prepareForReadme(project));
 
 afterAll(async () => {
   for (const one of [project, fromGit]) one.remove();
   // The lab has no state of this cluster, so no other scenario could use it.
-  if (process.env["KUBEADM_HA_KEEP"] !== "1") await three.removeHosts();
+  await removeUbuntuMachines();
 });
 
 describe("in an empty folder, the README's commands", () => {
   it("install the tarball, create a cluster of three machines, and find it healthy", async () => {
-    const printed = await followIn(project, readmeCommands());
+    // `init` would propose Cilium, which only the shards build that need it.
+    const printed = await followIn(project, readmeCommands(project, "--pod-network flannel"));
     expect(printed).toMatch(/^prod is healthy /m);
     await allRolesWork();
   });

@@ -1,7 +1,7 @@
 # Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
 # A part that does not answer has no line. All are asked at the same time and have two seconds, so that this host answers in any case.
 # PARTS are load-balancer, control-plane, etcd and existing-etcd, separated by spaces. Or PARTS is `waiting`: then this host, which may
-# be a worker, only says what waits for `kubeadm-ha maintenance`.
+# be a worker, only says what waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
@@ -11,7 +11,7 @@ export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
   if [[ $PARTS == waiting ]]; then
-    waiting
+    cat <(waiting) <(drop_ins)
     return
   fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
@@ -39,6 +39,13 @@ waiting() {
   updates=$(exempted_updates 3) && restarts=$(outdated_services) || return 0
   if reboot_needed; then reboot=true; fi
   printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
+}
+
+drop_ins() {
+  local problem
+  [[ $(owner) == *" "@(control-plane|worker) && -f $CONTAINERD_TOML ]] || return 0
+  problem=$(drop_in_problem "$(<"$CONTAINERD_TOML")")
+  [[ -z $problem ]] || jq -nc --arg text "$problem" '{dropInProblem: ($text | gsub("[^ -~]"; " ")[:1000])}'
 }
 
 # for_part NAME COMMAND: runs the command if this host has that part.

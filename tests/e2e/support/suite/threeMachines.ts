@@ -32,3 +32,16 @@ export async function allRolesWork(on = "cp1"): Promise<void> {
     }
   });
 }
+
+/** Replaces the hosts by new machines that imitate Ubuntu. The scenario must end with {@link removeUbuntuMachines}. */
+export async function ubuntuMachines(): Promise<void> {
+  three.writeMachines({ default: { system: "ubuntu-like" } });
+  await three.freshHosts();
+}
+
+/** Other scenarios expect Debian. `KUBEADM_HA_KEEP=1` keeps the hosts for inspection. */
+export async function removeUbuntuMachines(): Promise<void> {
+  if (process.env["KUBEADM_HA_KEEP"] === "1") return;
+  await three.removeHosts();
+  three.writeMachines();
+}
