@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { alertsOf } from "../../cli/monitoring/alerts";
 import { monitoringFiles } from "../../cli/monitoring/files";
 import { scrapeJobs } from "../../cli/monitoring/jobs";
 import { specOf } from "../support/spec";
@@ -279,8 +280,12 @@ describe("alerts", () => {
         },
       ],
     };
+    // Evaluating all alerts for three days would take minutes.
+    const rules = alertsOf(spec, { source: "hosts", runbooks: "" }).filter(
+      ({ alert }) => alert === "MaintenanceDue",
+    );
     write({
-      ...monitoringFiles(spec, access, "docs/runbooks.md"),
+      "rules.yml": JSON.stringify({ groups: [{ name: "prod", rules }] }),
       "test.yml": JSON.stringify({ rule_files: ["rules.yml"], tests: [test] }),
     });
     expect(promtool("test", "rules", "test.yml")).toContain("SUCCESS");

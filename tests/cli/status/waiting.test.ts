@@ -21,9 +21,13 @@ async function look(
   const cluster = new ObservedCluster(file);
   const factsOf = (name: string): HostFacts | Failure => {
     if (down.includes(name)) return new Failure("no answer");
-    const { certificatesExpire: _, nodes, ...facts } = cluster.factsOf(name);
+    const { nodes, ...facts } = cluster.factsOf(name);
     const seen = nodes?.map((node) => ({ ...node, ready: !down.includes(node.name) }));
-    return { ...facts, ...(seen && { nodes: seen }) };
+    return {
+      ...facts,
+      certificatesExpire: Date.now() / 1000 + 365 * 86_400,
+      ...(seen && { nodes: seen }),
+    };
   };
   const known = {
     spec,
