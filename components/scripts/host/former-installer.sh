@@ -3,14 +3,14 @@
 # Programs in /usr/local/bin and units in /etc/systemd/system come before those of our packages. Cilium's init containers run as root
 # without the right to write into a folder of another user.
 check_former_installer() {
-  local path found=() fix=''
+  local path files=() fix=''
   for path in /usr/local/bin/{kube{adm,let},containerd{,-shim-runc-v2},ctr,runc} /etc/systemd/system/{kubelet,containerd}.service; do
     # A link to the package's own file hides nothing, and a masked unit is no regular file.
-    [[ ! -f $path || $path -ef /usr/bin/${path##*/} || $path -ef /lib${path#/etc} ]] || found+=("$path")
+    [[ ! -f $path || $path -ef /usr/bin/${path##*/} || $path -ef /lib${path#/etc} ]] || files+=("$path")
   done
-  [[ ${found[*]} != *containerd.service* ]] || fix="systemctl disable --now containerd; "
-  [[ ${found[*]} != *kubelet.service* ]] || fix="systemctl disable --now kubelet; $fix"
-  ((${#found[@]} == 0)) || fix+="rm ${found[*]}; systemctl daemon-reload; "
+  [[ ${files[*]} != *containerd.service* ]] || fix="systemctl disable --now containerd; "
+  [[ ${files[*]} != *kubelet.service* ]] || fix="systemctl disable --now kubelet; $fix"
+  ((${#files[@]} == 0)) || fix+="rm ${files[*]}; systemctl daemon-reload; "
   [[ ! -d /opt/cni/bin || $(stat -Lc %u /opt/cni/bin) == 0 ]] || fix+="chown -R root:root /opt/cni/bin/; "
   [[ -z $fix ]] || finding "has leftovers of another installer, such as kubespray, that would break this node; run as root: ${fix%; }"
 }

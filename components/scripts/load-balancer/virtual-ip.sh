@@ -25,7 +25,7 @@ vrrp_peers() {
 # if it cannot ask.
 link_address() {
   # This host's neighbour cache may be out of date.
-  ip -4 neighbour flush to "$1" dev "$INTERFACE" >&2 || return 1
+  ip -4 neighbour flush to "$1" dev "$INTERFACE" >/dev/null || return 1
   tcp_open "$1" "$PORT" || true
   ip -4 neighbour show to "$1" dev "$INTERFACE" | awk '$2 == "lladdr" { print $3 }'
 }
@@ -34,9 +34,9 @@ link_address() {
 # A connection to an address that this host has, too, would not leave it. So the kernel gets a neighbour entry that it has to confirm.
 claims_virtual_ip() {
   local entry
-  ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >&2 || return 1
+  ip -4 neighbour replace "$VIRTUAL_IP" dev "$INTERFACE" lladdr "$1" nud probe >/dev/null || return 1
   sleep 1
   entry=$(ip -4 neighbour show to "$VIRTUAL_IP" dev "$INTERFACE") || return 1
-  ip -4 neighbour flush to "$VIRTUAL_IP" dev "$INTERFACE" >&2 || return 1
+  ip -4 neighbour flush to "$VIRTUAL_IP" dev "$INTERFACE" >/dev/null || return 1
   [[ $entry != *"lladdr $1 REACHABLE"* ]] || echo yes
 }

@@ -171,7 +171,8 @@ package_advice() {
   lines=$(grep -E "^[EW]: .*($APT_EXPIRED_KEY)") || return 0
   url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
   if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
-    printf 'the signing key of %s has expired: renew it (that of a mirror in mirror.apt.keyFile, with `pulumi up`)' "${url:-a package source}"
+    printf '%s' "the signing key of ${url:-a package source} has expired: renew it on this host; for the stack's mirror, renew" \
+      " mirror.apt.keyFile, and run \`pulumi up\`"
   elif [[ $STEP == prepare-* && -z $APT_SOURCE ]]; then
     printf '%s' "the signing key of pkgs.k8s.io has expired, and no renewed one could be fetched from there: check this host's clock, and" \
       " that it reaches pkgs.k8s.io; until Kubernetes publishes a new key, set mirror.apt"

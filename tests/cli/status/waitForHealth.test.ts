@@ -39,7 +39,12 @@ const settle = (answer: string | Failure): Promise<string> =>
 const hosts: Pick<StackHosts, "run"> = {
   run(host, step) {
     if (step === "observe")
-      return settle(JSON.stringify({ ...cluster.factsOf(host), certificatesExpire: undefined }));
+      return settle(
+        JSON.stringify({
+          ...cluster.factsOf(host),
+          certificatesExpire: Date.now() / 1000 + 300 * 24 * 3600,
+        }),
+      );
     probed.push(host);
     return settle(onProbe(host));
   },

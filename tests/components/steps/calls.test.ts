@@ -110,6 +110,7 @@ it.each([
   [
     "configure-registries",
     [
+      "package_advice",
       "wait_until",
       "install_scripts",
       "adopt_host",

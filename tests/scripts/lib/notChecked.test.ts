@@ -95,6 +95,21 @@ describe("an API that does not answer a question", () => {
     expect(run('restart_daemons "{}" || echo "$FAULT"').stdout).toContain("were not checked");
   });
 
+  it("is not restored a second time", () => {
+    cluster.answers("192.168.1.9:6443");
+    breaks("kubectl", "*restored*");
+    const outcome = host.step("restore-control-plane", {
+      ...{ HOST_NAME: "cp1", ADDRESS: "192.168.1.21", ENDPOINT: "192.168.1.9:6443" },
+      ...{
+        KUBEADM_CONFIG: "x",
+        ETCD_TOPOLOGY: "stacked",
+        MEMBERS: "cp1 192.168.1.21 k control-plane\n",
+      },
+      ...{ FROM: "latest", RESTORE: "r1" },
+    });
+    expectStopped(outcome, "whether the cluster has been restored already: timed out");
+  });
+
   it("does not make our pod network count as the user's", () => {
     cluster.setRecord("adopted", "yes");
     breaks("kubectl", "*objects.pod-network*");

@@ -45,7 +45,7 @@ summarize() {
     "bring them back; set \`maintenance: true\` in the entry of one that stays down for a while, \`gone: true\` if it is permanently lost"
   warn_of_full_nodes
   warn_of_objections
-  cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name) ||
+  cordoned=$(kube get nodes --field-selector spec.unschedulable=true --no-headers -o custom-columns=:.metadata.name 2>>"$LOG") ||
     not_checked "whether nodes are cordoned" "\`kubectl get nodes\` shows them"
   cordoned=$(grep -vxF "$unavailable" <<<"$cordoned" | paste -sd ' ') || true
   [[ -z $cordoned ]] || warn "cordoned, so no new pods start there: $cordoned" \
