@@ -26,7 +26,8 @@ export const clusterProblems = {
   DnsDown: "No CoreDNS pod is ready.",
   PodRestarting: "A pod of the control plane, of DNS or of the network starts again and again.",
   PodsNotScheduled: "Pods wait for a scheduler that does not look at them.",
-  ContainerdDropInConflict: "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
+  ContainerdDropInConflict:
+    "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
   CertificateExpiresSoon:
     "A certificate on a control plane or etcd host expires within 21 days, or a kubelet gets no new one.",
   BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",

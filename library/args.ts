@@ -197,11 +197,19 @@ export interface KubernetesRolloutArgs {
 /** The container runtime of the nodes. */
 export interface ContainerdArgs {
   /**
-   * The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com.
-   * Default: `"containerd"`.
+   * The package to install: the distribution's `containerd`, or Docker's `containerd.io` from download.docker.com. A
+   * running cluster changes it one drained node after the other. Default: `"containerd"`.
    */
   readonly package?: "containerd" | "containerd.io";
-  /** Merged into the CRI plugin's section of containerd's configuration. */
+  /**
+   * How many files a process in a pod may open (`ulimit -n`). Running containers keep their limit until their pod is
+   * created again. Default: `1048576`.
+   */
+  readonly openFiles?: number;
+  /**
+   * Merged into the CRI plugin's section of containerd's configuration, with the keys of containerd 1. For containerd 2
+   * they are converted.
+   */
   readonly settings?: Readonly<Record<string, unknown>>;
   /**
    * Keys of `settings` that kubeadm-ha does not know, and your containerd does. Nothing checks them: containerd ignores

@@ -116,7 +116,9 @@ describe("the choice of what fits into the time", () => {
         ({ scenario }) => scenario,
       );
     expect([0, 12, 20].map(withAlways)).toEqual([["b1"], ["b1"], ["a1", "b1"]]);
-    expect(chosen({ part: "ci" }).filter(({ always }) => always)).toMatchObject([{ name: "installed" }]);
+    expect(chosen({ part: "ci" }).filter(({ always }) => always)).toMatchObject([
+      { name: "installed" },
+    ]);
   });
 
   test("counts a slow machine, and the builds that are missing", () => {

@@ -30,7 +30,10 @@ const dropIn = "/etc/containerd/conf.d/99-nvidia.toml";
 
 /** All settings, as the real containerd reads them. */
 function dump(file = "/etc/containerd/config.toml"): string {
-  const { code, stdout, stderr } = host.run(["/opt/real/containerd", "-c", file, "config", "dump"], "");
+  const { code, stdout, stderr } = host.run(
+    ["/opt/real/containerd", "-c", file, "config", "dump"],
+    "",
+  );
   expect([code, stderr]).toEqual([0, ""]);
   return stdout;
 }

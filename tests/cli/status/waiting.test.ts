@@ -44,7 +44,10 @@ async function look(
       typeof answer === "string" ? answer : JSON.stringify({ waiting: { ...nothing, ...answer } }),
     );
   };
-  return statusOf({ ...known, waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers) });
+  return statusOf({
+    ...known,
+    waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers),
+  });
 }
 
 /** The lines of the row `maintenance`, which is the last one in a healthy cluster. */

@@ -36,7 +36,10 @@ spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}
 `;
 
 const docker: Edit = ({ config }) => {
-  Object.assign(config["kubeadm-ha:containerd"] as object, { package: "containerd.io", openFiles: 16_384 });
+  Object.assign(config["kubeadm-ha:containerd"] as object, {
+    package: "containerd.io",
+    openFiles: 16_384,
+  });
 };
 const newest = kubernetes({ version: "1.38.0" });
 
@@ -46,15 +49,22 @@ async function upWhileAsking(what: string, ...edits: Edit[]): Promise<void> {
   await cluster.addHosts();
   const address = await cluster.kubectl("get service web -o jsonpath={.spec.clusterIP}");
   const ask = `for ((i = 0; i < 4000; i++)); do curl -sf -m 2 -o /dev/null ${address} && echo $EPOCHREALTIME; sleep 0.5; done >/run/answers`;
-  await cluster.outputOf("cp1", "cat >/run/ask && systemd-run --quiet --collect --unit=ask bash /run/ask", ask);
-  const stop = (): Promise<string> => cluster.outputOf("cp1", "systemctl stop ask; cat /run/answers; date +%s.%N");
+  await cluster.outputOf(
+    "cp1",
+    "cat >/run/ask && systemd-run --quiet --collect --unit=ask bash /run/ask",
+    ask,
+  );
+  const stop = (): Promise<string> =>
+    cluster.outputOf("cp1", "systemctl stop ask; cat /run/answers; date +%s.%N");
   const { seconds } = await cluster.pulumiUp().catch(async (error: unknown) => {
     await stop();
     throw error;
   });
   const times = (await stop()).split("\n").map(Number);
   const gap = Math.max(...times.slice(1).map((time, i) => time - (times[i] ?? 0)));
-  console.log(`${what}: ${seconds.toFixed(0)} s; ${times.length - 1} answers, longest gap ${gap.toFixed(1)} s`);
+  console.log(
+    `${what}: ${seconds.toFixed(0)} s; ${times.length - 1} answers, longest gap ${gap.toFixed(1)} s`,
+  );
   expect(times.length).toBeGreaterThan(seconds / 2);
   expect(gap).toBeLessThan(10);
 }
@@ -77,7 +87,9 @@ afterAll(async () => {
 describe("a cluster with Kubernetes 1.37 and Debian's containerd 1", () => {
   it("is refused 1.38, with the way out", async () => {
     cluster.writeStackFile(newest);
-    expect(await cluster.failingUp()).toMatch(/gets containerd 1\.6.*set containerd\.package: containerd\.io/);
+    expect(await cluster.failingUp()).toMatch(
+      /gets containerd 1\.6.*set containerd\.package: containerd\.io/,
+    );
     expect(await cluster.outputOf("cp1", "kubeadm version -o short")).toBe("v1.37.2");
   });
 

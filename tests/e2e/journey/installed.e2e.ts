@@ -6,7 +6,13 @@ import { copySources } from "../../support/package";
 import { followIn } from "../support/runbooks/manual";
 import { Project } from "../support/suite/project";
 import { prepareForReadme, readmeCommands } from "../support/suite/readme";
-import { allRolesWork, machines, removeUbuntuMachines, three, virtualIp } from "../support/suite/threeMachines";
+import {
+  allRolesWork,
+  machines,
+  removeUbuntuMachines,
+  three,
+  virtualIp,
+} from "../support/suite/threeMachines";
 
 // The project's backend stays set: `pulumi login --local`, which `init` would run, ignores $HOME and uses the real one.
 const project = new Project({ PULUMI_CONFIG_PASSPHRASE: undefined });

@@ -45,13 +45,23 @@ describe("three machines like Ubuntu", () => {
   it("with ufw become a cluster after the commands that the preflight prints", async () => {
     await onAll("ufw allow 22/tcp && ufw --force enable");
     // Without its dependents, the run ends after the preflights.
-    const { output } = await three.pulumiUp(["--exclude", "**::cluster-hosts-ready", "--exclude-dependents"]);
+    const { output } = await three.pulumiUp([
+      "--exclude",
+      "**::cluster-hosts-ready",
+      "--exclude-dependents",
+    ]);
     for (const host of machines) {
-      const advice = new RegExp(`${host}: .*ufw is active[^]*?where that is not so yet: (.*) \\(kubeadm-ha/docs`);
+      const advice = new RegExp(
+        `${host}: .*ufw is active[^]*?where that is not so yet: (.*) \\(kubeadm-ha/docs`,
+      );
       await three.outputOf(host, `set -e; ${advice.exec(output)?.[1] ?? "false"}`);
     }
     await three.pulumiUp();
-    expect(await onAll("ufw status verbose | grep -c '^Status: active\\|^Default: deny .*deny (routed)'")).toEqual(["2", "2", "2"]);
+    expect(
+      await onAll(
+        "ufw status verbose | grep -c '^Status: active\\|^Default: deny .*deny (routed)'",
+      ),
+    ).toEqual(["2", "2", "2"]);
     await allRolesWork();
   });
 
@@ -64,13 +74,20 @@ describe("three machines like Ubuntu", () => {
 
   it("start containerd with a drop-in that undoes a setting, and status and drift report it", async () => {
     const change = (from: string, to: string): Promise<string> =>
-      three.outputOf("cp2", `sed -i "s|conf_dir = '${from}'|conf_dir = '${to}'|" ${gpuDropIn} && systemctl restart containerd`);
+      three.outputOf(
+        "cp2",
+        `sed -i "s|conf_dir = '${from}'|conf_dir = '${to}'|" ${gpuDropIn} && systemctl restart containerd`,
+      );
     await change("/etc/cni/net.d", "/etc/cni/net.d/");
     const undone = expect.stringMatching(/undoes settings of kubeadm-ha: \S*cni\.conf_dir$/);
     await eventually(30, async () => {
-      expect((await status()).problems).toMatchObject([{ name: "ContainerdDropInConflict", text: undone }]);
+      expect((await status()).problems).toMatchObject([
+        { name: "ContainerdDropInConflict", text: undone },
+      ]);
     });
-    expect((await driftOf(three)).hosts.flatMap(({ differences }) => differences)).toMatchObject([{ kind: "drop-in", found: undone }]);
+    expect((await driftOf(three)).hosts.flatMap(({ differences }) => differences)).toMatchObject([
+      { kind: "drop-in", found: undone },
+    ]);
     await change("/etc/cni/net.d/", "/etc/cni/net.d");
   });
 
@@ -82,17 +99,23 @@ describe("three machines like Ubuntu", () => {
     const writer = await startWriter(three, { on: machines[holders.indexOf("")] ?? "" });
     await upgradeUnattended(three, machines);
     const after = await services();
-    await onAll("systemctl daemon-reload && networkctl reload && systemctl restart systemd-networkd");
+    await onAll(
+      "systemctl daemon-reload && networkctl reload && systemctl restart systemd-networkd",
+    );
     await writer.steady(Date.now(), 100);
     const { lost, gap, acknowledged, attempted } = await writer.stop();
     const gone = before.filter((line) => !after.includes(line));
     const restarted = [...new Set(gone.map((line) => line.split(" ")[1]))].sort();
-    console.log(`gap: ${gap.toFixed(1)} s, ${acknowledged} of ${attempted} acknowledged; restarted: ${restarted.join(", ")}`);
+    console.log(
+      `gap: ${gap.toFixed(1)} s, ${acknowledged} of ${attempted} acknowledged; restarted: ${restarted.join(", ")}`,
+    );
     expect(lost).toEqual([]);
     expect(gap).toBeLessThan(10);
     // Positive control: needrestart has done its work.
     expect(restarted).toContain("rsyslog");
-    expect(restarted.filter((name) => /containerd|kubelet|haproxy|keepalived|networkd/.test(name ?? ""))).toEqual([]);
+    expect(
+      restarted.filter((name) => /containerd|kubelet|haproxy|keepalived|networkd/.test(name ?? "")),
+    ).toEqual([]);
     expect(await onAll(network)).toEqual(routes);
     const updated = await onAll("dpkg-query -W libc6 containerd | grep security1 | cut -f 1");
     expect(updated).toEqual(machines.map(() => expect.stringMatching(/^libc6(:\w+)?$/)));
@@ -103,13 +126,21 @@ describe("three machines like Ubuntu", () => {
     const waitingOnAll = (facts: object): Promise<void> =>
       eventually(60, async () => {
         const { state, waiting } = await status();
-        expect([state, waiting?.hosts]).toMatchObject(["healthy", machines.map((name) => ({ name, ...facts }))]);
+        expect([state, waiting?.hosts]).toMatchObject([
+          "healthy",
+          machines.map((name) => ({ name, ...facts })),
+        ]);
       });
-    await waitingOnAll({ updates: ["containerd"], restarts: expect.arrayContaining(["haproxy", "keepalived"]) });
+    await waitingOnAll({
+      updates: ["containerd"],
+      restarts: expect.arrayContaining(["haproxy", "keepalived"]),
+    });
     console.log((await clusterStatus(three.lab, [])).stdout);
     await whileHostsReboot(three, () => maintain(three, []));
     await waitingOnAll({ updates: [], restarts: [], reboot: false });
-    expect(await onAll("dpkg-query -W containerd")).toEqual(machines.map(() => expect.stringContaining("security1")));
+    expect(await onAll("dpkg-query -W containerd")).toEqual(
+      machines.map(() => expect.stringContaining("security1")),
+    );
     expect(await runGpuPod(three, "cp2")).toBe(20_000);
   });
 });

@@ -8,7 +8,13 @@ import { expectClean, podNetworkTraces } from "../support/hosts/leftovers";
 import { followIn } from "../support/runbooks/manual";
 import { Project } from "../support/suite/project";
 import { prepareForReadme, readmeCommands } from "../support/suite/readme";
-import { allRolesWork, machines, removeUbuntuMachines, three, virtualIp } from "../support/suite/threeMachines";
+import {
+  allRolesWork,
+  machines,
+  removeUbuntuMachines,
+  three,
+  virtualIp,
+} from "../support/suite/threeMachines";
 
 const project = new Project();
 
@@ -49,14 +55,19 @@ describe("on three machines like Ubuntu, whose cloud-init is still running", () 
     }
     expect(await three.kubectl("-n kube-system get daemonsets -o name")).toContain("cilium");
     const runtimes = "get nodes -o jsonpath={..containerRuntimeVersion}";
-    expect((await three.kubectl(runtimes)).split(" ")).toEqual(machines.map(() => "containerd://2.2.1"));
+    expect((await three.kubectl(runtimes)).split(" ")).toEqual(
+      machines.map(() => "containerd://2.2.1"),
+    );
   });
 
   it("the README's lines for production give it the hardened profile and metrics", async () => {
     const readme = readFileSync(path.join(checkout, "README.md"), "utf8");
     const lines = /^profile: .*\nmetricsServer: .*\n/m.exec(readme)?.[0] ?? "";
     const file = "Pulumi.prod.yaml";
-    project.write(file, project.read(file).replace(/^config:\n/m, `$&${lines.replace(/^(?=.)/gm, "  ")}`));
+    project.write(
+      file,
+      project.read(file).replace(/^config:\n/m, `$&${lines.replace(/^(?=.)/gm, "  ")}`),
+    );
     await project.pulumi(["up", "--yes", "--skip-preview"], { timeout: 1500 });
     await expect(runPrivileged(three, "default", "agent")).rejects.toThrow(/violates PodSecurity/);
     await eventually(180, async () => {

@@ -133,7 +133,8 @@ it("the former kubeconfig is still the stack's, and reads what was written befor
   expect(await cluster.outputOf("cp1", read, kubeconfig)).toBe("last-release");
 });
 
-it("kubeadm-ha drift finds no difference afterwards", () => expectNoDrift(cluster, ["lb", "cp1", "w1"]));
+it("kubeadm-ha drift finds no difference afterwards", () =>
+  expectNoDrift(cluster, ["lb", "cp1", "w1"]));
 
 it("the next preview has no changes", async () => {
   expect((await project.pulumi(["preview", "--expect-no-changes"])).changed).toEqual([]);
