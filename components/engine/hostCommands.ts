@@ -3,6 +3,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { claimProgram, preflightProgram, registryProgram, teardownProgram } from "../steps/bundle";
+import { packed } from "../steps/packed";
 import { asRoot, installedStep, withSudo } from "../steps/stepCommand";
 import type { RegistryStep } from "../steps/steps";
 import {
@@ -46,7 +47,7 @@ export function runPreflight(
       { ...parameters, ...options.runsAgainFor },
       {
         before: withSudo(target.host.name, target.host.login.user),
-        after: preflightProgram(parameters),
+        after: packed(preflightProgram(parameters)),
       },
     ),
   });

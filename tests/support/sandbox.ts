@@ -13,6 +13,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
+import { packed } from "../../components/steps/packed";
 import { ownOutput } from "../../components/steps/ownOutput";
 import {
   claimProgram,
@@ -270,7 +271,7 @@ export class Sandbox {
 
   /** Runs a preflight, as a Command does. */
   preflight(parameters: StepParameters["preflight"]): Outcome {
-    return this.run(["bash", "-s"], texts(parameters) + preflightProgram(parameters));
+    return this.run(["bash", "-s"], texts(parameters) + packed(preflightProgram(parameters)));
   }
 
   /**

@@ -5,8 +5,10 @@
 drop_in_problem() {
   local dump=(containerd -l fatal -c /dev/stdin config dump) alone all undone
   compgen -G "$DROP_INS/*.toml" >/dev/null || return 0
-  # containerd reports a mistake in our own file when it starts.
-  alone=$(grep -v '^imports *=' <<<"$1" | "${dump[@]}" 2>/dev/null) || return 0
+  alone=$(grep -v '^imports *=' <<<"$1" | "${dump[@]}" 2>&1) || {
+    echo "not checked: the files in $DROP_INS, because containerd cannot read $CONTAINERD_TOML or containerd.settings: ${alone//$'\n'/ }"
+    return
+  }
   all=$("${dump[@]}" <<<"$1" 2>&1) || {
     echo "containerd cannot read a file in $DROP_INS: ${all//$'\n'/ }"
     return

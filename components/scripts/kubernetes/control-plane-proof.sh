@@ -39,8 +39,9 @@ control_plane_acts() {
   return "$result"
 }
 
-# static_containers: prints a line for each static pod, with its name and the id of its container.
+# static_containers: prints a line for each static pod, with its name and the id of its container. Without an answer of containerd the
+# id is missing, which counts as a component that does not run.
 static_containers() {
   local name
-  for name in $(static_pods); do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs)"; done
+  for name in $(static_pods); do printf '%s %s\n' "$name" "$(running_containers "$name" | xargs || true)"; done
 }

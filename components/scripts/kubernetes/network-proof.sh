@@ -17,7 +17,8 @@ create_probe_service() {
 # words that run a command there.
 prove_pod_network() {
   local pods pid node address
-  pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)")
+  pid=$(pod_process "$(pick test-pod pod node="$HOST_NAME" address!=- <<<"$PROBES" | sed -n 1p)") ||
+    cluster_fault "not checked: the pod network, because containerd on $HOST_NAME does not answer" "journalctl -u containerd" || return 1
   IN_POD=()
   [[ -z $pid ]] || IN_POD=(nsenter --target "$pid" --net)
   pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
@@ -31,11 +32,13 @@ prove_pod_network() {
   fi
 }
 
-# pod_process POD: prints the id of one of its processes on this host.
+# pod_process POD: prints the id of one of its processes on this host, and fails if containerd does not answer.
 pod_process() {
+  local containers tasks
   [[ -n $1 ]] || return 0
-  awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' \
-    <(echo && ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.name\"==$1" 2>>"$LOG") <(ctr -n k8s.io tasks ls 2>>"$LOG")
+  containers=$(ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.name\"==$1" 2>>"$LOG") || return 1
+  tasks=$(ctr -n k8s.io tasks ls 2>>"$LOG") || return 1
+  awk 'NR == FNR { own[$1]; next } $1 in own && $3 == "RUNNING" { print $2; exit }' <(echo "$containers") - <<<"$tasks"
 }
 
 # answers_full_size NODE ADDRESS: pings with the largest packet that the MTU allows. A route may have a smaller MTU than its interface. The

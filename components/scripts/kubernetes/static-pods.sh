@@ -91,10 +91,10 @@ without_kubelet() {
 # with open watches would take a minute. Only those that ran at the beginning count, because a running kubelet may have started new ones by
 # then.
 end_containers() {
-  local containers
-  running_tasks >>"$LOG" || die "containerd does not answer" "see journalctl -u containerd, restart it, then $RUN_AGAIN"
-  mapfile -t containers < <(running_containers "$1")
-  ((${#containers[@]} > 0)) || return 0
+  local running containers
+  running=$(running_containers "$1") || die "containerd does not answer" "see journalctl -u containerd, restart it, then $RUN_AGAIN"
+  [[ -n $running ]] || return 0
+  mapfile -t containers <<<"$running"
   end_tasks SIGTERM "${containers[@]}"
   wait_until 10 "$1 to end" have_ended "${containers[@]}" && return
   end_tasks SIGKILL "${containers[@]}"
@@ -113,10 +113,13 @@ have_ended() {
   tasks=$(running_tasks) && ! grep -qxF "$(printf '%s\n' "$@")" <<<"$tasks"
 }
 
+# running_containers NAME: fails if containerd does not answer.
 running_containers() {
-  ctr -n k8s.io containers ls -q \
-    "labels.\"io.kubernetes.pod.namespace\"==kube-system,labels.\"io.kubernetes.container.name\"==$1" 2>>"$LOG" |
-    grep -xF "$(running_tasks)" || true
+  local containers tasks
+  containers=$(ctr -n k8s.io containers ls -q \
+    "labels.\"io.kubernetes.pod.namespace\"==kube-system,labels.\"io.kubernetes.container.name\"==$1" 2>>"$LOG") || return 1
+  tasks=$(running_tasks) || return 1
+  [[ -z $tasks ]] || grep -xF "$tasks" <<<"$containers" || true
 }
 
 running_tasks() {

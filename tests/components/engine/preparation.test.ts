@@ -64,8 +64,8 @@ describe("a host with SFTP", () => {
 
   // The state has each input twice. The benchmark measures it with all that Pulumi adds.
   it.each([
-    ["w1", 60],
-    ["cp1", 100],
+    ["w1", 40],
+    ["cp1", 80],
   ])("puts little text into the state: %s less than %d KB", (host, kilobytes) => {
     const own = product.resources.filter(({ name }) => name.startsWith(`${host}-`));
     expect(own.length).toBeGreaterThan(5);

@@ -30,7 +30,8 @@ const complete: SpecInput = {
     certificates: { validityHours: 9000, earlyRenewalHours: 100 },
     rollout: { workersAtOnce: 2, drainSeconds: 60 },
   },
-  containerd: { package: "containerd.io" },
+  containerd: { package: "containerd.io", openFiles: 65_536 },
+  serviceUpdates: "system",
   ssh: {
     user: "admin",
     port: 22,

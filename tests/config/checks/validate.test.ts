@@ -44,7 +44,8 @@ describe("a valid stack file", () => {
           certificates: { validityHours: 8760, earlyRenewalHours: 2880 },
           rollout: { workersAtOnce: 1, drainSeconds: 300 },
         },
-        containerd: { package: "containerd", settings: {} },
+        containerd: { package: "containerd", openFiles: 1_048_576, settings: {} },
+        serviceUpdates: "maintenance",
         ssh: {
           user: "admin",
           port: 22,

@@ -161,3 +161,10 @@ describe("a preflight", () => {
     expectWarned(machine.preflight(), "the firewall's rules");
   });
 });
+
+it("a containerd that does not list its containers is not taken to have ended etcd", () => {
+  host = new RunningNode("cp1", "192.168.1.21");
+  breaks("ctr", "*'containers ls'*");
+  const { code, stderr } = host.bash("HOST_NAME=cp1 STEP=test; end_containers etcd");
+  expect([code, stderr]).toEqual([1, expect.stringContaining("containerd does not answer")]);
+});

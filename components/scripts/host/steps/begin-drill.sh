@@ -26,7 +26,7 @@ kill_target() {
     systemctl kill --signal=KILL "$TARGET"
     return
   fi
-  mapfile -t containers < <(running_containers "$TARGET")
+  mapfile -t containers < <(running_containers "$TARGET" || true)
   ((${#containers[@]} > 0)) || die "$TARGET does not run" "kubeadm-ha status"
   end_tasks SIGKILL "${containers[@]}"
 }

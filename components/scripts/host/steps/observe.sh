@@ -11,7 +11,7 @@ export WITHOUT_LOCK=yes API_SECONDS=2 ETCDCTL_SECONDS=2
 
 main() {
   if [[ $PARTS == waiting ]]; then
-    cat <(waiting) <(drop_ins)
+    cat <(waiting) <(wrong_drop_ins)
     return
   fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
@@ -41,7 +41,7 @@ waiting() {
   printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
 }
 
-drop_ins() {
+wrong_drop_ins() {
   local problem
   [[ $(owner) == *" "@(control-plane|worker) && -f $CONTAINERD_TOML ]] || return 0
   problem=$(drop_in_problem "$(<"$CONTAINERD_TOML")")
