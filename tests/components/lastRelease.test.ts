@@ -20,6 +20,7 @@ import { committedStackFiles } from "../support/stackFiles";
 import formerExternal from "./lastRelease/bec3011/external.json";
 import formerStacked from "./lastRelease/bec3011/stacked.json";
 import external from "./lastRelease/external.json";
+import stacked from "./lastRelease/stacked.json";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-release-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -53,6 +54,7 @@ function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown
 }
 
 describe.each<[string, string, string, KeptState]>([
+  ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
   ["bec3011", "stacked", "bec3011", formerStacked],
   ["bec3011", "external", "bec3011", formerExternal],

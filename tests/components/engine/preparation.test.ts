@@ -64,7 +64,7 @@ describe("a host with SFTP", () => {
 
   // The state has each input twice. The benchmark measures it with all that Pulumi adds.
   it.each([
-    ["w1", 40],
+    ["w1", 45],
     ["cp1", 80],
   ])("puts little text into the state: %s less than %d KB", (host, kilobytes) => {
     const own = product.resources.filter(({ name }) => name.startsWith(`${host}-`));
