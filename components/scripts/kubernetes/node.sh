@@ -15,6 +15,8 @@ RESOLV_CONF=/run/systemd/resolve/resolv.conf
 KUBELET_MOUNTS=/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf
 # kubectl would otherwise leave its discovery cache in root's home.
 export KUBECACHEDIR=/run/kubeadm-ha/kubectl
+# ctr 2 would repeat these warnings at every call, where they hide its errors.
+export CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
 
 # The kubelet renews it while it runs.
 KUBELET_CERTIFICATE=/var/lib/kubelet/pki/kubelet-client-current.pem

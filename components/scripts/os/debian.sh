@@ -307,6 +307,11 @@ hold_packages() {
   run_logged apt_retry apt-mark hold "$@"
 }
 
+# decompress_zstd FILE: replaces the file by its content. apt can do that on every host.
+decompress_zstd() {
+  mv "$1" "$1.zst" && /usr/lib/apt/apt-helper cat-file "$1.zst" >"$1" && rm "$1.zst"
+}
+
 # unit_files_of PACKAGE...: prints the paths of their services and drop-ins for systemd.
 unit_files_of() {
   dpkg-query --listfiles "$@" | grep -E '^/.*/systemd/system/.*\.(service|conf)$'

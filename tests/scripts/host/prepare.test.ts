@@ -1,3 +1,6 @@
+import { execFileSync } from "node:child_process";
+import { zstdCompressSync } from "node:zlib";
+
 import { imagesConfiguration } from "../../../components/kubernetes/render/kubeadm";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
@@ -137,6 +140,22 @@ describe("etcdctl", () => {
     );
     expect(host.prepare(stacked)).toEqual(succeeded);
     expect(host.read(program)).toContain("etcd:3.7.0-0");
+  });
+
+  it("is read from a layer in zstd, on a host without that program", () => {
+    const layer = zstdCompressSync(execFileSync("tar", ["-c", "-C", "/", "--transform=s|.*|usr/local/bin/etcdctl|", "usr/bin/true"]));
+    host.write("/tmp/layer.base64", layer.toString("base64"));
+    host.stub("zstd", "exit 127");
+    host.extendStub(
+      "ctr",
+      `case $* in
+        *"get sha256:bb") exec echo '{"layers":[{"digest":"sha256:c2"},{"digest":"sha256:c3","mediaType":"tar+zstd"}]}' ;;
+        *"get sha256:c3") exec base64 -d /tmp/layer.base64 ;;
+      esac`,
+    );
+    host.write("/etc/apt/apt.conf.d/empty", "");
+    expect(host.prepare(stacked)).toEqual(succeeded);
+    expect(host.run(["cmp", "/usr/bin/true", "/usr/local/lib/kubeadm-ha/etcdctl"], "").code).toBe(0);
   });
 
   it("is not taken from a damaged layer", () => {
