@@ -30,15 +30,18 @@ afterAll(async () => {
   await removeUbuntuMachines();
 });
 
-/** Keeps cloud-init's last stage running until a step waits for it: that of the first boot would end during `npm install`. */
+/**
+ * Runs cloud-init's last stage again, because that of the first boot would end during `npm install`. The stage goes on when a step waits
+ * for it, and then holds dpkg's lock for a while.
+ */
 async function holdCloudInit(host: string): Promise<void> {
   const command = `#!/bin/sh
-exec timeout 600 sh -c 'until pgrep -f "[c]loud-init status --wait"; do sleep 1; done; sleep 10'
+exec timeout 600 sh -c 'until pgrep -f "[t]imeout 300 cloud-init"; do sleep 1; done'
 `;
   await three.outputOf(
     host,
-    `cloud-init status --wait; install -m 0755 /dev/stdin /var/lib/cloud/scripts/per-boot/hold &&
-    rm /run/cloud-init/result.json && systemctl restart --no-block cloud-final`,
+    `cloud-init status --wait; cd /var/lib/cloud/instance && install -m 0755 /dev/stdin scripts/0-hold &&
+    rm sem/config_scripts_user /run/cloud-init/result.json && systemctl restart --no-block cloud-final`,
     command,
   );
 }

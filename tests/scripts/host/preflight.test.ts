@@ -162,7 +162,7 @@ describe("the owner of the host", () => {
   ])("must not have another %s in this cluster", (_, name, role) => {
     host.mark("c1", name, role);
     expect(host.findings()).toEqual([
-      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, "Replacing a host")`,
+      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/nodes.md, "Changing a name or role")`,
     ]);
   });
 });

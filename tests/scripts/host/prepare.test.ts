@@ -143,7 +143,15 @@ describe("etcdctl", () => {
   });
 
   it("is read from a layer in zstd, on a host without that program", () => {
-    const layer = zstdCompressSync(execFileSync("tar", ["-c", "-C", "/", "--transform=s|.*|usr/local/bin/etcdctl|", "usr/bin/true"]));
+    const layer = zstdCompressSync(
+      execFileSync("tar", [
+        "-c",
+        "-C",
+        "/",
+        "--transform=s|.*|usr/local/bin/etcdctl|",
+        "usr/bin/true",
+      ]),
+    );
     host.write("/tmp/layer.base64", layer.toString("base64"));
     host.stub("zstd", "exit 127");
     host.extendStub(
@@ -155,7 +163,9 @@ describe("etcdctl", () => {
     );
     host.write("/etc/apt/apt.conf.d/empty", "");
     expect(host.prepare(stacked)).toEqual(succeeded);
-    expect(host.run(["cmp", "/usr/bin/true", "/usr/local/lib/kubeadm-ha/etcdctl"], "").code).toBe(0);
+    expect(host.run(["cmp", "/usr/bin/true", "/usr/local/lib/kubeadm-ha/etcdctl"], "").code).toBe(
+      0,
+    );
   });
 
   it("is not taken from a damaged layer", () => {

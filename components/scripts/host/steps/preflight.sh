@@ -143,7 +143,7 @@ check_owner() {
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/disaster-recovery.md)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
-    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operations.md, \"Replacing a host\")"
+    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/nodes.md, \"Changing a name or role\")"
   fi
 }
 

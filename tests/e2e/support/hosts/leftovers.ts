@@ -15,7 +15,9 @@ const searches = [
   "ip -brief link | grep -E 'cni0|flannel|veth' || true",
   "grep -E ' /(var/lib/kubelet|run/containerd|run/netns)/' /proc/mounts || true",
   "dpkg-query -W -f '${Package}\\n' kubelet kubeadm kubectl kubernetes-cni containerd runc haproxy keepalived 2>/dev/null || true",
-  "ls -d /etc/apt/keyrings/kubeadm-ha* /etc/systemd/system/swap.target /etc/sysctl.d/99-zz-kubeadm-ha.conf /etc/modules-load.d/kubeadm-ha.conf /etc/haproxy /etc/systemd/system/etcd.service /usr/local/bin/etcd* 2>/dev/null || true",
+  "ls -d /etc/apt/keyrings/kubeadm-ha* /etc/sysctl.d/99-zz-kubeadm-ha.conf /etc/modules-load.d/kubeadm-ha.conf /etc/haproxy /etc/systemd/system/etcd.service /usr/local/bin/etcd* 2>/dev/null || true",
+  // The image that imitates Ubuntu masks this target itself.
+  "grep -qx ID=ubuntu /etc/os-release || ls -d /etc/systemd/system/swap.target 2>/dev/null || true",
   "getent passwd etcd || true",
   "ls -d /home/admin/.kubeadm-ha-* 2>/dev/null || true",
 ];
