@@ -32,6 +32,10 @@ export class RunningControlPlane extends RunningNode {
     this.write("/var/lib/kubeadm-ha/pki/ca.crt", "our ca.crt\n");
     const authority = Buffer.from("our ca.crt\n").toString("base64");
     this.write("/etc/kubernetes/admin.conf", `certificate-authority-data: ${authority}\n`);
+    this.write(
+      "/etc/systemd/system/containerd.service.d/kubeadm-ha-limits.conf",
+      "# Written by kubeadm-ha.\n[Service]\nLimitNOFILE=1048576\n",
+    );
     this.write("/tmp/kubeadm.yaml", this.configuration({}));
     this.setCertificates({ apiserver: "2099-01-01", "admin.conf": "2099-01-01" });
     const begin = `mkdir -p /etc/kubernetes/{manifests,files} /var/lib/kubeadm-ha/files

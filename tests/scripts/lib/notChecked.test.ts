@@ -131,7 +131,8 @@ it.each([
   host.write("/cluster/kubelet-config", "maxPods: 200\n");
   breaks("kubectl", pattern);
   const wanted = { KUBERNETES_VERSION: "1.37.2", KUBELET_ARGUMENTS: "", DRAIN_SECONDS: "300" };
-  expectStopped(host.step("update-worker", { HOST_NAME: "w1", ...wanted }), what);
+  const runtime = { CONTAINERD_PACKAGE: "containerd", OPEN_FILES: "1048576" };
+  expectStopped(host.step("update-worker", { HOST_NAME: "w1", ...wanted, ...runtime }), what);
 });
 
 describe("a preflight", () => {
