@@ -13,6 +13,8 @@ import {
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { gte } from "semver";
+
 import { homeOfUser, homeWithPlugins } from "../toolchain/home";
 import { installedPulumi } from "../toolchain/installed";
 import { toolchainVersions } from "../toolchain/versions";
@@ -55,9 +57,11 @@ test("the host of Pulumi YAML reports the version that is built, and shares the 
   expect(module).toContain(`github.com/pulumi/pulumi/pkg/v3 v${toolchainVersions.pulumi} `);
 });
 
-test("an older CLI than the tested one is rejected, because it may not support error hooks", () => {
+test("a CLI before 3.259 is rejected, because it may not support error hooks, and the lab's is not", () => {
   const project = readFileSync(path.join(__dirname, "../../Pulumi.yaml"), "utf8");
-  expect(project).toContain(`\nrequiredPulumiVersion: ">=${toolchainVersions.pulumi}"\n`);
+  const lowest = "3.259.0";
+  expect(project).toContain(`\nrequiredPulumiVersion: ">=${lowest}"\n`);
+  expect(gte(toolchainVersions.pulumi, lowest)).toBe(true);
 });
 
 describe("an installed Pulumi", () => {
