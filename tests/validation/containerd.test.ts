@@ -79,7 +79,7 @@ it.each([
 
 it("a drop-in may add to a list, and one that undoes a setting is refused with the setting's name", () => {
   const table = "version = 3\n[plugins.'io.containerd.cri.v1.runtime'.cni]\n";
-  host.write(dropIn, `${table}bin_dirs = ['/opt/more']\n`);
+  host.write(dropIn, `${table}bin_dirs = ['/opt/other', '/opt/more']\n`);
   expect(host.prepare(settings)).toEqual(succeeded);
   host.write(dropIn, `${table}max_conf_num = 1\n`);
   expect(host.prepare(settings).stderr).toContain(

@@ -195,13 +195,13 @@ const faults: Readonly<Record<string, Series>> = {
     ).join(" "),
   },
   PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
+  ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),
   },
   BackupTooOld: {
     [onHost("kubeadm_ha_newest_backup_timestamp_seconds")]: constant(-3 * 24 * hour),
   },
-  ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   LastRunFailed: { [found("LastRunFailed")]: constant(1) },
   ProbeFailed: { [found("ProbeFailed")]: constant(1) },
   ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),
