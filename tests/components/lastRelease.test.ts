@@ -12,11 +12,14 @@ import {
   lastReleaseFolder,
   secondFormatFolder,
   settingsOf,
+  seventhFormatFolder,
   type KeptState,
 } from "../support/lastRelease";
 import { plan, valueOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { committedStackFiles } from "../support/stackFiles";
+import seventhExternal from "./lastRelease/30f07f47/external.json";
+import seventhStacked from "./lastRelease/30f07f47/stacked.json";
 import formerExternal from "./lastRelease/bec3011/external.json";
 import formerStacked from "./lastRelease/bec3011/stacked.json";
 import external from "./lastRelease/external.json";
@@ -29,9 +32,12 @@ process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
 /** What the kept states have in place of a key or a certificate. */
 const leftOut = "[left out]";
 
-const stackFiles = [lastReleaseFolder, secondFormatFolder, firstFormatFolder].flatMap(
-  committedStackFiles,
-);
+const stackFiles = [
+  lastReleaseFolder,
+  seventhFormatFolder,
+  secondFormatFolder,
+  firstFormatFolder,
+].flatMap(committedStackFiles);
 
 it.each(stackFiles.map((file) => relative(lastReleaseFolder, file)))(
   "an earlier release's %s is accepted",
@@ -56,6 +62,8 @@ function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown
 describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
+  ["30f07f47", "stacked", "30f07f47", seventhStacked],
+  ["30f07f47", "external", "30f07f47", seventhExternal],
   ["bec3011", "stacked", "bec3011", formerStacked],
   ["bec3011", "external", "bec3011", formerExternal],
 ])("with a state of %s and %s etcd", (_release, _etcd, below, state) => {
@@ -67,7 +75,7 @@ describe.each<[string, string, string, KeptState]>([
   beforeAll(async () => {
     const inState = state.resources.map(({ urn }) => shortName(urn.split("::").at(-1) ?? ""));
     const settings = settingsOf(join(below, state.stackFile), folder);
-    product = await plan({ ...settings, ...state.added }, { inState });
+    product = await plan({ ...settings, ...state.added }, { inState, state: state.records ?? {} });
     pairs = state.resources.flatMap((was) => {
       const is = product.resources.find(({ urn }) => urn === was.urn);
       return is === undefined ? [] : [{ was, is }];

@@ -7,11 +7,14 @@ import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
-/** The commit of the last release, 0.7.0. */
-export const lastRelease = "30f07f47";
+/** The commit of the last release, 0.8.0. */
+export const lastRelease = "bfdd16c6";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The folder with the stack files and states of version 0.7.0, whose state and hosts have format 7. */
+export const seventhFormatFolder = join(lastReleaseFolder, "30f07f47");
 
 /** The folder with the stack files and states of version 0.2.0, whose state and hosts have format 2. */
 export const secondFormatFolder = join(lastReleaseFolder, "bec3011");
@@ -30,6 +33,8 @@ export interface KeptState {
   readonly stackFile: string;
   readonly added: Partial<SpecInput>;
   readonly outputs: Readonly<Record<string, unknown>>;
+  /** The outputs in which resources keep a record for the next run, by the resources' short names. */
+  readonly records?: Readonly<Record<string, object>>;
   /** All resources but the stack and the providers. A Command has only its command lines as its inputs. */
   readonly resources: readonly {
     readonly urn: string;

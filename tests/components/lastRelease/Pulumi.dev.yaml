@@ -3,7 +3,10 @@
 # files for your own hosts are in examples/.
 config:
   kubernetes:
-    version: 1.37.2
+    # The lab downloads this release. It would have to compile a newer one (docs/lab.md#versions).
+    version: 1.34.3
+    # Lab only: before 1.37, kube-proxy raises a limit that a container may not change.
+    kubeProxy: { conntrack: { maxPerCore: 0 } }
     # Lab only: some machines of the lab use cgroup v1.
     ignorePreflightErrors: [SystemVerification]
     # Lab only: all hosts share this machine's disk, which may be nearly full.

@@ -2,7 +2,7 @@
 # The cluster that guides to kubeadm build manually: three control planes with stacked etcd, two workers, HAProxy on a host of its own,
 # and flannel. It tolerates the failure of any single node, but not that of the load balancer: Pulumi.bare-metal.yaml has two.
 #
-# It has the oldest supported version of Kubernetes. To upgrade, raise `version` by one minor version and run `pulumi up` again.
+# It has the oldest supported version of Kubernetes. `kubeadm-ha upgrade VERSION` takes the cluster to a newer one.
 config:
   kubernetes:
     version: 1.30.3

@@ -14,7 +14,7 @@ config:
     bastion: { host: jump.example.com, user: jumper }
   loadBalancer:
     kind: existing
-    # The endpoint cannot change later. A DNS name stays the same if you replace the load balancer.
+    # A DNS name stays the same if you replace the load balancer.
     endpoint: api.example.com
   controlPlanes:
     - { name: vm1, address: 10.0.1.11 }
