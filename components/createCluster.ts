@@ -126,12 +126,12 @@ export async function createCluster(
         )
       : undefined;
   let cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
-  cluster = withMovedNodes(cluster, move);
 
   // The cluster is created, taken over or restored, and its control planes get the version and the settings of the stack file.
   const controlPlanes = new ControlPlanes(cluster, backupSettings, opts);
   const staticPods = installStaticPods(cluster, controlPlanes.all);
   cluster = { ...cluster, endpointReady: [...cluster.endpointReady, ...staticPods] };
+  cluster = withMovedNodes(cluster, move);
   const takenOver = takeClusterOver(cluster, controlPlanes.first);
   const initialized = initializeCluster(cluster, controlPlanes.first, takenOver);
   const restored = restoreCluster(cluster, controlPlanes.all, initialized);

@@ -3,7 +3,7 @@ import { readPodLines } from "../../../components/kubernetes/render/staticPods";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";
-import { hosts } from "../../support/stackFile";
+import { agent, hosts, stackFile } from "../../support/stackFile";
 import {
   keepalived,
   manifestOf,
@@ -34,6 +34,15 @@ it("gives the control planes their pods in turn, before the cluster needs its en
     `/etc/kubernetes/manifests/keepalived.yaml ${settingsFile}`,
   );
   expect(downloadsOf(specOf(file)).images).toContainEqual({ source: image, mirror: null });
+});
+
+it("starts the pods before any node tries the new endpoint that they serve", async () => {
+  const single: any = stackFile({ workers: 1 }, agent);
+  const formerLoadBalancer = { ...single.loadBalancer, endpoint: "192.168.1.11" };
+  const run = await plan({ ...file, formerLoadBalancer }, { state: await stateAfter(single) });
+  for (const node of ["cp1", "w1"])
+    expect(run.edges(`${node}-reach-endpoint`)).toContain("cp3-static-pods");
+  expect(run.edges("check-members")).toContain("publish-endpoint");
 });
 
 it("puts secrets only into the secret input of that step, for a file that only root reads", async () => {
