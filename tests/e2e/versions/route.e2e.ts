@@ -14,10 +14,10 @@ import { expectIntermediateEtcd, expectUpgraded, kubernetesVersion } from "../su
 import { upWhileWriting } from "../support/writes/upWhileWriting";
 import { deployWeb, startVisitor } from "../support/writes/visitor";
 import { startWriter } from "../support/writes/writer";
+import { gapIn } from "../support/writes/writes";
 
 const cluster = suite("special");
-/** The newest release that the lab need not compile. */
-const target = "1.34.3";
+const target = "1.35.12";
 const three = ["cp1", "cp2", "cp3"];
 
 /**
@@ -42,11 +42,7 @@ function example(controlPlanes: readonly string[], version?: string, settings?: 
       "kubeadm-ha:ssh": stack.config["kubeadm-ha:ssh"],
       "kubeadm-ha:kubernetes": { ...(stack.config["kubeadm-ha:kubernetes"] as object), ...own },
     });
-    // Later versions keep the kubelet's settings of the first.
-    kubernetesVersion(own.version, settings)(stack);
-    Object.assign(stack.config["kubeadm-ha:kubernetes"] as object, {
-      version: version ?? own.version,
-    });
+    kubernetesVersion(version ?? own.version, settings)(stack);
   };
 }
 
@@ -93,12 +89,12 @@ it("a route to a release that the mirror lacks names its packages and images, an
 });
 
 it(
-  "one command takes the cluster to 1.34, and continues after a run has failed",
+  "one command takes the cluster to 1.35, and continues after a run has failed",
   async () => {
     const before = stackFile();
     const begin = Date.now();
     const writer = await startWriter(cluster, { on: "w1" });
-    const stopVisitor = await startVisitor(cluster, "lb", "w1");
+    const stopVisitor = await startVisitor(cluster, "web");
 
     // The worker's step is killed in the first run, when the control plane has 1.31 already.
     const first = upgrade(target, "--yes");
@@ -111,21 +107,24 @@ it(
     expect(failed.stderr).toContain("the run for Kubernetes 1.31.4 has not finished");
     expect(stackFile()).toBe(before.replace("version: 1.30.3", "version: 1.31.4"));
 
+    // On a machine with cgroup v1, Kubernetes 1.35 needs `failCgroupV1`, which 1.30 does not have.
+    cluster.writeStackFile(example(["cp1"], "1.31.4"));
+    const edited = stackFile();
     const { code, stdout, stderr } = await upgrade(target, "--yes");
     if (code !== 0) throw new Error(stdout + stderr);
-    expect(stdout.match(/(?<=^Run \d of 4: Kubernetes ).*/gm)).toEqual([
-      ...["1.31.4", "1.32.3", "1.33.4"],
+    expect(stdout.match(/(?<=^Run \d of 5: Kubernetes ).*/gm)).toEqual([
+      ...["1.31.4", "1.32.3", "1.33.4", "1.34.3"],
       target,
     ]);
     await writer.steady(Date.now());
-    const visits = await stopVisitor();
+    const visitGap = gapIn(await stopVisitor());
     const { lost, acknowledged, attempted, gap } = await writer.stop();
     process.stdout.write(
-      `1.30 to 1.34 with one control plane: ${((Date.now() - begin) / 1000).toFixed(0)} s; gap: ${gap.toFixed(1)} s, ${acknowledged} of ${attempted} acknowledged, ${lost.length} lost; the Deployment's gap: ${visits.gap.toFixed(1)} s, ${visits.answered} answers\n`,
+      `1.30 to 1.35 with one control plane: ${((Date.now() - begin) / 1000).toFixed(0)} s; gap: ${gap.toFixed(1)} s, ${acknowledged} of ${attempted} acknowledged, ${lost.length} lost; the Deployment's gap: ${visitGap.toFixed(1)} s\n`,
     );
     expect(lost).toEqual([]);
-    expect(visits.gap).toBeLessThan(10);
-    expect(stackFile()).toBe(before.replace("version: 1.30.3", `version: ${target}`));
+    expect(visitGap).toBeLessThan(10);
+    expect(stackFile()).toBe(edited.replace("version: 1.31.4", `version: ${target}`));
     await expectUpgraded(cluster, target);
     await expectLogs(cluster, target);
     await expectIntermediateEtcd(cluster, ["cp1"], "3.5.32");
@@ -147,11 +146,11 @@ it("three control planes get etcd 3.7 through 3.6.11 in one run, minutes after e
 
   const begin = Date.now();
   cluster.writeStackFile(example(three, target, { etcd: { local: { imageTag: "3.7.0-0" } } }));
-  const stopVisitor = await startVisitor(cluster, "lb", "w1");
+  const stopVisitor = await startVisitor(cluster, "web");
   const { output } = await upWhileWriting(cluster, "etcd 3.6.8 to 3.7.3 with three control planes");
-  const visits = await stopVisitor();
-  process.stdout.write(`the Deployment's gap: ${visits.gap.toFixed(1)} s\n`);
-  expect(visits.gap).toBeLessThan(10);
+  const visitGap = gapIn(await stopVisitor());
+  process.stdout.write(`the Deployment's gap: ${visitGap.toFixed(1)} s\n`);
+  expect(visitGap).toBeLessThan(10);
   expect(output).toContain("etcd must run 3.6.11 before 3.7.0");
   await expectIntermediateEtcd(cluster, three, "3.6.11");
   expect((await journal(cluster, "cp1", begin)).map(([, text]) => text)).toContain(

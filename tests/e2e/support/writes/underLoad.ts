@@ -1,9 +1,7 @@
-import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
+import { startVisitor } from "./visitor";
 import { startWriter } from "./writer";
-import { failuresAfter, gapIn, type Write } from "./writes";
-
-const records = "/run/kha-visits";
+import { failuresAfter, gapIn } from "./writes";
 
 /** Creates the Deployment and the Service `shop`, which {@link underLoad} asks. */
 export async function openShop(suite: Suite): Promise<void> {
@@ -31,7 +29,7 @@ export async function underLoad<T>(
   work: () => Promise<T>,
   { kubeconfig, apiGap = 10, shopGap = 5 }: Load = {},
 ): Promise<T> {
-  const endVisits = await startVisits(suite);
+  const endVisits = await startVisitor(suite, "shop");
   const writer = await startWriter(suite, { on: "w1", ...(kubeconfig && { kubeconfig }) });
   const begin = Date.now();
   const result = await work();
@@ -49,23 +47,4 @@ export async function underLoad<T>(
   expect(visits.length).toBeGreaterThan(5);
   expect(gapIn(visits)).toBeLessThan(shopGap);
   return result;
-}
-
-/** @returns what ends the visits, and gives their results. */
-async function startVisits(suite: Suite): Promise<() => Promise<Write[]>> {
-  const address = await suite.kubectl("get service shop -o jsonpath='{.spec.clusterIP}'");
-  const visit = `curl -s -o /dev/null -m 1 -w '%{http_code}' http://${address}:8080`;
-  await eventually(60, async () => expect(await suite.outputOf("w1", visit)).toBe("200"));
-  await suite.outputOf(
-    "w1",
-    `systemctl stop kha-visitor; systemctl reset-failed kha-visitor; cat >${records}.sh; systemd-run --quiet --unit kha-visitor bash ${records}.sh`,
-    `while sleep 0.3; do begin=$EPOCHREALTIME; status=$(${visit}); echo "$begin $EPOCHREALTIME $status"; done >${records}\n`,
-  );
-  return async () => {
-    const text = await suite.outputOf("w1", `systemctl stop kha-visitor; cat ${records}`);
-    return text.split("\n").map((line) => {
-      const [start = 0, end = 0, status = 0] = line.split(" ").map(Number);
-      return { key: line, start: start * 1000, end: end * 1000, status };
-    });
-  };
 }

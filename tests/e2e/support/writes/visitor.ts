@@ -1,8 +1,9 @@
 import { eventually } from "../eventually";
 import { expectAvailable } from "../restore/workload";
 import type { Suite } from "../suite/suite";
+import type { Write } from "./writes";
 
-const port = 30080;
+const records = "/run/kha-visits";
 
 /** A Deployment as it should be for drains: with a budget, and with pods that answer until every node has forgotten them. */
 const manifest = `
@@ -25,7 +26,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata: {name: web}
-spec: {type: NodePort, selector: {app: web}, ports: [{port: 8080, nodePort: ${port}}]}
+spec: {selector: {app: web}, ports: [{port: 8080}]}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -33,38 +34,27 @@ metadata: {name: web}
 spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}
 `;
 
-/** Creates the Deployment `web`, which answers at a port of every node. */
+/** Creates the Deployment `web`, with a Service of the same name. */
 export async function deployWeb(suite: Suite): Promise<void> {
   await suite.kubectl("apply -f -", { input: manifest });
   await expectAvailable(suite, "web");
 }
 
-/** What a client of {@link deployWeb} has seen. */
-export interface Visits {
-  readonly answered: number;
-  /** The longest time without an answer, in seconds. */
-  readonly gap: number;
-}
-
-/** Asks that Deployment twice a second through a node. @param on the client's host. @returns the function that stops the client. */
-export async function startVisitor(
-  suite: Suite,
-  on: string,
-  node: string,
-): Promise<() => Promise<Visits>> {
-  const [script, records] = ["/run/kha-visitor.sh", "/run/kha-visits"];
-  const ask = `curl -sf -m 1 -o /dev/null http://${suite.addressOf(node)}:${port}/`;
-  await eventually(60, () => suite.outputOf(on, ask));
-  const loop = `while :; do ${ask} && echo $EPOCHREALTIME; sleep 0.5; done >${records}\n`;
-  await suite.outputOf(on, `cat >${script}`, loop);
-  await suite.outputOf(on, `systemd-run --quiet --collect --unit kha-visitor bash ${script}`);
+/** Asks a Service three times a second from w1. @returns what ends the visits, and gives their results. */
+export async function startVisitor(suite: Suite, service: string): Promise<() => Promise<Write[]>> {
+  const address = await suite.kubectl(`get service ${service} -o jsonpath='{.spec.clusterIP}'`);
+  const visit = `curl -s -o /dev/null -m 1 -w '%{http_code}' http://${address}:8080`;
+  await eventually(60, async () => expect(await suite.outputOf("w1", visit)).toBe("200"));
+  await suite.outputOf(
+    "w1",
+    `systemctl stop kha-visitor; systemctl reset-failed kha-visitor; cat >${records}.sh; systemd-run --quiet --unit kha-visitor bash ${records}.sh`,
+    `while sleep 0.3; do begin=$EPOCHREALTIME; status=$(${visit}); echo "$begin $EPOCHREALTIME $status"; done >${records}\n`,
+  );
   return async () => {
-    const printed = await suite.outputOf(
-      on,
-      `systemctl stop kha-visitor; cat ${records}; echo $EPOCHREALTIME`,
-    );
-    const times = printed.split("\n").map(Number);
-    const gaps = times.slice(1).map((time, i) => time - (times[i] ?? time));
-    return { answered: gaps.length, gap: Math.max(0, ...gaps) };
+    const text = await suite.outputOf("w1", `systemctl stop kha-visitor; cat ${records}`);
+    return text.split("\n").map((line) => {
+      const [start = 0, end = 0, status = 0] = line.split(" ").map(Number);
+      return { key: line, start: start * 1000, end: end * 1000, status };
+    });
   };
 }
