@@ -59,6 +59,13 @@ describe("the summary of a layer", () => {
     expect(jestOutcome(result([{ name: "up", said }]), 1).recap).toEqual(["up\n    cp2: join: no"]);
   });
 
+  test("has an error that Pulumi prints after its diagnostics", () => {
+    const said = `Error: pulumi up ended with 255:\nDiagnostics:\n  a plan\n\nResources:\n    - 1 deleted\n\nerror: no changes were expected${stack}`;
+    expect(jestOutcome(result([{ name: "up", said }]), 1).recap).toEqual([
+      "up\n    a plan\n  error: no changes were expected",
+    ]);
+  });
+
   test("has the beginning and the end of a long message", () => {
     const said = `first\n${"x".repeat(5000)}\nlast`;
     const [recap = ""] = jestOutcome(result([{ name: "up", said }]), 1).recap ?? [];

@@ -76,7 +76,9 @@ function read(file: string): z.output<typeof resultSchema> | undefined {
 /** The diagnostics of a failed run of Pulumi; of any other message the text without the stack trace. */
 function summary(message: string): string {
   const said = diagnostics(message);
-  const lines = (said === "" ? message : said)
+  // Pulumi prints some errors after the diagnostics, such as that of --expect-no-changes.
+  const lastErrors = message.match(/^error: .*/gm) ?? [];
+  const lines = (said === "" ? message : [said, ...lastErrors].join("\n"))
     .split("\n")
     .filter((line) => !/^\s+at /.test(line) && line.trim() !== "");
   const text = lines.map((line) => `  ${line}`).join("\n");
