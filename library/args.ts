@@ -75,6 +75,10 @@ export interface HighlyAvailableClusterArgs {
    */
   readonly workers?: readonly WorkerArgs[];
   /**
+   * Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/pools.md.
+   */
+  readonly pools?: readonly PoolArgs[];
+  /**
    * Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see
    * kubeadm-ha/docs/static-pods.md. A change restarts that pod, one control plane after the other.
    */
@@ -202,7 +206,7 @@ export interface KubernetesCertificatesArgs {
 export interface KubernetesRolloutArgs {
   /**
    * How many workers are updated or removed at the same time. For a new minor version of Kubernetes, and before its
-   * removal, each of them is drained. Default: `1`.
+   * removal, each of them is drained. A pool can have a lower limit for its own workers. Default: `1`.
    */
   readonly workersAtOnce?: number;
   /**
@@ -834,6 +838,32 @@ export interface WorkerArgs {
   readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
   /** Merged over `containerd.settings` on this node. */
   readonly containerdSettings?: Readonly<Record<string, unknown>>;
+  /**
+   * Only for workers: the name of an entry of `pools`. The worker gets that pool's settings, and its own settings win.
+   */
+  readonly pool?: string;
+}
+
+/** Settings that several workers share. */
+export interface PoolArgs {
+  /** The pool's name, which the entries of its workers have as `pool`. */
+  readonly name: string;
+  /** Labels of the pool's Nodes. A worker's own label with the same key wins. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Taints of the pool's Nodes. A worker's own taint with the same key and effect wins. */
+  readonly taints?: readonly TaintArgs[];
+  /** Merged over `kubernetes.kubelet` on the pool's workers. */
+  readonly kubelet?: Readonly<Record<string, unknown>>;
+  /** Merged over `kubernetes.kubeletArguments` on the pool's workers. */
+  readonly kubeletArguments?: Readonly<Record<string, string | number | boolean>>;
+  /** Merged over `containerd.settings` on the pool's workers. */
+  readonly containerdSettings?: Readonly<Record<string, unknown>>;
+  /**
+   * At most this many of the pool's workers are updated, drained or removed at the same time.
+   * `kubernetes.rollout.workersAtOnce` still limits all workers together, so only a lower number has an effect.
+   * Default: only that limit applies.
+   */
+  readonly workersAtOnce?: number;
 }
 
 /** A static pod of your own. */

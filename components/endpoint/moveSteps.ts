@@ -7,6 +7,7 @@ import {
   managedFormerOf,
   specOfSeparateFormer,
 } from "../../config/facts/formerLoadBalancer";
+import { turnsInPools } from "../../config/facts/pools";
 import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
@@ -91,13 +92,15 @@ function moveNodes(
     );
   const reached = nodes.map((host) => run("reach-endpoint", host, [host.prepared, ...after]));
   const { workersAtOnce } = spec.kubernetes.rollout;
+  const turns = turnsInPools(spec, nodes);
   const moved: remote.Command[] = [];
   // The first node always goes alone, so only its step needs an edge to every proof.
   let alone = 0;
   for (const [i, host] of nodes.entries()) {
     if (host.role !== "worker") alone = i;
     const previous = moved[host.role === "worker" ? Math.max(alone, i - workersAtOnce) : i - 1];
-    moved.push(run("use-endpoint", host, i === 0 ? reached : [previous]));
+    const inPool = moved[nodes.findIndex(({ name }) => name === turns.get(host.name))];
+    moved.push(run("use-endpoint", host, i === 0 ? reached : [previous, inPool]));
   }
   return moved.slice(-workersAtOnce);
 }

@@ -1,11 +1,12 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
+import { workersIn } from "../../config/facts/pools";
 import { nodesOf } from "../../config/facts/topology";
 import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
 import type { Host, HostWithSecrets } from "../hosts/host";
-import { memberLines, nodeMetadataLines, schedulingLines } from "../steps/records";
+import { memberLines, nodeMetadataLines, poolLines, schedulingLines } from "../steps/records";
 import type { Cluster } from "./cluster";
 import { stackedIntermediate } from "./intermediateEtcd";
 import type { JoinedNode } from "./join";
@@ -125,6 +126,11 @@ export function reconcileMembers(
   const { first, nodes } = members;
   const { drainSeconds, workersAtOnce } = spec.kubernetes.rollout;
   const away = nodes.flatMap(({ host }) => (host.mode === "maintenance" ? [host.name] : []));
+  const pools = (spec.pools ?? []).map((pool) => ({
+    name: pool.name,
+    limit: String(pool.workersAtOnce ?? "-"),
+    workers: workersIn(spec, pool.name).join(" "),
+  }));
   return runStep(
     `${name}-reconcile-members`,
     "reconcile-members",
@@ -133,6 +139,7 @@ export function reconcileMembers(
       ETCD_TOPOLOGY: spec.etcd.topology,
       DRAIN_SECONDS: String(drainSeconds),
       ...(workersAtOnce > 1 && { WORKERS_AT_ONCE: String(workersAtOnce) }),
+      ...(pools.length > 0 && { POOLS: poolLines(pools) }),
       ...(away.length > 0 && { NODES_IN_MAINTENANCE: away.join(" ") }),
       NODES: pulumi
         .output(

@@ -2,6 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { specOfHost } from "../../config/facts/ownSettings";
+import { turnsInPools } from "../../config/facts/pools";
 import type { NodeSpec } from "../../config/schema/spec";
 import { inBatches } from "../engine/batches";
 import { runStep } from "../engine/command";
@@ -92,18 +93,24 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
   }
 }
 
-/** Registers the workers of the stack file. All join at the same time; `rollout.workersAtOnce` of them are updated at a time. */
+/**
+ * Registers the workers of the stack file. All join at the same time. `rollout.workersAtOnce` of them are updated at a time, and of a pool
+ * no more than the pool allows.
+ */
 export function addWorkers(
   cluster: Cluster,
   { joinsAfter, updatesAfter }: WorkerOrder,
   opts: pulumi.ComponentResourceOptions,
 ): Promise<WorkerNode[]> {
   const { workers, kubernetes } = cluster.spec;
+  const turns = turnsInPools(cluster.spec, workers);
   return inBatches(
     workers,
     (node, earlier: readonly WorkerNode[]) => {
       const previous = earlier.at(-kubernetes.rollout.workersAtOnce);
-      const after = previous === undefined ? updatesAfter : [...updatesAfter, previous.updated];
+      const turn = turns.get(node.name);
+      const inPool = turn === undefined ? turn : earlier.findLast(({ spec }) => spec.name === turn);
+      const after = [...updatesAfter, ...[previous, inPool].flatMap((one) => one?.updated ?? [])];
       return new WorkerNode(cluster, node, { joinsAfter, updatesAfter: after }, opts);
     },
     (worker) => worker.updated,

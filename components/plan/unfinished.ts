@@ -78,6 +78,9 @@ export function askedOf({ spec, cniManifest, addons, secretFiles }: Wanted): Run
     addonsMayDelete: none,
     metricsServer: none,
     protect: none,
+    // The workers' entries have the settings of their pools.
+    pools: none,
+    workers: spec.workers.map((worker) => ({ ...worker, pool: none })),
   };
   const addresses = (hosts: readonly HostEntry["host"][]): string[] =>
     hosts.map(({ name, address }) => `${name} ${address}`);
@@ -115,7 +118,7 @@ export function askedOf({ spec, cniManifest, addons, secretFiles }: Wanted): Run
         host.name,
         digest([
           shared[role],
-          { ...host, labels: none, taints: none, zone: none, schedulable: none },
+          { ...host, labels: none, taints: none, zone: none, schedulable: none, pool: none },
         ]),
       ]),
     ),

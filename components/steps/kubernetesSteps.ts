@@ -216,6 +216,8 @@ export interface KubernetesSteps {
     DRAIN_SECONDS: string;
     /** How many removed workers are drained at a time. Default: 1. */
     WORKERS_AT_ONCE?: string;
+    /** By `poolLines`. */
+    POOLS?: string;
     /** The names of the nodes in maintenance, separated by spaces. */
     NODES_IN_MAINTENANCE?: string;
   };

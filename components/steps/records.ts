@@ -48,6 +48,15 @@ export interface SchedulingRecord {
   readonly scheduling: "schedulable" | "dedicated";
 }
 
+/** A pool of workers. */
+export interface PoolRecord {
+  readonly name: string;
+  /** Its `workersAtOnce`; `-` if it has none. */
+  readonly limit: string;
+  /** The names of its workers, separated by spaces. */
+  readonly workers: string;
+}
+
 /** A pod network that may be installed in a cluster. */
 export interface PodNetworkRecord {
   readonly name: string;
@@ -86,6 +95,9 @@ export const nodeMetadataLines = layout<NodeMetadataRecord>("name", "uid", "labe
 
 /** Writes the layout `scheduling`. */
 export const schedulingLines = layout<SchedulingRecord>("name", "scheduling");
+
+/** Writes the layout `pool`. */
+export const poolLines = layout<PoolRecord>("name", "limit", "workers");
 
 /** Writes the layout `pod-network`. */
 export const podNetworkLines = layout<PodNetworkRecord>("name", "namespace", "daemon", "removal");

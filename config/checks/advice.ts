@@ -1,6 +1,7 @@
 import { coerce } from "semver";
 
 import { badEtcdRelease } from "../facts/etcdReleases";
+import { poolEntriesOf } from "../facts/pools";
 import { valueAt } from "../schema/fragments/tree";
 import type { HostSpec, Spec } from "../schema/spec";
 import {
@@ -16,7 +17,13 @@ const manyNodes = 100;
 
 /** What a valid stack file could do better: each with the way to improve it. */
 export function adviceOf(spec: Spec): readonly string[] {
-  return [...zoneAdvice(spec), ...sizeAdvice(spec), ...pastedAdvice(spec), ...etcdAdvice(spec)];
+  return [
+    ...zoneAdvice(spec),
+    ...sizeAdvice(spec),
+    ...pastedAdvice(spec),
+    ...etcdAdvice(spec),
+    ...poolAdvice(spec),
+  ];
 }
 
 /** About zones whose failure would stop the Kubernetes API. */
@@ -60,6 +67,16 @@ function sizeAdvice(spec: Spec): readonly string[] {
   return [
     `The cluster has ${nodes} nodes. From about ${manyNodes} nodes on, etcd should not share its disks and CPUs with the API servers.\n  fix: set \`etcd.topology: external\` before you create the cluster; in a running cluster, give the control planes fast local disks`,
   ];
+}
+
+/** About a pool's limit that is higher than the one for all workers. It is not refused, so that the latter can be lowered for one run. */
+function poolAdvice(spec: Spec): readonly string[] {
+  const ofAll = spec.kubernetes.rollout.workersAtOnce;
+  return poolEntriesOf(spec).flatMap(({ path, pool: { name, workersAtOnce = ofAll } }) =>
+    workersAtOnce > ofAll
+      ? `${path}.workersAtOnce has no effect: the pool ${name} allows ${workersAtOnce} workers at a time, but kubernetes.rollout.workersAtOnce limits all workers together to ${ofAll}.\n  fix: raise kubernetes.rollout.workersAtOnce to ${workersAtOnce}, and give other pools a lower limit where they need one`
+      : [],
+  );
 }
 
 /** About settings that are usual in kubeadm's files, and do not do here what they seem to. */

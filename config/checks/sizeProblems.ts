@@ -3,7 +3,7 @@ import type { StackFile } from "../sources/stackFile";
 import type { Problem } from "./problem";
 
 const shrink =
-  "move host keys from `ssh.hostKey` to `ssh.knownHosts`, set long labels with kubectl, put the manifests of `addons` into files, and shorten `kubernetes.files` and `secretFiles`";
+  "move host keys from `ssh.hostKey` to `ssh.knownHosts`, move the settings that workers share into `pools`, put the manifests of `addons` into files, and shorten `kubernetes.files` and `secretFiles`";
 
 const kibibytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KiB`;
 

@@ -1,7 +1,7 @@
 import type { z } from "zod";
 
 import type { Settings } from "./rules/rule";
-import { controlPlane, host, node } from "../schema/hosts";
+import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
 import type { HostEntry, Role } from "../facts/topology";
 
@@ -19,7 +19,7 @@ const lists: readonly {
   { role: "load-balancer", setting: "formerLoadBalancer", key: "hosts", entry: host },
   { role: "etcd", setting: "etcd", key: "hosts", entry: host },
   { role: "control-plane", setting: "controlPlanes", entry: controlPlane },
-  { role: "worker", setting: "workers", entry: node },
+  { role: "worker", setting: "workers", entry: worker },
 ];
 
 /**

@@ -1,3 +1,4 @@
+import { withPoolsApplied } from "../facts/pools";
 import { withReadFragments } from "../schema/fragments/fragments";
 import { ruleProblems } from "./rules/all";
 import { specSchema, type Spec } from "../schema/spec";
@@ -24,6 +25,6 @@ export function validate(input: unknown, settings = validPartOf(input)): Validat
     ...ruleProblems(settings),
   ];
   return parsed.success && problems.length === 0
-    ? { ok: true, spec: withReadFragments(parsed.data) }
+    ? { ok: true, spec: withReadFragments(withPoolsApplied(parsed.data)) }
     : { ok: false, problems };
 }

@@ -57,7 +57,7 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
 /** The settings as they hold on one host: its own over the shared ones. Patches are not merged, because kubeadm applies one after the other. */
 export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
-  { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} }: Entry,
+  { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} }: Entry | OwnSettings,
 ): S {
   const { kubernetes, containerd } = spec;
   return {

@@ -7,8 +7,9 @@ import {
   ownSettingsOf,
   pathInEntry,
   specOfHost,
-  type Entry,
+  type OwnSettings,
 } from "../facts/ownSettings";
+import { poolEntriesOf, poolOf } from "../facts/pools";
 import {
   requestsServingCertificates,
   wantsServingCertificates,
@@ -45,14 +46,21 @@ interface Weakening {
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
-  const own = hostEntriesOf(spec)
-    .filter(({ host }) => hasEntries(ownSettingsOf(host)))
-    .flatMap(({ path, host }) =>
-      [...weakeningsOf(specOfHost(spec, host), secretFiles), ...removedRotation(host)]
-        .filter((one) => !shared.some((other) => isDeepStrictEqual(one, other)))
-        .map((one) => ({ ...one, cause: pathInEntry(path, one.cause) ?? `${path}: ${one.cause}` })),
-    );
-  return [...shared, ...own].map(({ cause, id, fix }) => {
+  const foundWith = (settings: OwnSettings = {}): Weakening[] =>
+    hasEntries(settings)
+      ? [...weakeningsOf(specOfHost(spec, settings), secretFiles), ...removedRotation(settings)]
+      : [];
+  const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
+    const reported = [...shared, ...foundWith(inherited)];
+    return foundWith(settings)
+      .filter((one) => !reported.some((other) => isDeepStrictEqual(one, other)))
+      .map((one) => ({ ...one, cause: pathInEntry(path, one.cause) ?? `${path}: ${one.cause}` }));
+  };
+  const ofPools = poolEntriesOf(spec).flatMap(({ path, pool }) => addedAt(path, pool));
+  const own = hostEntriesOf(spec).flatMap(({ path, host }) =>
+    addedAt(path, ownSettingsOf(host), poolOf(spec, host)),
+  );
+  return [...shared, ...ofPools, ...own].map(({ cause, id, fix }) => {
     const control = /^\d/.test(id) ? `CIS ${id}` : id;
     return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/hardening.md`;
   });
@@ -116,7 +124,7 @@ function foundInKubelet({ kubernetes }: Spec): Found[] {
 }
 
 /** In a node's entry an empty key also removes kubeadm's value, and this is the one control that the kubelet's default does not meet. */
-function removedRotation({ kubelet }: Entry): Weakening[] {
+function removedRotation({ kubelet }: OwnSettings): Weakening[] {
   if (kubelet?.["rotateCertificates"] !== null) return [];
   return [warning("kubernetes.kubelet.rotateCertificates", "4.2.10", "it must be true")];
 }

@@ -2,6 +2,7 @@ import { z } from "zod";
 
 import { controlPlaneSettings, nodeSettings } from "./ownSettings";
 import {
+  dnsLabel,
   dottedName,
   hostOrAddress,
   labelKey,
@@ -118,6 +119,17 @@ export const node = z.strictObject({
     .describe("Taints of the Node, in addition to kubeadm's.")
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
   ...nodeSettings,
+});
+
+/** A worker. */
+export const worker = z.strictObject({
+  ...node.shape,
+  pool: dnsLabel
+    .optional()
+    .describe(
+      "Only for workers: the name of an entry of `pools`. The worker gets that pool's settings, and its own settings win.",
+    )
+    .meta({ examples: ["database"] }),
 });
 
 /** A control plane. */

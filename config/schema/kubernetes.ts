@@ -146,7 +146,7 @@ export const kubernetes = z.strictObject({
         .max(100)
         .default(1)
         .describe(
-          "How many workers are updated or removed at the same time. For a new minor version of Kubernetes, and before its removal, each of them is drained.",
+          "How many workers are updated or removed at the same time. For a new minor version of Kubernetes, and before its removal, each of them is drained. A pool can have a lower limit for its own workers.",
         ),
       drainSeconds: z
         .int()

@@ -4,13 +4,14 @@ import { addons, addonsMayDelete } from "./addons";
 import { adopt } from "./adopt";
 import { backup, restore } from "./backup";
 import { etcd } from "./etcd";
-import { controlPlane, type host, node } from "./hosts";
+import { controlPlane, type host, type node, worker } from "./hosts";
 import { keys } from "./keys";
 import { containerd, kubernetes } from "./kubernetes";
 import { formerLoadBalancer, loadBalancer } from "./loadBalancer";
 import { mirror } from "./mirror";
 import { monitoring } from "./monitoring";
 import { network } from "./network";
+import { pool } from "./pools";
 import { registries } from "./registries";
 import { ssh } from "./ssh";
 import { staticPods } from "./staticPods";
@@ -102,12 +103,19 @@ export const specSchema = z.strictObject({
     )
     .meta({ examples: [[{ name: "cp1", address: "192.168.1.11" }]] }),
   workers: z
-    .array(node)
+    .array(worker)
     .prefault([])
     .describe(
       "The workers. If you delete an entry, the node is drained and removed from the cluster, and its host is cleaned. To remove the last workers, write `workers: []`.",
     )
     .meta({ examples: [[{ name: "w1", address: "192.168.1.21" }]] }),
+  pools: z
+    .array(pool)
+    .optional()
+    .describe(
+      "Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/pools.md.",
+    )
+    .meta({ examples: [[{ name: "database", kubelet: { maxPods: 50 }, workersAtOnce: 1 }]] }),
   staticPods: staticPods
     .describe(
       "Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see kubeadm-ha/docs/static-pods.md. A change restarts that pod, one control plane after the other.",
@@ -171,6 +179,10 @@ export type HostSpec = z.output<typeof host>;
 export type HostAddress = Pick<HostSpec, "name" | "address">;
 /** A control plane or a worker. */
 export type NodeSpec = z.output<typeof node>;
+/** A worker. In validated settings, it has the settings of its pool too. */
+export type WorkerSpec = z.output<typeof worker>;
+/** A pool of workers. */
+export type PoolSpec = z.output<typeof pool>;
 /** A control plane. */
 export type ControlPlaneSpec = z.output<typeof controlPlane>;
 /** The pod network. */

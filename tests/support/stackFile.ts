@@ -84,3 +84,18 @@ export function withOwnSettings({ shape, kubernetes, cp1, cp2, w1 }: OwnSettings
     workers: file.workers?.map((entry, i) => ({ ...entry, ...[w1][i] })),
   };
 }
+
+/** A stack file with one control plane, these pools, and a worker for each of these additions to an entry. */
+export function withPools(
+  pools: readonly object[] | undefined,
+  entries: readonly object[],
+  workersAtOnce = 1,
+): SpecInput {
+  const file = stackFile({ controlPlanes: 1, workers: entries.length }, agent);
+  return {
+    ...file,
+    kubernetes: { ...file.kubernetes, rollout: { workersAtOnce } },
+    workers: file.workers?.map((entry, i) => ({ ...entry, ...entries[i] })),
+    ...(pools && { pools: pools as SpecInput["pools"] }),
+  };
+}

@@ -43,6 +43,7 @@ export const rootName = "HighlyAvailableCluster";
 const ownNames: readonly (readonly [RegExp, name: string, description?: string])[] = [
   [/^controlPlanes\[\]$/, "ControlPlane", "A control plane."],
   [/^workers\[\]$/, "Worker", "A worker."],
+  [/^pools\[\]$/, "Pool", "Settings that several workers share."],
   [/\.hosts\[\]$/, "Host", "A host that is not a Kubernetes node."],
   [/\[\]\.ssh$/, "HostSsh"],
   [/\.taints\[\]$/, "Taint", "A taint of a Node."],

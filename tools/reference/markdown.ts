@@ -44,8 +44,9 @@ A section that is left empty, such as \`workers:\`, has no entries.
 - A file that a setting names: ${limits.fileBytes / 1024 ** 2} MiB.
 
 The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
-zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`. A hashed
-known_hosts file is read fastest if it has only the cluster's hosts, in the order of the stack file.
+zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`, and
+the settings that workers share in [pools](pools.md). A hashed known_hosts file is read fastest
+if it has only the cluster's hosts, in the order of the stack file.
 `;
 
 /** The text of docs/configuration.md. */
@@ -59,8 +60,12 @@ export function configurationMarkdown(): string {
     return section(name, top, isNode(items) ? [] : keysBelow(`${name}[]`, items));
   });
   const host = properties["loadBalancer"]?.oneOf?.[0]?.properties?.["hosts"]?.items;
-  const node = properties["controlPlanes"]?.items;
-  if (host === undefined || node === undefined) throw new Error("the schema has no hosts");
+  const [controlPlane, worker] = ["controlPlanes", "workers"].map((key) => properties[key]?.items);
+  if (!host || !controlPlane || !worker) throw new Error("the schema has no hosts");
+  const node = {
+    ...controlPlane,
+    properties: { ...controlPlane.properties, ...worker.properties },
+  };
   const hosts = `## Hosts\n\nAn entry of \`loadBalancer.hosts\`, \`formerLoadBalancer.hosts\` or \`etcd.hosts\`. Each machine must have exactly one entry.\n`;
   const nodes = `## Nodes\n\nAn entry of \`controlPlanes\` or \`workers\`. It has the keys of a [host](#hosts) and these:\n`;
   const common = new Set(keysBelow("", host).map(({ path }) => path));

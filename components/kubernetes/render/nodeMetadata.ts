@@ -1,8 +1,9 @@
+import { zoneLabel } from "../../../config/facts/pools";
 import type { NodeSpec } from "../../../config/schema/spec";
 
 /** A Node's labels as `key=value,…`, sorted; `-` if it has none. */
 export function labelsOf({ zone, labels }: Pick<NodeSpec, "zone" | "labels">): string {
-  const all = { ...(zone !== undefined && { "topology.kubernetes.io/zone": zone }), ...labels };
+  const all = { ...(zone !== undefined && { [zoneLabel]: zone }), ...labels };
   return list(Object.entries(all).map(([key, value]) => `${key}=${value}`));
 }
 

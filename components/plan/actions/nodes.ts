@@ -1,7 +1,9 @@
 // The lines of a plan about the updates of nodes: upgrades, and restarts for new settings.
 import { minor } from "semver";
 
+import { limitingPoolsOf } from "../../../config/facts/pools";
 import { nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
 import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
 import { nodeSettings, type NodeService } from "../nodeSettings";
@@ -51,7 +53,21 @@ function order({ kept, wanted }: Situation, hosts: readonly string[]): string {
   const workers = hosts.filter((name) => !planes.includes(name));
   if (workersAtOnce === 1 || workers.length === 0) return inTurn(hosts);
   const first = planes.length === 0 ? "" : `${inTurn(planes)}, then `;
-  return first + inTurn(workers, workersAtOnce);
+  return first + orderOfWorkers(wanted.spec, workers);
+}
+
+/** It names the limit of a pool only if that holds some of these workers back. */
+function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
+  const { workersAtOnce } = spec.kubernetes.rollout;
+  const changing = new Set(workers);
+  const pools = limitingPoolsOf(spec)
+    .map((pool) => ({ ...pool, count: pool.workers.filter((name) => changing.has(name)).length }))
+    .filter(({ count, limit }) => count > limit);
+  const [first] = pools;
+  if (first === undefined) return inTurn(workers, workersAtOnce);
+  if (first.count === workers.length) return inTurn(workers, first.limit);
+  const limits = pools.map(({ name, limit }) => `${limit} of the pool ${name}`);
+  return `${listed(workers)}, at most ${workersAtOnce} at a time, and only ${listed(limits)}`;
 }
 
 function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
@@ -138,6 +154,10 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
         ? differences(limit(before["OPEN_FILES"]), limit(after["OPEN_FILES"]))
         : []),
     ];
+    // The node compares the arguments as a text.
+    const isReordered = (before["KUBELET_ARGUMENTS"] ?? "") !== after["KUBELET_ARGUMENTS"];
+    if (service === "kubelet" && changes.length === 0 && isReordered)
+      return ["the order of its arguments"];
     return from === to || changes.length === 0
       ? changes
       : [`profile ${from} → ${to} (${changes.length} setting${changes.length > 1 ? "s" : ""})`];

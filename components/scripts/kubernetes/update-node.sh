@@ -97,7 +97,7 @@ change_node() {
   rm -rf "$FORMER_NODE_FILES"
   end_cordon
   die "the node does not work with $what: $why" \
-    "correct $advice in the stack file, or this node's own settings, then $RUN_AGAIN;\
+    "correct $advice in the stack file, or this node's own settings or its pool's, then $RUN_AGAIN;\
  this node has its former settings back, and the next ones were not changed"
 }
 

@@ -10,6 +10,7 @@ declare -gA LAYOUTS=(
   ['joined-node']='name address role uid mode'
   ['node-metadata']='name uid labels taints'
   ['scheduling']='name scheduling'
+  ['pool']='name limit workers...'
   ['pod-network']='name namespace daemon removal...'
   # The function in each comment writes the lines.
   ['etcd']='id status name peer client learner'     # etcd_members

@@ -44,9 +44,10 @@ import {
   subnetSizeProblems,
   type Conflict,
 } from "./network";
-import { ownSettingProblems } from "./ownSettings";
+import { ownSettingProblems, poolSettingProblems } from "./ownSettings";
 import { sharedPatchProblems } from "./patches";
 import { kubeProxyProblems, podAddressProblems } from "./podNetwork";
+import { duplicatePoolProblems, missingPoolProblems } from "./pools";
 import { duplicateRegistryProblems, plainLoginProblems } from "./registries";
 import { restoreHostProblems } from "./restore";
 import { rule, type Rule, type Settings } from "./rule";
@@ -72,6 +73,9 @@ const rules: readonly Rule[] = [
   rule(["etcd", "kubernetes"], localEtcdProblems),
   rule(["etcd", "kubernetes"], sharedPatchProblems),
   rule(["kubernetes", "containerd", "etcd", "network", "hosts"], ownSettingProblems),
+  rule(["kubernetes", "containerd", "etcd", "network", "hosts", "pools"], poolSettingProblems),
+  rule(["pools"], duplicatePoolProblems),
+  rule(["pools", "hosts"], missingPoolProblems),
   rule(["ssh"], sshProblems),
   rule(["hosts"], duplicateHostProblems),
   rule(["hosts", "ssh"], duplicateLoginProblems),

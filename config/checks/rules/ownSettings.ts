@@ -7,7 +7,9 @@ import {
   specOfHost,
   staticPods,
   type Entry,
+  type OwnSettings,
 } from "../../facts/ownSettings";
+import { poolEntriesOf, poolNameOf, poolOf } from "../../facts/pools";
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { isTree, type Tree } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
@@ -27,9 +29,10 @@ const componentRules = [decidedSettingProblems, kubernetesFragmentProblems, argu
 const nodeRules = [...componentRules, podAddressProblems, containerdProblems];
 const controlPlaneRules = [...componentRules, anonymousAccessProblems, localEtcdProblems];
 
-/** The settings of one node meet the same rules as those of all nodes. */
+/** The settings of one node meet the same rules as those of all nodes. For workers in pools, see {@link poolSettingProblems}. */
 export function ownSettingProblems(settings: Shared & Settings<"hosts">): Problem[] {
   return settings.hosts.flatMap(({ path, host }) => {
+    if (poolNameOf(host) !== undefined) return [];
     const entry: Entry = host;
     return [
       ...nodeProblems(settings, path, entry),
@@ -39,7 +42,19 @@ export function ownSettingProblems(settings: Shared & Settings<"hosts">): Proble
   });
 }
 
-function nodeProblems(shared: Shared, path: string, entry: Entry): Problem[] {
+/** A pool's settings meet these rules too. A worker in a pool is only blamed for what its own settings add to the pool's. */
+export function poolSettingProblems(settings: Shared & Settings<"hosts" | "pools">): Problem[] {
+  return [
+    ...poolEntriesOf(settings).flatMap(({ path, pool }) => nodeProblems(settings, path, pool)),
+    ...settings.hosts.flatMap(({ path, host }) => {
+      if (poolNameOf(host) === undefined) return [];
+      const entry: Entry = host;
+      return nodeProblems(specOfHost(settings, poolOf(settings, host) ?? {}), path, entry);
+    }),
+  ];
+}
+
+function nodeProblems(shared: Shared, path: string, entry: OwnSettings): Problem[] {
   if (!(entry.kubelet ?? entry.kubeletArguments ?? entry.containerdSettings)) return [];
   return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
 }

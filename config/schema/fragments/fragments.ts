@@ -79,10 +79,11 @@ export function withReadFragments(spec: Spec): Spec {
     containerd: readContainerd(spec.containerd).settings,
     controlPlanes: spec.controlPlanes.map((node) => withReadSettings(spec, node)),
     workers: spec.workers.map((node) => withReadSettings(spec, node)),
+    ...(spec.pools && { pools: spec.pools.map((pool) => withReadSettings(spec, pool)) }),
   };
 }
 
-/** A node's entry, with its own fragments as their programs read them. */
+/** A node's entry or a pool, with its own fragments as their programs read them. */
 function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings: settings } = node;
   return {

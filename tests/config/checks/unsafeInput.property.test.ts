@@ -83,6 +83,16 @@ const complete: SpecInput = {
       labels: { "example.com/disk": "ssd" },
       taints: [{ key: "dedicated", value: "db", effect: "NoSchedule" }],
       kubeletArguments: { "cloud-provider": "external" },
+      pool: "database",
+    },
+  ],
+  pools: [
+    {
+      name: "database",
+      labels: { tier: "database" },
+      taints: [{ key: "tier", value: "database", effect: "NoExecute" }],
+      kubeletArguments: { v: "2" },
+      workersAtOnce: 1,
     },
   ],
   network: {

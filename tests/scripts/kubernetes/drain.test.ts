@@ -154,3 +154,45 @@ describe("a node that cannot be drained in time", () => {
     expect(reconcile().stderr).toContain("600 s:\n    error: Cannot evict pod");
   });
 });
+
+describe("with pools", () => {
+  const annotation = (name: string): string => `/cluster/nodes/${name}/kubeadm-ha-pool`;
+  const NODES = "cp1 uid - -\nw1 uid - -\nw2 uid - -\nw3 uid - -\n";
+
+  beforeEach(() => {
+    const workers = ["w1", "w2", "w3"].map((name, i) => `${name} 192.168.1.10${i + 1} k worker`);
+    cluster.setRecord("members", ["cp1 192.168.1.21 k control-plane", ...workers].join("\n"));
+    cluster.addNode("w3");
+    cluster.setAlive("w3");
+  });
+
+  it("each Node has its pool in an annotation, until it leaves the pool", () => {
+    const POOLS = "a 1 w1 w2\nb - w3\nc 2 \n";
+    expect(reconcile({ NODES, POOLS })).toEqual(succeeded);
+    expect(["w1", "w2", "w3"].map((name) => machine.read(annotation(name)))).toEqual([
+      ...["a 1", "a 1", "b -"],
+    ]);
+    expect(reconcile({ NODES, POOLS })).toEqual(succeeded);
+    expect(machine.calls("kubectl").filter((call) => call.includes(" annotate "))).toHaveLength(3);
+    expect(reconcile({ NODES })).toEqual(succeeded);
+    expect(["cp1", "w1", "w2", "w3"].filter((name) => machine.has(annotation(name)))).toEqual([]);
+  });
+
+  it.each([
+    ["the pool's limit", "a 1", "a 1 \n", "w1 w3 w2"],
+    ["the last limit of a pool that is removed too", "a 1", "", "w1 w3 w2"],
+    ["a limit that the same edit adds", "a -", "a 1 \n", "w1 w3 w2"],
+    ["no limit that the same edit removes", "a 1", "a - \n", "w1 w2 w3"],
+    ["no limit that is not a positive number", "a 0", "", "w1 w2 w3"],
+  ])("a removal keeps to %s", (_, recorded, POOLS, order) => {
+    for (const name of ["w1", "w2"]) machine.write(annotation(name), recorded);
+    expect(reconcile({ POOLS, WORKERS_AT_ONCE: "2" })).toEqual(succeeded);
+    const calls = machine.calls("kubectl");
+    const deleted = calls.flatMap((call) => /^kubectl delete node (w\d)/.exec(call)?.[1] ?? []);
+    expect(deleted.join(" ")).toBe(order);
+    const at = (call: string): number => calls.findIndex((one) => one.startsWith(call));
+    expect(at(`kubectl drain ${deleted[2]}`)).toBeGreaterThan(
+      at(`kubectl delete node ${deleted[1]}`),
+    );
+  });
+});

@@ -46,6 +46,7 @@ it.each([
     "cp1 dedicated",
     written(records.schedulingLines, { name: "cp1", scheduling: "dedicated" }),
   ],
+  ["pool", "a 2 w1 w2", written(records.poolLines, { name: "a", limit: "2", workers: "w1 w2" })],
   [
     "pod-network",
     "a b c two words",

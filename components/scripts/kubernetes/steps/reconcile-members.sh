@@ -1,10 +1,13 @@
 # Runs after the joins, on one control plane. It makes Nodes and stacked etcd's members equal to the stack file. NODES lists the wanted
-# nodes in the layout `node-metadata`, and CONTROL_PLANES has the layout `scheduling`. NODES_IN_MAINTENANCE has names.
+# nodes in the layout `node-metadata`, CONTROL_PLANES has the layout `scheduling`, and POOLS the layout `pool`. NODES_IN_MAINTENANCE has
+# names.
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
-: "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}"
+: "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}"
 
 # A Node has this annotation while it is cordoned for its removal.
 LEAVING=kubeadm-ha/leaving
+# This one has a worker's pool and that pool's limit, as `POOL LIMIT`. When the worker is removed, the stack file no longer says so.
+IN_POOL=kubeadm-ha/pool
 
 # Our annotations of the Nodes, each under `NODE KEY`.
 declare -gA ANNOTATIONS=()
@@ -23,6 +26,7 @@ main() {
     # The removal of this node was interrupted, and it is in the stack file again.
     [[ -z ${ANNOTATIONS["$name $LEAVING"]:-} ]] || run_logged let_stay "$name"
   done < <(joined_nodes | pick node-metadata 'name labels taints')
+  record_pools
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
   # CoreDNS is only placed when Cilium has started. If that fails, the verification says why.
@@ -43,6 +47,21 @@ refuse_missing_nodes() {
   ((${#missing[@]} == 0)) || die "these hosts have no Node in the cluster: ${missing[*]}" \
     "if a host is down, set \`maintenance: true\` in its entry (\`gone: true\` if it is permanently lost), and $RUN_AGAIN;\
  let those that are up join again: $(repeat_steps "${missing[@]}")"
+}
+
+# record_pools: gives each wanted node the annotation of its pool, or removes it.
+record_pools() {
+  local name limit workers worker wanted
+  local -A pool_of=()
+  while read -r name limit workers; do
+    for worker in $workers; do pool_of[$worker]="$name $limit"; done
+  done < <(pick pool 'name limit workers' <<<"$POOLS")
+  for worker in $(joined_nodes | pick node-metadata name); do
+    wanted=${pool_of[$worker]:-}
+    [[ $wanted != "${ANNOTATIONS["$worker $IN_POOL"]:-}" ]] || continue
+    if [[ -n $wanted ]]; then wanted="=$wanted"; else wanted=-; fi
+    run_logged kube annotate node "$worker" --overwrite "$IN_POOL$wanted"
+  done
 }
 
 # remove_unwanted_nodes: removes the recorded nodes that the stack file no longer has. A Node that somebody else has joined is not in the
@@ -82,11 +101,33 @@ let_stay() {
   kube uncordon "$1" && kube annotate node "$1" --overwrite "$LEAVING-"
 }
 
-# remove_in_batches COUNT < RECORD-LINES
+# remove_in_batches COUNT < RECORD-LINES: a batch has at most COUNT nodes, and no more of a pool than the pool allows.
 remove_in_batches() {
-  local batch
-  while mapfile -t -n "$1" batch && ((${#batch[@]} > 0)); do
-    remove_together "$(printf '%s\n' "${batch[@]}")" </dev/null
+  local waiting batch
+  waiting=$(cat)
+  while [[ -n $waiting ]]; do
+    batch=$(pick member name <<<"$waiting" | next_batch "$1")
+    remove_together "$(among member name "$batch" <<<"$waiting")" </dev/null
+    waiting=$(except member name "$batch" <<<"$waiting")
+  done
+}
+
+# next_batch COUNT < NAMES: prints the first names that fit into one batch. A pool that has left the stack file keeps its last limit.
+next_batch() {
+  local name pool limit size=0
+  local -A limit_of=() taken=()
+  index_by_name limit_of pool limit "$POOLS"
+  while read -r name; do
+    ((size < $1)) || continue
+    # A kubelet can write its Node's annotations, so only a name and a number may get into the arithmetic.
+    if [[ ${ANNOTATIONS["$name $IN_POOL"]:-} =~ ^([a-z0-9-]+)\ ([1-9][0-9]{0,2}|-)$ ]]; then
+      pool=${BASH_REMATCH[1]}
+      limit=${limit_of[$pool]:-${BASH_REMATCH[2]}}
+      [[ $limit == - ]] || ((${taken[$pool]:-0} < limit)) || continue
+      taken[$pool]=$((${taken[$pool]:-0} + 1))
+    fi
+    size=$((size + 1))
+    printf '%s\n' "$name"
   done
 }
 

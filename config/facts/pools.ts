@@ -1,0 +1,106 @@
+// A pool's settings are merged into its workers' entries when the stack file is read, so the components see ordinary workers.
+import { isTree, type Tree } from "../schema/fragments/tree";
+import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
+import { hasEntries } from "./ownSettings";
+
+type Pools = Pick<Spec, "pools">;
+
+/** The entry of any host. Only those of workers can name a pool. */
+type Member = HostAddress & Pick<WorkerSpec, "pool">;
+
+/** The label that a Node gets for the `zone` in its entry. */
+export const zoneLabel = "topology.kubernetes.io/zone";
+
+/** The name of the pool in an entry; `undefined` if it has none. */
+export function poolNameOf({ pool }: Member): string | undefined {
+  return pool;
+}
+
+/** The pool that an entry names; `undefined` if it names none, or one that does not exist. */
+export function poolOf({ pools }: Pools, entry: Member): PoolSpec | undefined {
+  return pools?.find(({ name }) => name === entry.pool);
+}
+
+/** The pools, each with its path in the stack file. */
+export function poolEntriesOf({ pools = [] }: Pools): { path: string; pool: PoolSpec }[] {
+  return pools.map((pool, i) => ({ path: `pools[${i}]`, pool }));
+}
+
+/** The settings in which each worker's entry also has the settings of its pool. */
+export function withPoolsApplied(spec: Spec): Spec {
+  return { ...spec, workers: spec.workers.map((one) => withPool(one, poolOf(spec, one))) };
+}
+
+/**
+ * A worker's entry as it would be if the user had written the pool's settings into it. The order of its keys is part of that, because
+ * steps and digests get them as text.
+ */
+function withPool(worker: WorkerSpec, pool: PoolSpec | undefined): WorkerSpec {
+  if (pool === undefined) return worker;
+  const { labels, taints, kubelet, kubeletArguments, containerdSettings, ...host } = worker;
+  // A label wins over `zone`, but the pool's label must not win over the worker's own zone.
+  const inherited = Object.entries(pool.labels).filter(
+    ([key]) => key !== zoneLabel || host.zone === undefined,
+  );
+  const kept = pool.taints.filter(
+    ({ key, effect }) => !taints.some((own) => own.key === key && own.effect === effect),
+  );
+  return {
+    ...host,
+    labels: merged(Object.fromEntries(inherited), labels),
+    taints: [...kept, ...taints],
+    ...((pool.kubelet ?? kubelet) && { kubelet: merged(pool.kubelet, kubelet) }),
+    ...((pool.kubeletArguments ?? kubeletArguments) && {
+      kubeletArguments: merged(pool.kubeletArguments, kubeletArguments),
+    }),
+    ...((pool.containerdSettings ?? containerdSettings) && {
+      containerdSettings: merged(pool.containerdSettings, containerdSettings),
+    }),
+  };
+}
+
+/**
+ * Maps are merged key by key, and everything else is replaced. A map with keys from both sides is sorted, as Pulumi sorts every map of a
+ * stack file. Any other keeps its order, as a program has written it.
+ */
+function merged<T extends Tree>(ofPool: T | undefined, own: T | undefined): T {
+  if (!hasEntries(ofPool) || !hasEntries(own)) return { ...ofPool, ...own } as T;
+  const entries = Object.entries({ ...ofPool, ...own }).map(([key, value]) => {
+    const [below, above] = [ofPool[key], own[key]];
+    return [key, isTree(below) && isTree(above) ? merged(below, above) : value] as const;
+  });
+  return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1))) as T;
+}
+
+/** The pools whose `workersAtOnce` is lower than the limit for all workers, each with that number and the names of its workers. */
+export function limitingPoolsOf(
+  spec: Spec,
+): { readonly name: string; readonly limit: number; readonly workers: readonly string[] }[] {
+  const ofAll = spec.kubernetes.rollout.workersAtOnce;
+  return (spec.pools ?? []).flatMap(({ name, workersAtOnce: limit = ofAll }) =>
+    limit < ofAll ? [{ name, limit, workers: workersIn(spec, name) }] : [],
+  );
+}
+
+/** The names of a pool's workers, in the order of the stack file. */
+export function workersIn({ workers }: Pick<Spec, "workers">, pool: string): string[] {
+  return workers.filter((worker) => worker.pool === pool).map(({ name }) => name);
+}
+
+/**
+ * For each worker that has to wait for its pool's limit, the name of the earlier worker whose turn must have ended.
+ *
+ * @param hosts those that take turns.
+ */
+export function turnsInPools(
+  spec: Spec,
+  hosts: readonly HostAddress[],
+): ReadonlyMap<string, string> {
+  const names = new Set(hosts.map(({ name }) => name));
+  return new Map(
+    limitingPoolsOf(spec).flatMap(({ limit, workers }) => {
+      const queue = workers.filter((name) => names.has(name));
+      return queue.slice(limit).map((name, i) => [name, queue[i] ?? ""] as const);
+    }),
+  );
+}

@@ -1,0 +1,37 @@
+import { z } from "zod";
+
+import { node } from "./hosts";
+import { dnsLabel } from "./values";
+
+const { labels, taints, kubelet, kubeletArguments, containerdSettings } = node.shape;
+
+/** The settings that several workers share. */
+export const pool = z.strictObject({
+  name: dnsLabel
+    .describe("The pool's name, which the entries of its workers have as `pool`.")
+    .meta({ examples: ["database"] }),
+  labels: labels
+    .describe("Labels of the pool's Nodes. A worker's own label with the same key wins.")
+    .meta({ examples: [{ "example.com/disk": "ssd" }] }),
+  taints: taints
+    .describe("Taints of the pool's Nodes. A worker's own taint with the same key and effect wins.")
+    .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
+  kubelet: kubelet
+    .describe("Merged over `kubernetes.kubelet` on the pool's workers.")
+    .meta({ examples: [{ maxPods: 50 }] }),
+  kubeletArguments: kubeletArguments
+    .describe("Merged over `kubernetes.kubeletArguments` on the pool's workers.")
+    .meta({ examples: [{ v: 4 }] }),
+  containerdSettings: containerdSettings
+    .describe("Merged over `containerd.settings` on the pool's workers.")
+    .meta({ examples: [{ enable_cdi: true }] }),
+  workersAtOnce: z
+    .int()
+    .min(1)
+    .max(100)
+    .optional()
+    .describe(
+      "At most this many of the pool's workers are updated, drained or removed at the same time. `kubernetes.rollout.workersAtOnce` still limits all workers together, so only a lower number has an effect. Default: only that limit applies.",
+    )
+    .meta({ examples: [1] }),
+});
