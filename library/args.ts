@@ -975,6 +975,11 @@ export interface CiliumCniArgs {
    * running cluster. Default: `false`.
    */
   readonly replaceKubeProxy?: boolean;
+  /**
+   * Cilium renames the files of all other CNI plugins in `/etc/cni/net.d`, so that no pod uses them. Set it to `false`
+   * to run Multus beside Cilium. Default: true.
+   */
+  readonly exclusive?: boolean;
   /** The image of Cilium's agent. Default: `"quay.io/cilium/cilium:v1.20.5"`. */
   readonly image?: string;
   /** The image of Cilium's operator. Default: `"quay.io/cilium/operator-generic:v1.20.5"`. */

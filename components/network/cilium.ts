@@ -75,6 +75,7 @@ function configurationOf(cilium: CiliumSpec, { network }: Spec): Tree {
       "enable-wireguard": "true",
       "wireguard-persistent-keepalive": "0s",
     }),
+    ...(cilium.exclusive === false && { "cni-exclusive": "false" }),
     ...(cilium.replaceKubeProxy && {
       "kube-proxy-replacement": "true",
       "kube-proxy-replacement-healthz-bind-address": "",

@@ -89,6 +89,13 @@ const cilium = z.strictObject({
     .describe(
       "Cilium implements Services, and kube-proxy is not installed. It needs Kubernetes 1.31, and cannot change in a running cluster.",
     ),
+  exclusive: z
+    .boolean()
+    .optional()
+    .describe(
+      "Cilium renames the files of all other CNI plugins in `/etc/cni/net.d`, so that no pod uses them. Set it to `false` to run Multus beside Cilium. Default: true.",
+    )
+    .meta({ examples: [false] }),
   image: ciliumImage("cilium").describe("The image of Cilium's agent."),
   operatorImage: ciliumImage("operator-generic").describe("The image of Cilium's operator."),
 });

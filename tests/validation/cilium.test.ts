@@ -61,6 +61,10 @@ it("all settings together do what the chart's values do", () => {
   expect(ours(all(0))).toEqual(helms(all(1)));
 });
 
+it.each([true, false])("exclusive: %s does what the chart's value does", (exclusive) => {
+  expect(ours({ exclusive })).toEqual(helms({ cni: { exclusive } }));
+});
+
 it("the endpoint's port reaches all containers", () => {
   const loadBalancer = { kind: "haproxy" as const, hosts: hosts("lb", 1, 10), port: 8443 };
   expect(ours({}, { loadBalancer })).toEqual(helms({ k8sServicePort: 8443 }));

@@ -30,6 +30,15 @@ it.each(["DaemonSet", "Deployment"])("the pods of its %s change with the configu
   expect(changed.spec.template).not.toEqual(plain.spec.template);
 });
 
+it("only exclusive: false leaves the files of other CNI plugins alone, and it restarts the agents", () => {
+  const [plain, shared] = [withCilium(), withCilium({ exclusive: false })];
+  expect(manifestOf(withCilium({ exclusive: true }))).toBe(manifestOf(plain));
+  const { data } = objectOf(plain, "ConfigMap");
+  expect(data["cni-exclusive"]).toBe("true");
+  expect(objectOf(shared, "ConfigMap").data).toEqual({ ...data, "cni-exclusive": "false" });
+  expect(objectOf(shared, "DaemonSet").spec).not.toEqual(objectOf(plain, "DaemonSet").spec);
+});
+
 it("does not change with another worker, or another Kubernetes", () => {
   const more = { workers: hosts("w", 3, 100), kubernetes: { version: "1.30.14" } };
   expect(manifestOf(withCilium({}, more))).toBe(manifestOf(withCilium()));

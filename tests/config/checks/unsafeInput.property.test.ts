@@ -174,6 +174,7 @@ const others: readonly SpecInput[] = [
         routing: "native",
         encryption: "wireguard",
         replaceKubeProxy: true,
+        exclusive: false,
         image: "a.b/c:v1",
         operatorImage: "a.b/d:v1",
       },
