@@ -2,7 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { handOverProgram, inspectionProgram, routeProgram } from "../components/steps/bundle";
+import {
+  comparisonProgram,
+  handOverProgram,
+  inspectionProgram,
+  routeProgram,
+} from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
@@ -106,6 +111,15 @@ export class StackHosts {
     const command = `${asRoot("read-route", this.loginOf(host).user)} bash -s`;
     const input = inputOf(parameters) + routeProgram(role);
     return this.capture(host, "read-route", command, input, undefined);
+  }
+
+  /** Runs the step that compares the cluster's objects, which brings its own program, too. What it prints may have secrets. */
+  compareObjects(parameters: StepParameters["compare-objects"]): Promise<string> {
+    const { HOST_NAME: host } = parameters;
+    const command = `${asRoot("compare-objects", this.loginOf(host).user)} bash -s`;
+    // In other locales, bash is slow with long texts.
+    const input = `LC_ALL=C\n${inputOf(parameters)}${comparisonProgram()}`;
+    return this.capture(host, "compare-objects", command, input, undefined);
   }
 
   /**

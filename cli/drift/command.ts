@@ -21,12 +21,12 @@ export const failed: number = exitStatus.incomplete;
 /** `kubeadm-ha drift`. */
 export function createCommand(): Command {
   return stackCommand("drift", {
-    summary: "show manual changes on the hosts, and the command that undoes them",
+    summary: "show manual changes of hosts and add-ons, and the command that undoes them",
     description:
-      "Shows what differs on the hosts from what the last runs put there: files, packages, kernel settings, services and timers. It changes nothing, and prints the command that repairs it. Hosts in maintenance are skipped.",
+      "Shows what differs on the hosts from what the last runs put there: files, packages, kernel settings, services and timers. Unless you name hosts, it also compares the objects of the pod network, metrics-server and the add-ons with the cluster. It changes nothing, and prints the command that repairs it. Hosts in maintenance are skipped.",
     examples: [
-      ["drift --stack prod", "check all hosts"],
-      ["drift cp1 lb1", "check two of them"],
+      ["drift --stack prod", "check all hosts, and the objects"],
+      ["drift cp1 lb1", "check only two hosts"],
       ["drift --json", "for a nightly job"],
     ],
     exitStatus: "0 no drift, 1 drift, 2 something could not be checked, or the command has failed",
@@ -45,7 +45,7 @@ async function run(names: readonly string[], options: Options): Promise<void> {
     state: await stack.state(),
     hosts: new StackHosts(stack),
   };
-  const drift = await withProgress("comparing the hosts", findDrift(source, names));
+  const drift = await withProgress("looking for drift", findDrift(source, names));
   process.stdout.write(
     options.json
       ? `${JSON.stringify(drift, undefined, 2)}\n`

@@ -1,11 +1,14 @@
 import { hostsOf } from "../../config/facts/topology";
-import type { Spec } from "../../config/schema/spec";
+import type { HostSpec, Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
+import { onFirst } from "../firstHost";
 import { groupsOf, type StackHosts } from "../stackHosts";
-import type { ClusterState } from "../state";
+import { appliedIn, type ClusterState } from "../state";
 import { knownSecretsIn } from "../support/knownSecrets";
 import { appliedHosts, type AppliedHost } from "./appliedHosts";
+import { appliedManifests } from "./appliedManifests";
 import { answerIn, type Difference, type HostAnswer } from "./hostAnswer";
+import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
 import { containerdFile, repairCommand, repairOf, type RepairTarget } from "./repair";
 
 /** What was found on a host. */
@@ -21,9 +24,11 @@ export interface HostDrift {
 
 /** The result of `kubeadm-ha drift`, as `--json` prints it. */
 export interface Drift {
-  /** The worst of the hosts' states. */
+  /** The worst of the states of the hosts and of the objects. */
   readonly state: "clean" | "drifted" | "incomplete";
   readonly hosts: readonly HostDrift[];
+  /** `null` if only some hosts were named. */
+  readonly objects: ObjectDrift | null;
   /** The command line that undoes the differences; `null` if there is nothing to run. */
   readonly repair: string | null;
 }
@@ -32,7 +37,7 @@ export interface Drift {
 export interface DriftSource extends Omit<RepairTarget, "component"> {
   readonly spec: Spec;
   readonly state: ClusterState;
-  readonly hosts: Pick<StackHosts, "run">;
+  readonly hosts: Pick<StackHosts, "run" | "compareObjects">;
 }
 
 /** A host's result, and the resources that repair it. */
@@ -42,9 +47,9 @@ type Checked = HostDrift & { readonly repairs: readonly string[] };
 const secondsPerHost = 180;
 
 /**
- * Compares hosts with what the last runs have put there.
+ * Compares hosts and the cluster's objects with what the last runs have put there.
  *
- * @param names the hosts; none for all.
+ * @param names the hosts; none for all hosts and the objects.
  * @throws Failure for a name that no host has.
  */
 export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
@@ -60,10 +65,11 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
       ...(await Promise.all(group.map((one) => check(source, one, applied.get(one), secrets)))),
     );
   }
-  const repairs = checked.flatMap((host) => host.repairs);
+  const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
+  const repairs = [...checked, inCluster].flatMap((one) => one?.repairs ?? []);
   const target = { ...source, component: source.state.component };
   const worst = (["incomplete", "drifted"] as const).find((one) =>
-    checked.some(({ state }) => state === one),
+    [...checked, inCluster?.objects].some((part) => part?.state === one),
   );
   return {
     state: worst ?? "clean",
@@ -73,8 +79,48 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
       ...(reason !== undefined && { reason }),
       differences,
     })),
+    objects: inCluster?.objects ?? null,
     repair: repairs.length === 0 ? null : repairCommand(target, repairs),
   };
+}
+
+/** Asks a control plane whose own check has shown that it is the stack's machine, and that no step is changing it. */
+async function checkObjects(
+  { spec, state, hosts }: DriftSource,
+  checked: readonly HostDrift[],
+): Promise<CheckedObjects> {
+  const without = (state: "incomplete" | "skipped", reason: string): CheckedObjects => ({
+    objects: { state, reason, compared: 0, differences: [], ignored: [] },
+    repairs: [],
+  });
+  const planesThatAre = (...states: HostDrift["state"][]): HostSpec[] =>
+    spec.controlPlanes.filter(({ name }) =>
+      checked.some((host) => host.name === name && states.includes(host.state)),
+    );
+  if (planesThatAre("skipped").length === spec.controlPlanes.length)
+    return without("skipped", "all control planes are in maintenance");
+  const applied = appliedIn(state);
+  if (applied.applied("addons") === undefined)
+    return without(
+      "incomplete",
+      "no run has got as far as the pod network\n  fix: run `pulumi up`",
+    );
+  const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
+    const planes = planesThatAre("clean", "drifted");
+    if (planes.length === 0)
+      throw new Failure(
+        "no control plane could be checked\n  fix: follow the advice for one of them, then try again",
+      );
+    const run = ({ name }: HostSpec): Promise<string> =>
+      hosts.compareObjects({ HOST_NAME: name, APPLIED_MANIFESTS });
+    return (await onFirst(planes, run)).printed;
+  };
+  try {
+    return await compareObjects(appliedManifests(applied), ask);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return without("incomplete", error.message.replaceAll(": compare-objects: ", ": "));
+  }
 }
 
 async function check(

@@ -1,11 +1,12 @@
 import type { Drift, HostDrift } from "./findDrift";
 import type { Difference } from "./hostAnswer";
+import type { NamedObject, ObjectDrift } from "./objectDrift";
 
 /** Colors a text, where the output is a terminal. */
 export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
-/** The result for people: each host that is not clean, a summary, and the repair. */
-export function report({ hosts, repair }: Drift, paint: Paint): string {
+/** The result for people: each host and each object that is not clean, a summary, and the repair. */
+export function report({ hosts, objects, repair }: Drift, paint: Paint): string {
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
   const counts = [
     [count(({ differences }) => differences.length > 0), "with drift"],
@@ -18,7 +19,8 @@ export function report({ hosts, repair }: Drift, paint: Paint): string {
     .map(([number, what]) => `${number} ${number === 1 ? "host" : "hosts"} ${what}`);
   const paragraphs = [
     ...hosts.filter(({ state }) => state !== "clean").map((host) => aboutHost(host, paint)),
-    summary.join(", "),
+    ...(objects === null ? [] : aboutObjects(objects, paint)),
+    [summary.join(", "), ...(objects === null ? [] : objectSummary(objects))].join("\n"),
     ...(repair === null ? [] : [`To repair it, run:\n  ${repair}`]),
   ];
   return `${paragraphs.join("\n\n")}\n`;
@@ -35,6 +37,48 @@ function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint
     ]),
   ];
   return `${name}\n${indented(lines.join("\n"))}`;
+}
+
+/** A paragraph, or none if there is nothing to say. */
+function aboutObjects(
+  { state, reason, differences, ignored }: ObjectDrift,
+  paint: Paint,
+): string[] {
+  const label = state === "skipped" ? "skipped" : "not checked";
+  const title = ({ name, owner, addon }: NamedObject): string => {
+    const own = owner === "pod-network" ? "the pod network" : owner;
+    return printable(`${name} of ${addon === undefined ? own : `the add-on ${addon}`}`);
+  };
+  const paths = (fields: readonly string[]): string[] =>
+    fields.map((field) => `  ${printable(field)}`);
+  const lines = [
+    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${printable(reason)}`]),
+    ...differences.flatMap(({ found, fields, note, ...object }) => [
+      `${title(object)} ${found === "missing" ? "is missing" : "differs"}`,
+      ...paths(fields),
+      ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
+    ]),
+    ...ignored.flatMap(({ fields, managers, ...object }) => [
+      `not counted as drift: ${title(object)} has fields that ${printable(managers.join(", "))} has set`,
+      ...paths(fields),
+    ]),
+  ];
+  return lines.length === 0 ? [] : [`objects in the cluster\n${indented(lines.join("\n"))}`];
+}
+
+/** A line, or none if the stack has applied no object. */
+function objectSummary({ state, compared, differences }: ObjectDrift): string[] {
+  const counts = [
+    [differences.length, "with drift"],
+    [compared - differences.length, "without drift"],
+  ] as const;
+  const parts = [
+    ...counts
+      .filter(([number]) => number > 0)
+      .map(([number, what]) => `${number} ${number === 1 ? "object" : "objects"} ${what}`),
+    ...(state === "incomplete" ? [`${compared > 0 ? "other " : ""}objects not checked`] : []),
+  ];
+  return parts.length === 0 ? [] : [parts.join(", ")];
 }
 
 function sentence({ kind, name, expected, found }: Difference): string {

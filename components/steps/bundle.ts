@@ -95,6 +95,12 @@ export function routeProgram(role: Role): string {
   return `${[...scriptsOf([role]).shared, "read-route"].map(script).join("")}run_step read-route\n`;
 }
 
+/** The program with which `kubeadm-ha drift` compares the cluster's objects on a control plane. It needs no installed script either. */
+export function comparisonProgram(): string {
+  const { shared } = scriptsOf(["control-plane"]);
+  return `${[...shared, "compare-objects"].map(script).join("")}run_step compare-objects\n`;
+}
+
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
 export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
   const end = "END_OF_SCRIPT";

@@ -143,6 +143,11 @@ export interface OperationSteps {
   };
   "verify-host": MaintenanceParameters;
   "end-maintenance": { HOST_NAME: string; ROLE: Role };
+  "compare-objects": {
+    HOST_NAME: string;
+    /** A list in JSON, with the field `manager` and the `manifest` of each, and perhaps its `namespace`. It may have secrets. */
+    APPLIED_MANIFESTS: string;
+  };
   "read-route": {
     HOST_NAME: string;
     QUESTION: "packages" | "images" | "archives" | "apis" | "budgets";

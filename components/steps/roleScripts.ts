@@ -153,7 +153,13 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 /** The others bring their own program. */
 type InstalledStep = Exclude<
   Step,
-  "preflight" | "claim" | "hand-over" | "read-route" | RegistryStep | InspectionStep
+  | "preflight"
+  | "claim"
+  | "hand-over"
+  | "read-route"
+  | "compare-objects"
+  | RegistryStep
+  | InspectionStep
 >;
 
 /** The steps that are installed, with the roles that may have to run each. */

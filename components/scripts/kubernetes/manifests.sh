@@ -49,12 +49,13 @@ record_objects() {
   [[ $all == "$former" ]] || write_cluster_record "objects.$1" "$all"
 }
 
-# installed_objects OBJECTS: prints the kind and the metadata of those that the cluster has. One of an unknown kind does not exist.
+# installed_objects OBJECTS [JQ-FILTER]: prints those that the cluster has, by default only their kind and their metadata. One of an unknown
+# kind does not exist.
 installed_objects() {
-  local names said
+  local names said filter=${2:-'{apiVersion, kind, metadata}'}
   names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
   if ! { said=$({ kube get --ignore-not-found --show-managed-fields -o json -f - <<<"$names" |
-    jq -c '.items[]? // . | select(.kind != "List") | {apiVersion, kind, metadata}' >&3; } 2>&1); } 3>&1; then
+    jq -c '.items[]? // . | select(.kind != "List") | '"$filter" >&3; } 2>&1); } 3>&1; then
     ! grep -vE "$KUBECTL_NOISE|no matches for kind" <<<"$said" >&2
   fi
 }

@@ -29,7 +29,7 @@ beforeAll(async () => {
       type: command.type,
       name: `prod-${name}`,
       inputs: command.inputs,
-      outputs: {},
+      outputs: command.inputs,
     };
   });
 });
@@ -43,15 +43,26 @@ interface Situation {
   readonly lines?: Record<string, string | null>;
   /** What hosts answer instead. */
   readonly answers?: Record<string, string | Failure>;
+  /** What control planes answer about the objects. Default: that the only one is the same. */
+  readonly objects?: Record<string, string | Failure>;
   readonly resources?: StateResource[];
   readonly settings?: SpecInput;
   readonly names?: string[];
 }
 
+const daemon = (result: string): string =>
+  `object\t${JSON.stringify({ source: 0, apiVersion: "apps/v1", kind: "DaemonSet", namespace: "kube-flannel", name: "kube-flannel-ds", result })}\n`;
+
 let asked: string[];
+let askedForObjects: string[];
 
 function look({ lines = {}, answers = {}, names = [], ...more }: Situation = {}): Promise<Drift> {
-  asked = [];
+  [asked, askedForObjects] = [[], []];
+  const compareObjects = ({ HOST_NAME }: { HOST_NAME: string }): Promise<string> => {
+    askedForObjects.push(HOST_NAME);
+    const answer = more.objects?.[HOST_NAME] ?? daemon("same");
+    return answer instanceof Failure ? Promise.reject(answer) : Promise.resolve(answer);
+  };
   const run = (host: string): Promise<string> => {
     asked.push(host);
     const own = [...written].filter(
@@ -66,7 +77,7 @@ function look({ lines = {}, answers = {}, names = [], ...more }: Situation = {})
     configFile: undefined,
     spec: specOf(more.settings ?? external),
     state: { component: "prod", resources: more.resources ?? state },
-    hosts: { run },
+    hosts: { run, compareObjects },
   };
   return findDrift(source, names);
 }
@@ -85,7 +96,7 @@ it("each baseline has the name of the resource that writes it", () => {
 it("finds nothing on hosts that have all their baselines", async () => {
   const drift = await look();
   expect([drift.state, drift.repair, drift.hosts.length]).toEqual(["clean", null, 8]);
-  expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n");
+  expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n1 object without drift\n");
 });
 
 it("notices each baseline that a host lacks", async () => {
@@ -116,6 +127,7 @@ cp2
   /var/lib/kubeadm-ha/pki/ca.key differs
 
 3 hosts with drift, 5 hosts without drift
+1 object without drift
 
 To repair it, run:
   pulumi up --stack acme/live --replace '**Command::prod-lb1-configure' --replace '**Command::prod-etcd2-schedule-backups' --replace '**Command::prod-cp2-certificates'
@@ -191,6 +203,72 @@ it("asks only the named hosts, and refuses an unknown name", async () => {
   expect(asked).toEqual(["lb2", "w1"]);
   await expect(look({ names: ["w1", "w9"] })).rejects.toThrow(/^there is no host w9\n {2}fix: /);
   expect(asked).toEqual([]);
+});
+
+describe("the objects", () => {
+  const silent = (host: string): Failure =>
+    new Failure(`${host}: compare-objects: the Kubernetes API does not answer: EOF\n  fix: wait`);
+
+  it("are reported with the step that applies them again", async () => {
+    const drift = await look({ objects: { cp1: daemon("missing") } });
+    expect([drift.state, askedForObjects]).toEqual(["drifted", ["cp1"]]);
+    expect(state.map(({ name }) => name)).toContain("prod-addons");
+    expect(report(drift, (_, text) => text)).toBe(`objects in the cluster
+  DaemonSet/kube-flannel/kube-flannel-ds of the pod network is missing
+
+8 hosts without drift
+1 object with drift
+
+To repair it, run:
+  pulumi up --stack acme/live --replace '**Command::prod-addons'
+`);
+  });
+
+  it.each<[string, Situation, string[]]>([
+    ["is in maintenance", { answers: { cp1: "maintenance\n" } }, ["cp2"]],
+    ["is unreachable", { answers: { cp1: new Unreachable("cp1: timed out") } }, ["cp2"]],
+    ["does not reach the API", { objects: { cp1: silent("cp1") } }, ["cp1", "cp2"]],
+  ])("are compared on the next control plane if the first %s", async (_, situation, hosts) => {
+    expect((await look(situation)).objects).toMatchObject({ state: "clean", compared: 1 });
+    expect(askedForObjects).toEqual(hosts);
+  });
+
+  it("are incomplete if the API does not answer, and the hosts still get their repair", async () => {
+    const drift = await look({
+      objects: { cp1: silent("cp1"), cp2: silent("cp2") },
+      lines: { "cp1-update": changed("/var/lib/kubelet/config.yaml") },
+    });
+    expect([drift.state, replaced(drift)]).toEqual(["incomplete", ["cp1-update"]]);
+    expect(report(drift, (_, text) => text)).toMatch(
+      /^ {2}not checked: cp1: the Kubernetes API does not answer: EOF$[^]*^objects not checked$/m,
+    );
+  });
+
+  it("are incomplete without a control plane, and skipped if all are in maintenance", async () => {
+    const down = await look({ answers: { cp1: "maintenance\n", cp2: new Unreachable("no") } });
+    expect(down.objects).toMatchObject({ state: "incomplete", reason: containing("no control") });
+    const away = await look({ answers: { cp1: "maintenance\n", cp2: "maintenance\n" } });
+    expect([away.state, away.objects?.state, askedForObjects]).toEqual(["clean", "skipped", []]);
+  });
+
+  it("are incomplete before a run has applied the pod network", async () => {
+    const drift = await look({ resources: state.filter(({ name }) => name !== "prod-addons") });
+    expect([drift.state, drift.objects?.reason]).toEqual(["incomplete", containing("pulumi up")]);
+  });
+
+  it("need no API if the stack has applied none", async () => {
+    const stdin = "CNI_MANIFEST=''\n";
+    const resources = state.map((one) =>
+      one.name === "prod-addons" ? { ...one, outputs: { ...one.outputs, stdin } } : one,
+    );
+    const drift = await look({ resources });
+    expect([drift.objects?.state, askedForObjects]).toEqual(["clean", []]);
+    expect(report(drift, (_, text) => text)).toBe("8 hosts without drift\n");
+  });
+
+  it("are left out if hosts are named", async () => {
+    expect([(await look({ names: ["cp1"] })).objects, askedForObjects]).toEqual([null, []]);
+  });
 });
 
 it("a shell reads the repair's words as they are", () => {

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 
 import {
+  comparisonProgram,
   handOverProgram,
   preflightProgram,
   registryProgram,
@@ -129,6 +130,12 @@ it.each([
 it("a release brings a control plane every function that it calls", () => {
   const { defines, calls } = parse(handOverProgram("control-plane"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
+});
+
+it("the comparison of objects brings every function that it calls, once", () => {
+  const { defines, calls } = parse(comparisonProgram());
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
+  expect(twice(defines)).toEqual([]);
 });
 
 it("only the files of Debian in os/ run apt or dpkg", () => {

@@ -104,6 +104,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       ...["ask-etcd", "list-stacked-members", "read-etcd-service", "resolve-names"],
       "try-test-pods",
       "check-registries",
+      "compare-objects",
       "configure-registries",
       "former-installer",
       "former-network",

@@ -8,6 +8,7 @@ import { moduleSources } from "../../../lab/build/goModule";
 import { checkout } from "../../../lab/lab";
 import { startIssuer, type Issuer } from "../support/cluster/issuer";
 import { eventually } from "../support/eventually";
+import { expectNoDrift } from "../support/hosts/drift";
 import { kubernetes } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
@@ -138,4 +139,7 @@ describe("the examples", () => {
       expect(await kubectlWith({ aud: "other" }, read)).toContain("You must be logged in");
       expect(await kubectlWith({ exp: 1 }, read)).toContain("You must be logged in");
     }));
+
+  it("have no drift, although MetalLB has put its certificate into its objects", () =>
+    expectNoDrift(pair, ["lb", "cp1", "w1"]));
 });

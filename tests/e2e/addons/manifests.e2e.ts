@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { eventually } from "../support/eventually";
+import { expectNoDrift } from "../support/hosts/drift";
 import { pulumiFiles } from "../support/suite/pulumiFiles";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
@@ -151,6 +152,7 @@ describe("metrics-server", () => {
     expect(await pair.kubectl(`get deployments,apiservices ${own} -o json`)).not.toMatch(
       /insecure-tls|"insecureSkipTLSVerify": true/,
     );
+    await expectNoDrift(pair, ["lb", "cp1", "w1"]);
   });
 
   it("holds up no step while it is down, and is switched off", async () => {

@@ -97,6 +97,7 @@ it("the printed command also repairs deleted files, keys, packages and services,
     dpkg --remove --force-hold kubectl`,
   );
   const found = await driftOf(pair);
+  expect([found.code, found.objects?.state]).toEqual([2, "incomplete"]);
   expect(listed(found)).toEqual([
     "cp1 file /etc/kubernetes/manifests/kube-apiserver.yaml missing",
     "cp1 file /etc/kubernetes/pki/sa.key changed",

@@ -153,7 +153,9 @@ describe("certificates.md", () => {
 });
 
 it("manual-changes.md finds no drift", async () => {
-  expect(await reader.run(tasks.findDrift().drift)).toBe("5 hosts without drift\n");
+  expect(await reader.run(tasks.findDrift().drift)).toMatch(
+    /^5 hosts without drift\n\d+ objects without drift\n$/,
+  );
 });
 
 it("maintenance.md goes through the hosts, and leaves nothing waiting", async () => {

@@ -16,11 +16,12 @@ export async function driftOf(suite: Suite): Promise<Drift & { readonly code: nu
   return { code, ...(JSON.parse(stdout) as Drift) };
 }
 
-/** Expects that it checks exactly these hosts, and finds nothing. */
+/** Expects that it checks exactly these hosts and the objects, and finds nothing. */
 export async function expectNoDrift(suite: Suite, names: readonly string[]): Promise<void> {
-  const { hosts, ...result } = await driftOf(suite);
+  const { hosts, objects, ...result } = await driftOf(suite);
   expect(hosts.filter(({ state }) => state !== "clean")).toEqual([]);
   expect(hosts.map(({ name }) => name).sort()).toEqual([...names].sort());
+  expect(objects).toMatchObject({ state: "clean", differences: [] });
   expect(result).toEqual({ code: 0, state: "clean", repair: null });
 }
 

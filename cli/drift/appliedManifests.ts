@@ -1,0 +1,36 @@
+import type { StackState } from "../../components/plan/state";
+import type { Addon } from "../../config/sources/addons";
+
+/** A manifest as the last run that succeeded has applied it. */
+export interface AppliedManifest {
+  /** As in the annotation `kubeadm-ha/owner`. */
+  readonly owner: "pod-network" | "metrics-server" | "addons";
+  /** The add-on's name, if the owner is `addons`. */
+  readonly addon?: string;
+  /** The field manager with which `scripts/kubernetes/manifests.sh` applies it. */
+  readonly manager: string;
+  /** The resource that applies it, by its name after the component's. */
+  readonly step: string;
+  /** Its text, which may have secrets. */
+  readonly manifest: string;
+  /** Where its objects go that name no namespace. Default: `default`. */
+  readonly namespace?: string;
+}
+
+/** The manifests of the pod network, metrics-server and the add-ons. Changes of the settings that no run has applied do not count. */
+export function appliedManifests(state: StackState): AppliedManifest[] {
+  const { CNI_MANIFEST = "" } = state.applied("addons") ?? {};
+  const step = "apply-manifests";
+  const { METRICS_SERVER = "", ADDONS = "[]" } = state.applied(step) ?? {};
+  const all: AppliedManifest[] = [
+    { owner: "pod-network", manager: "kubeadm-ha", step: "addons", manifest: CNI_MANIFEST },
+    { owner: "metrics-server", manager: "kubeadm-ha", step, manifest: METRICS_SERVER },
+    ...(JSON.parse(ADDONS) as readonly Addon[]).map(
+      ({ name, manifest, namespace }): AppliedManifest => ({
+        ...{ owner: "addons", addon: name, manager: "kubeadm-ha-addons", step, manifest },
+        ...(namespace !== undefined && { namespace }),
+      }),
+    ),
+  ];
+  return all.filter(({ manifest }) => manifest !== "");
+}
