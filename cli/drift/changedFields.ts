@@ -7,7 +7,10 @@ import type { DryRun } from "./objectAnswer";
 
 /** A field of a manifest that has another value in the cluster, or none. */
 export interface ChangedField {
-  /** Such as `spec.template.spec.containers[0].image`. It names the entries of lists by position, because their keys are values. */
+  /**
+   * Such as `spec.template.spec.containers[0].image`. It names the entries of lists by their position in the cluster, because their keys
+   * are values. An entry that the cluster lacks has the path of its list.
+   */
   readonly path: string;
   /** The field managers that have set its present value; none if the field was removed. */
   readonly managers: readonly string[];
@@ -47,7 +50,7 @@ export function changedFields({ live, applied }: DryRun, manager: string): Chang
     return below.flatMap((key) => {
       const [before, after] = [placeOf(found, key), placeOf(wanted, key)];
       const inner = [childOf(found, before), childOf(wanted, after)] as const;
-      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(after), ...inner);
+      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(before), ...inner);
     });
   };
   const fields = fieldsOf(applied, manager);
@@ -88,6 +91,7 @@ function childOf(value: unknown, place: string | number): unknown {
 }
 
 function suffixOf(place: string | number): string {
+  if (place === -1) return "";
   return typeof place === "string" && /^[\w-]+$/.test(place)
     ? `.${place}`
     : `[${JSON.stringify(place)}]`;

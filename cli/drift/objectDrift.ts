@@ -80,7 +80,9 @@ export async function compareObjects(
     if (answer.result === "different") {
       const changed = changedFields(answer, manager).filter((field) => !isExpected(answer, field));
       const taken = changed.filter((field) => isTaken(field, manager));
-      const fields = changed.filter((field) => !taken.includes(field)).map(({ path }) => path);
+      const fields = [
+        ...new Set(changed.filter((field) => !taken.includes(field)).map(({ path }) => path)),
+      ];
       const managers = [...new Set(taken.flatMap((field) => field.managers))];
       if (fields.length > 0) differs({ found: "changed", fields });
       if (taken.length > 0)

@@ -188,10 +188,10 @@ data: { url: sesame }
     const before = await versions();
 
     const found = await compare(applied);
-    const inPod = ["automountServiceAccountToken", "containers[0].args", "containers[0].env[1]"];
+    const inPod = ["automountServiceAccountToken", "containers[0].args", "containers[0].env"];
     expect(listed(found)).toEqual([
       `Deployment/shop/web changed spec.replicas ${inPod.map((one) => `spec.template.spec.${one}`).join(" ")}`,
-      "Thing.shop.test/first changed metadata.finalizers[0] spec.size",
+      "Thing.shop.test/first changed metadata.finalizers spec.size",
       'Secret/shop/login changed data["tls.key"] data.password',
       "Service/shop/web changed spec.selector",
       "ConfigMap/shop/settings missing",
