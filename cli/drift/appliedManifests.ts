@@ -19,11 +19,18 @@ export interface AppliedManifest {
 
 /** The manifests of the pod network, metrics-server and the add-ons. Changes of the settings that no run has applied do not count. */
 export function appliedManifests(state: StackState): AppliedManifest[] {
-  const { CNI_MANIFEST = "" } = state.applied("addons") ?? {};
+  const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
+  const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
   const step = "apply-manifests";
   const { METRICS_SERVER = "", ADDONS = "[]" } = state.applied(step) ?? {};
   const all: AppliedManifest[] = [
-    { owner: "pod-network", manager: "kubeadm-ha", step: "addons", manifest: CNI_MANIFEST },
+    {
+      owner: "pod-network",
+      manager: "kubeadm-ha",
+      step: "addons",
+      manifest: CNI_MANIFEST,
+      ...(chart.namespace !== undefined && { namespace: chart.namespace }),
+    },
     { owner: "metrics-server", manager: "kubeadm-ha", step, manifest: METRICS_SERVER },
     ...(JSON.parse(ADDONS) as readonly Addon[]).map(
       ({ name, manifest, namespace }): AppliedManifest => ({
