@@ -1,4 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
 import {
@@ -8,13 +8,14 @@ import {
   type RecordOutputs,
 } from "../config/sources/settingsRecord";
 import { outputsInState } from "./engine/existingResources";
+import { RecordKeeper } from "./engine/recordKeeper";
 import { withoutStandIns } from "./engine/standIns";
 
 /**
  * Keeps a cluster's machines in the state, which the next run compares with its own. Of a program's cluster it also keeps the arguments
  * and the SSH key, for the commands. They are saved before any host is contacted, so a first run that fails has them, too.
  */
-export class Settings extends pulumi.ComponentResource {
+export class Settings extends RecordKeeper {
   /** @param cluster the name of the cluster's component. */
   constructor(
     cluster: string,
@@ -22,7 +23,7 @@ export class Settings extends pulumi.ComponentResource {
     config: ClusterConfig,
     opts: pulumi.ComponentResourceOptions,
   ) {
-    super(settingsType, `${cluster}-${kind}`, {}, opts);
+    super(settingsType, `${cluster}-${kind}`, opts);
     const { sshPrivateKey } = config;
     const args = kind === "settings" ? config.args : undefined;
     const settings = withoutStandIns(JSON.stringify(recordOf({ ...config, args })));

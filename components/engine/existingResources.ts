@@ -54,9 +54,10 @@ export function resourcesInState(): ReadonlyMap<string, Outputs> {
 /**
  * Why a resource must not be replaced.
  * `identity`: the cluster's keys, CAs and id are created once; new ones would break a running cluster.
+ * `record`: see `RecordKeeper`.
  * `maintenance`: nothing may contact the host. Its claim would be released and not renewed, and the former teardown would clean the host.
  */
-export type KeptFor = "identity" | "maintenance";
+export type KeptFor = "identity" | "record" | "maintenance";
 
 const hooks = new Map<KeptFor, pulumi.ResourceHook>();
 
@@ -85,6 +86,9 @@ export function refusal(urn: string, reason: KeptFor): string {
     identity:
       "is part of the cluster's identity and cannot be replaced: no node would accept the new one; nothing was changed\n" +
       "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'; to replace keys, follow kubeadm-ha/docs/replacing-keys.md",
+    record:
+      "keeps what later runs must know about the cluster, and cannot be replaced; nothing was changed\n" +
+      "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'",
     maintenance:
       "belongs to a host with `maintenance: true` or `gone: true`, whose steps cannot run again; nothing was changed\n" +
       "  fix: if the host is back, remove `maintenance: true`; or replace the Commands of other hosts only: pulumi up --replace '**Command::*-HOST-*'",

@@ -6,6 +6,7 @@ import type { EtcdAccess } from "../../config/sources/etcdAccess";
 import { ownKeyNames } from "../../config/sources/ownKeys";
 import { caValidityHours, Certificates, type Leaf, type LeafArgs } from "./certificates";
 import type { StepInputs } from "../engine/command";
+import { RecordKeeper } from "../engine/recordKeeper";
 import type { DroppedKeysParameters } from "../steps/keySteps";
 import type { CertificatesStep } from "../steps/steps";
 import { adminGroup, joinGroup } from "../kubernetes/render/accessRbac";
@@ -56,7 +57,7 @@ const joinerName = "kubeadm-ha-joiner";
  *
  * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident. New keys are new resources.
  */
-export class ClusterPki extends pulumi.ComponentResource {
+export class ClusterPki extends RecordKeeper {
   /** Random, hexadecimal; hosts and the cluster's record carry it. */
   readonly clusterId: pulumi.Output<string>;
   /** Whether the stack has taken the cluster over, or is about to. */
@@ -94,7 +95,7 @@ export class ClusterPki extends pulumi.ComponentResource {
   constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
     const { clusterName, endpoint, isMonitored, encryptsSecrets, keys, adoptedId, etcdAccess } =
       args;
-    super("kubeadm-ha:index:ClusterPki", `${name}-pki`, {}, opts);
+    super("kubeadm-ha:index:ClusterPki", `${name}-pki`, opts);
     const certificates = new Certificates({ parent: this, prefix: name });
     const permanent = certificates.permanent();
 

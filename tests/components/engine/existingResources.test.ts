@@ -49,6 +49,16 @@ it("the hook checks all keys, CAs and the cluster's id before they are created, 
   expect(checked.length).toBeGreaterThan(10);
 });
 
+it("the hook checks each component that keeps a record for later runs, and no other resource", async () => {
+  const { resources } = await plan(stackFile({}, agent));
+  const checked = resources.filter(({ options }) =>
+    options.beforeCreate.includes("kubeadm-ha-keep-record"),
+  );
+  const keepers = resources.filter(({ type }) => /:(Settings|ClusterPki|Run)$/.test(type));
+  expect(checked.map(({ urn }) => urn)).toEqual(keepers.map(({ urn }) => urn));
+  expect(checked.map(({ name }) => name)).toEqual(expect.arrayContaining(["pki", "run-ended"]));
+});
+
 it("a host or a user's resource with the name of a step or of the settings is not taken for them", async () => {
   const cluster = "my:index:Platform$kubeadm-ha:index:HighlyAvailableCluster";
   const state = [

@@ -1,0 +1,15 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { refuseReplacementHook } from "./existingResources";
+import { hooked } from "./mocks";
+
+/**
+ * A component whose outputs are a record that later runs read. Pulumi must not replace such a component: the new one has no outputs until
+ * the program registers them, so a run that fails in between would lose the record.
+ */
+export abstract class RecordKeeper extends pulumi.ComponentResource {
+  protected constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
+    const kept = hooked(() => ({ beforeCreate: [refuseReplacementHook("record")] }));
+    super(type, name, {}, { ...opts, ...kept });
+  }
+}
