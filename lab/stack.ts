@@ -18,6 +18,8 @@ export interface WantedHost extends Machine {
   readonly name: string;
   /** Its address in the lab's network. */
   readonly address: string;
+  /** In a stack with dual stack, the nodes have one, and the first load balancer, which is their router. */
+  readonly ipv6Address?: string;
   /** The port on 127.0.0.1 on which its SSH is published. */
   readonly port: number;
   readonly role: Role;
@@ -45,6 +47,13 @@ const host = z.object({
   address: z
     .string()
     .regex(/^198\.18\.\d{1,3}\.\d{1,3}$/, "must be an address in the lab's network, 198.18.0.0/16"),
+  ipv6Address: z
+    .string()
+    .regex(
+      /^fd00:198:18::[0-9a-f]{1,4}(:[0-9a-f]{1,4})?$/,
+      "must be an address in the lab's network, such as fd00:198:18::4:11",
+    )
+    .optional(),
   ssh: z.object(
     {
       host: z.literal("127.0.0.1", "must be 127.0.0.1: the lab publishes SSH on the loopback only"),
@@ -151,6 +160,7 @@ export function parseStack(
       .filter((h) => !h.gone)
       .map((h) => ({
         ...{ name: h.name, address: h.address, port: h.ssh.port, role },
+        ...(h.ipv6Address !== undefined && { ipv6Address: h.ipv6Address }),
         ...machineOf(h.name, machines),
       }));
   const wanted = [
@@ -162,7 +172,7 @@ export function parseStack(
   ];
   refuseConflicts(wanted, name);
   return {
-    hosts: wanted,
+    hosts: withRouter(wanted, name),
     user: ssh.user,
     privateKeyFile: path.resolve(root, ssh.privateKeyFile),
     knownHosts: path.resolve(root, ssh.knownHosts),
@@ -170,6 +180,23 @@ export function parseStack(
     kubernetes: kubernetes?.version,
     extras: [...extrasOf(parsed.data.config), ...systemsOf(wanted)],
   };
+}
+
+/** The IPv6 address that goes with an address of the lab: fd00:198:18::4:11 for 198.18.4.11. */
+export function ipv6Of(address: string): string {
+  return `fd00:198:18::${address.split(".").slice(2).join(":")}`;
+}
+
+/** If nodes have IPv6 addresses, the first load balancer gets one, too. */
+function withRouter(wanted: readonly WantedHost[], name: string): readonly WantedHost[] {
+  if (wanted.every(({ ipv6Address }) => ipv6Address === undefined)) return wanted;
+  const router = wanted.find(({ role }) => role === "balancer");
+  if (router === undefined) {
+    throw new Failure(
+      `${name}: hosts with an ipv6Address need a host in loadBalancer.hosts, which the lab makes their router`,
+    );
+  }
+  return wanted.map((one) => (one === router ? { ...one, ipv6Address: ipv6Of(one.address) } : one));
 }
 
 function extrasOf({ network, metricsServer, containerd }: z.output<typeof keys>): Extra[] {

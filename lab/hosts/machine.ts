@@ -7,6 +7,7 @@ import type { Lab } from "../lab";
 import { mirror } from "../mirror/mirror";
 import type { Stack, WantedHost } from "../stack";
 import { createArguments, listHosts, type HostContainer } from "./containers";
+import { awaitRouter, settleIpv6 } from "./ipv6";
 import { netplanOf } from "./netplan";
 import { cut, cutAmong, heal, outside } from "./network";
 import { podman, recordDeath, removeContainer, tryPodman } from "./podman";
@@ -137,7 +138,7 @@ function machineResolver(): string {
 }
 
 /**
- * Configures running hosts like an installer (see settle.sh and cilium.sh), records their host keys, and waits until the stack's user can log in to
+ * Configures running hosts like an installer (see settle.sh, ipv6.sh and cilium.sh), records their host keys, and waits until the stack's user can log in to
  * each by SSH. Does not wait for isolated hosts.
  *
  * @param all whether these are all hosts of the stack. If so, other keys are removed from known_hosts.
@@ -165,6 +166,7 @@ export async function awaitHosts(
       const args = [...command, stack.user, publicKey, resolver, netplan];
       if (host.secondCard) args.push(outside.gateway);
       const key = await podman(args, { input: script, timeout: settling });
+      await settleIpv6(stack, host, container);
       if (stack.extras.includes("cilium")) {
         const input = readFileSync(path.join(__dirname, "cilium.sh"), "utf8");
         await podman(command, { input, timeout: settling });
@@ -175,6 +177,12 @@ export async function awaitHosts(
   updateKnownHosts(stack.knownHosts, keys, { only: options.all });
   const cut = await cutAmong(hosts.map((host) => host.address));
   await Promise.all(
-    hosts.filter((host) => !cut.has(host.address)).map((host) => awaitSsh(stack, host)),
+    hosts
+      .filter((host) => !cut.has(host.address))
+      .map(async (host) => {
+        await awaitSsh(stack, host);
+        // Otherwise the router may be switched off.
+        if (options.all) await awaitRouter(host, containers.get(host.name) ?? "");
+      }),
   );
 }
