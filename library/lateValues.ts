@@ -1,5 +1,5 @@
 /** The kinds of settings that a preview need not know: those that a new machine or load balancer only gets when it is created. */
-export type LateKind = "address" | "hostKey" | "machineId";
+export type LateKind = "address" | "ipv6Address" | "hostKey" | "machineId";
 
 const anyHost = String.raw`(controlPlanes|workers|etcd\.hosts|(l|formerL)oadBalancer\.hosts)\[\d*\]`;
 
@@ -7,6 +7,7 @@ const paths: readonly (readonly [LateKind, RegExp])[] = [
   ["address", new RegExp(String.raw`^${anyHost}\.(address|ssh\.host)$`)],
   ["address", /^(endpoint|(l|formerL)oadBalancer\.(endpoint|virtualIp)|ssh\.bastion\.host)$/],
   ["address", /^monitoring\.scrapers\[\d*\]$/],
+  ["ipv6Address", /^(controlPlanes|workers)\[\d*\]\.ipv6Address$/],
   ["hostKey", new RegExp(String.raw`^(${anyHost}\.ssh|ssh\.bastion)\.hostKey$`)],
   ["machineId", new RegExp(String.raw`^${anyHost}\.machineId$`)],
 ];

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { Netmask } from "netmask";
 
 import { settle } from "../components/engine/settle";
-import { addressFor, wordFor } from "../components/engine/standIns";
+import { addressFor, ipv6AddressFor, wordFor } from "../components/engine/standIns";
 import type { Problem } from "../config/checks/problem";
 import { cidr } from "../config/schema/values";
 import { lateKindOf } from "./lateValues";
@@ -62,6 +62,8 @@ function standInFor(
   switch (lateKindOf(path)) {
     case "address":
       return addressFor(output, network);
+    case "ipv6Address":
+      return ipv6AddressFor(output);
     case "hostKey":
       return `ssh-ed25519 ${wordFor(output)}`;
     case "machineId":

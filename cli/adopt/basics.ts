@@ -2,19 +2,21 @@ import type { Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
 import { network } from "../../config/schema/network";
 import type { Description } from "./description";
+import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
 import type { FoundCluster } from "./foundCluster";
 import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
 
-const networkKeys = ["podSubnet", "serviceSubnet", "dnsDomain"] as const;
+const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
 
 /** What the cluster has of the settings that the takeover cannot change, by their paths. */
 export function unchangeableSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const direct = directSettings(cluster);
   const { host, port } = endpointIn(configuration);
-  const networks = networkKeys
-    .map((key) => [`network.${key}`, textAt(configuration, `networking.${key}`)] as const)
-    .filter(([, value]) => value !== "");
+  const networks = [
+    ...networkIn(configuration).map(([key, value]) => [`network.${key}`, value] as const),
+    ...subnetKeys.map((key) => [`network.ipv6.${key}`, ipv6SubnetIn(configuration, key)] as const),
+  ].filter(([, value]) => value !== "");
   return {
     name: nameIn(configuration),
     "kubernetes.version": version,
@@ -26,6 +28,7 @@ export function unchangeableSettings(cluster: FoundCluster): Tree {
           "loadBalancer.port": port,
         }),
     ...Object.fromEntries(networks),
+    ...(!isDualStack(configuration) && { "network.ipv6": undefined }),
   };
 }
 
@@ -34,9 +37,9 @@ export function basicSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const { host, port } = endpointIn(configuration);
   const defaults = network.parse(undefined);
-  const networks = networkKeys
-    .map((key) => [key, textAt(configuration, `networking.${key}`)] as const)
-    .filter(([key, value]) => ![defaults[key], ""].includes(value));
+  const networks = networkIn(configuration).filter(
+    ([key, value]) => ![defaults[key], ""].includes(value),
+  );
   return {
     name: nameIn(configuration),
     protect: true,
@@ -75,6 +78,16 @@ function directSettings({ configuration, controlPlanes }: FoundCluster): Tree | 
     loadBalancer: { kind: "none" },
     ...(host !== controlPlanes[0]?.address && { endpoint: host }),
   };
+}
+
+/** The keys directly below `network` that the record has values for. A value is empty if it has none. */
+function networkIn(
+  configuration: Tree,
+): readonly (readonly ["podSubnet" | "serviceSubnet" | "dnsDomain", string])[] {
+  return [
+    ...subnetKeys.map((key) => [key, ipv4SubnetIn(configuration, key)] as const),
+    ["dnsDomain", textAt(configuration, "networking.dnsDomain")],
+  ];
 }
 
 function nameIn(configuration: Tree): string {

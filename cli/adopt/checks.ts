@@ -38,7 +38,7 @@ export async function check(
     .map(([path, value]) =>
       obstacle(
         [],
-        `the cluster has ${path}: ${String(value)}, which the takeover cannot change`,
+        `the cluster has ${value === undefined ? `no ${path}` : `${path}: ${value as string}`}, which the takeover cannot change`,
         "leave that setting out of --set and --settings",
       ),
     );

@@ -8,6 +8,7 @@ import { describeBasics } from "./basics";
 import { describeControlPlanes } from "./controlPlanes/describe";
 import { describeCredentials } from "./credentials";
 import type { Describer, Description } from "./description";
+import { describeDualStack } from "./dualStack";
 import { describeEtcd } from "./etcd/describe";
 import { obstacleOf } from "./findings";
 import { describeFormerStack } from "./formerStack";
@@ -51,7 +52,7 @@ export async function describeCluster(
   etcdCaKey: string | undefined,
 ): Promise<WholeDescription> {
   const nodes = [...cluster.controlPlanes, ...cluster.workers];
-  const parts: Description[] = [describeBasics(cluster)];
+  const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
   const planned = withPodSubnet(cluster, overrides);
   let isComplete = true;
   const add = async (work: Promise<Description>): Promise<void> => {

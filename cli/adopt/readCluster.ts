@@ -1,6 +1,7 @@
 import { isTree, type Tree } from "../../components/text/merge";
 import { Failure } from "../failure";
 import type { Finding } from "./description";
+import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";
 import { converting, moveWorkloads } from "./fixes";
 import type { FoundCluster, FoundHost } from "./foundCluster";
@@ -50,7 +51,7 @@ export async function readCluster(logins: Logins): Promise<Reading> {
   const get = apiOf(logins.first);
   const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
   const [nodes, version] = [nodesIn(list), versionIn(record)];
-  const configuration = withImpliedEndpoint(record, nodes);
+  const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   const fit = nodes.filter((node) => unfitNode(node).length === 0);
   const ofRecord = recordRefusals(configuration, nodes);
   const ofNodes = nodeRefusals(configuration, nodes);

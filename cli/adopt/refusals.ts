@@ -4,6 +4,7 @@ import type { Tree } from "../../components/text/merge";
 import { supportedMinors } from "../../config/facts/versions";
 import { dottedName } from "../../config/schema/values";
 import type { Finding } from "./description";
+import { familyRefusals } from "./dualStack";
 import { obstacle } from "./findings";
 import {
   converting,
@@ -19,10 +20,6 @@ import { endpointIn, isStacked, isWithoutLoadBalancer, textAt, versionIn } from 
 
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const subnets = ["podSubnet", "serviceSubnet"].map((key) =>
-    textAt(configuration, `networking.${key}`),
-  );
-  const hasIpv6 = [...subnets, endpointIn(configuration).host].some((text) => text.includes(":"));
   const folder = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
   const isDirect = isWithoutLoadBalancer(
     configuration,
@@ -31,15 +28,7 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
   return [
     ...versionRefusals(versionIn(configuration)),
     ...(isDirect ? [] : endpointRefusals(endpointIn(configuration).host, nodes)),
-    ...(hasIpv6
-      ? [
-          obstacle(
-            [],
-            "the cluster has IPv6 or dual stack, and kubeadm-ha only IPv4",
-            moveWorkloads,
-          ),
-        ]
-      : []),
+    ...familyRefusals(configuration),
     ...(["", "/etc/kubernetes/pki"].includes(folder)
       ? []
       : [

@@ -45,6 +45,10 @@ export function createCommand(): Command {
         "only cilium enforces NetworkPolicy, and is proposed if the nodes' kernels fit",
       ).choices(["cilium", "flannel"]),
     )
+    .option(
+      "--dual-stack",
+      "give nodes, pods and Services IPv6 beside IPv4; every node needs an IPv6 address",
+    )
     .addOption(
       new Option(
         "--control-planes <count>",

@@ -19,6 +19,7 @@ import { plannedStackFile, stackText } from "../setup/stackText";
 import { survey, type Context, type Survey } from "../setup/survey";
 import { parseTarget, type WantedHost } from "../setup/target";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
+import { chooseDualStack } from "./dualStack";
 import { importHosts } from "./from/importHosts";
 import type { InitOptions } from "./options";
 import { showPlan } from "./report";
@@ -43,7 +44,8 @@ export async function init(addresses: readonly string[], options: InitOptions): 
 
   const context = { connections: new Connections(), questions, overrides };
   const found = await survey(wanted, jump, context);
-  const text = stackText(settingsOf(found, overrides), docsFolder());
+  const isDualStack = await chooseDualStack(found.hosts, context, options.dualStack === true);
+  const text = stackText(settingsOf(found, overrides, isDualStack), docsFolder());
   const settings = validated(text, stack);
   showPlan(settings, found);
   await checkRequirements(settings, found, context, options.ignoreRequirements === true);

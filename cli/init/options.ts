@@ -5,6 +5,7 @@ export interface InitOptions extends SetupOptions {
   readonly from?: string;
   readonly kubernetesVersion?: string;
   readonly podNetwork?: "cilium" | "flannel";
+  readonly dualStack?: boolean;
   readonly controlPlanes?: number;
   readonly virtualIp?: string;
   readonly existingLoadBalancer?: string;

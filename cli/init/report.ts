@@ -1,6 +1,7 @@
 import { loginOf } from "../../components/engine/connection";
 import { adviceOf } from "../../config/checks/advice";
 import { ciliumKernel } from "../../config/facts/cilium";
+import { familiesOf } from "../../config/facts/dualStack";
 import {
   endpointText,
   etcdMembersOf,
@@ -35,7 +36,10 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
     "",
     ...table([
       ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
-      ["networks", `pods ${network.podSubnet}, Services ${network.serviceSubnet}`],
+      ...familiesOf(network).map(({ section, podSubnet, serviceSubnet }) => [
+        section === "network" ? "networks" : "IPv6 networks",
+        `pods ${podSubnet}, Services ${serviceSubnet}`,
+      ]),
       ["pod network", network.cni.plugin],
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),

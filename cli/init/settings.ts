@@ -1,12 +1,13 @@
 import { z } from "zod";
 
 import type { Tree } from "../../components/text/merge";
-import type { Role } from "../../config/facts/topology";
+import { isKubernetesNode, type Role } from "../../config/facts/topology";
 import { cidr, hostOrAddress, machineAddress } from "../../config/schema/values";
 import { networkIn } from "../setup/facts";
 import { commonLogin, withAccess } from "../setup/loginSettings";
 import type { Overrides } from "../setup/overrides";
 import type { Survey } from "../setup/survey";
+import { ipv6AddressFor, randomIpv6Subnets } from "./dualStack";
 import { addressOf, namesOf } from "./identity";
 import { freeSubnets } from "./networks";
 import { unfitForCilium } from "./podNetwork";
@@ -15,16 +16,22 @@ import { unfitForCilium } from "./podNetwork";
 const sharedPort = 8443;
 
 /** The settings of the new stack file, before validation: what `init` proposes for the hosts, with the user's choices over it. */
-export function settingsOf({ hosts, access }: Survey, overrides: Overrides): Tree {
+export function settingsOf(
+  { hosts, access }: Survey,
+  overrides: Overrides,
+  isDualStack = false,
+): Tree {
   const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
   const names = namesOf(hosts);
   const entriesOf = (role: Role): Tree[] =>
     hosts.flatMap((host, i) => {
       if (host.role !== role) return [];
       const schedulable = host.schedulable === true && { schedulable: true };
+      const ipv6Address = isDualStack && isKubernetesNode(role) && ipv6AddressFor(host, overrides);
       return {
         name: names[i],
         address: addressOf(host, virtualIp),
+        ...(ipv6Address && { ipv6Address }),
         ...schedulable,
         ssh: host.login,
       };
@@ -56,6 +63,7 @@ export function settingsOf({ hosts, access }: Survey, overrides: Overrides): Tre
     workers: entriesOf("worker"),
     network: {
       ...subnets,
+      ...(isDualStack && { ipv6: randomIpv6Subnets() }),
       cni: { plugin: unfitForCilium(hosts).length > 0 ? "flannel" : "cilium" },
     },
   };

@@ -1,6 +1,7 @@
 import { Netmask } from "netmask";
 
 import { shellQuote } from "../../components/steps/assignments";
+import { ipv6Address } from "../../config/schema/ipv6";
 import { ipv4, machineAddress } from "../../config/schema/values";
 
 /** What a host says about itself. */
@@ -14,6 +15,11 @@ export interface Facts {
   readonly addresses: readonly {
     readonly address: string;
     readonly network: Netmask;
+    readonly device: string | undefined;
+  }[];
+  /** Its IPv6 addresses that can be a node's, each with its interface. Those that do not expire come first. */
+  readonly ipv6Addresses: readonly {
+    readonly address: string;
     readonly device: string | undefined;
   }[];
   /** The address of it at which the SSH connection has arrived. */
@@ -36,6 +42,7 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
   [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
   echo "connection $SSH_CONNECTION"
   ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
+  ip -6 -oneline address show scope global | sed 's/^/ipv6 /'
   ip -4 route show | sed 's/^/route /'
   grep -hs ^nameserver /etc/resolv.conf /run/systemd/resolve/resolv.conf
   if [[ -n $virtual_ip && -n $(ip -4 route show match "$virtual_ip" scope link) ]]; then
@@ -73,6 +80,7 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
     kernel: all("kernel")[0]?.[0] ?? "",
     hasBtf: all("btf").length > 0,
     addresses,
+    ipv6Addresses: ipv6AddressesIn(all("ipv6")),
     arrivedAt,
     defaultAddress: addresses.find((one) => one.device === device)?.address,
     // VPNs replace the default route by two halves.
@@ -82,6 +90,18 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
     seesVirtualIp:
       all("neighbor").length > 0 || addresses.some(({ address }) => address === virtualIp),
   };
+}
+
+/** @param lines the words of each line of `ip -oneline address show`. */
+function ipv6AddressesIn(lines: readonly (readonly string[])[]): Facts["ipv6Addresses"] {
+  const unusable = ["temporary", "deprecated", "dadfailed"];
+  return lines
+    .filter((words) => !unusable.some((flag) => words.includes(flag)))
+    .toSorted((one, other) => Number(one.includes("dynamic")) - Number(other.includes("dynamic")))
+    .flatMap(([, device, , text = ""]) => {
+      const { data: address } = ipv6Address.safeParse(text.split("/")[0]);
+      return address === undefined ? [] : [{ address, device }];
+    });
 }
 
 /** An address or a network; nothing for any other word. */

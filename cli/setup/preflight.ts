@@ -1,6 +1,7 @@
 import { loginOf } from "../../components/engine/connection";
 import { adoptParameter } from "../../components/hosts/adoptParameter";
 import { suspectedConflicts, type CheckedHost } from "../../components/hosts/conflicts";
+import { ipv6Parameter } from "../../components/hosts/ipv6Parameter";
 import { preflightParameters } from "../../components/hosts/requirements";
 import { assignments } from "../../components/steps/assignments";
 import { preflightProgram } from "../../components/steps/bundle";
@@ -34,7 +35,10 @@ export async function preflight(
     const { name, address, role } = host;
     const login = loginOf(settings, name);
     const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
-    const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
+    const ofRole = {
+      ...preflightParameters(role, specOfHost(settings.spec, entry)),
+      ...ipv6Parameter(entry),
+    };
     const ofAdoption = adoptParameter(settings.spec, name);
     const parameters = assignments({
       // A new cluster has no id yet, so a host of any cluster is one of another.
@@ -43,7 +47,9 @@ export async function preflight(
       ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
     });
     const script =
-      withSudo(name, login.user) + parameters + preflightProgram({ ...ofAdoption, ROLE: role });
+      withSudo(name, login.user) +
+      parameters +
+      preflightProgram({ ...ofRole, ...ofAdoption, ROLE: role });
     const { code, stdout, stderr } = await connections.run(access, login, script);
     if (code === 255) throw cannotConnect(access, login, stderr);
     const problem =

@@ -27,6 +27,7 @@ const usualComments: Comments = {
   workers: "Add or delete an entry, and run `pulumi up`.",
   network:
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
+  "network.ipv6": "Dual stack: docs/dual-stack.md.",
   "network.cni": "The pod network: docs/pod-networks.md.",
 };
 

@@ -31,6 +31,8 @@ export interface HostFacts {
   readonly unplacedPods?: readonly string[];
   /** By node: whether this host reaches it through the pod network. Empty with a network that has no address to ask. */
   readonly podsReached?: Readonly<Record<string, boolean>>;
+  /** The nodes that count as not reached only because of IPv6. */
+  readonly reachedOnlyByIpv4?: readonly string[];
   /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
   /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */

@@ -47,7 +47,12 @@ export const podRules = {
         connected.size > 0 && !connected.has(target.name) ? [target] : [target, ...target.sources],
       );
       const suspects = [...new Set(ends.map(({ name }) => name))];
-      return `the pods on ${namesOf(own)} cannot be reached from ${sources}\n  fix: ${restartOf(seen, suspects)}`;
+      const isIpv6 = own.every((target) =>
+        target.sources.every(({ name }) =>
+          seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
+        ),
+      );
+      return `the pods on ${namesOf(own)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${restartOf(seen, suspects)}`;
     });
   },
 } satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;

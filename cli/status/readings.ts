@@ -19,6 +19,8 @@ export interface Readings extends Pick<
   readonly kubelets: ReadonlyMap<string, NonNullable<HostFacts["kubelets"]>>;
   /** By control plane: see {@link HostFacts.podsReached}. */
   readonly podsReached: ReadonlyMap<string, NonNullable<HostFacts["podsReached"]>>;
+  /** By control plane: see {@link HostFacts.reachedOnlyByIpv4}. */
+  readonly reachedOnlyByIpv4: ReadonlyMap<string, readonly string[]>;
   /** What is missing, in words. Nothing if the API is unavailable, which says more. */
   readonly unchecked: readonly string[];
 }
@@ -59,6 +61,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
       return own === undefined ? [] : [[name, own] as const];
     }),
   );
+  const reachedOnlyByIpv4 = new Map(
+    [...answers.keys()].map((name) => [name, factsOf(answers, name).reachedOnlyByIpv4 ?? []]),
+  );
   const hosts = [...answers.keys()].map((name) => factsOf(answers, name));
   const readings = {
     nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
@@ -94,5 +99,5 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
   const unchecked = Object.entries(checked).flatMap(([what, is]) =>
     is || !cluster.apiAnswers ? [] : [what],
   );
-  return { ...readings, leases, kubelets, podsReached, unchecked };
+  return { ...readings, leases, kubelets, podsReached, reachedOnlyByIpv4, unchecked };
 }

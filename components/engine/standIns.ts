@@ -8,7 +8,7 @@ import * as pulumi from "@pulumi/pulumi";
 const standIns = new Map<string, pulumi.Output<unknown>>();
 
 /** Whatever may be a stand-in: an address, or a word of {@link wordFor}. */
-const candidates = /\d+\.\d+\.\d+\.\d+|NotKnownYet\d+x/g;
+const candidates = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
 /** A word that stands in for an unknown Output. It is also valid base64. */
 export function wordFor(unknown: pulumi.Output<unknown>): string {
@@ -23,6 +23,11 @@ export function wordFor(unknown: pulumi.Output<unknown>): string {
 export function addressFor(unknown: pulumi.Output<unknown>, network: string): string {
   const { size } = standIns;
   return remember(`${network}.${Math.floor(size / 250)}.${(size % 250) + 1}`, unknown);
+}
+
+/** An IPv6 address that stands in for an unknown Output. It is in canonical form, so validation leaves its text as it is. */
+export function ipv6AddressFor(unknown: pulumi.Output<unknown>): string {
+  return remember(`fdff:ffff:ffff:ffff::${(standIns.size + 1).toString(16)}`, unknown);
 }
 
 function remember(text: string, unknown: pulumi.Output<unknown>): string {

@@ -9,6 +9,7 @@ import { runPreflight } from "../engine/hostCommands";
 import { preparationOf, type Program } from "../steps/bundle";
 import { adoptParameter } from "./adoptParameter";
 import { targetOf, type HostArgs } from "./hostArgs";
+import { ipv6Parameter } from "./ipv6Parameter";
 import { prepareParameters, type PrepareParameters } from "./preparation";
 import { preflightParameters } from "./requirements";
 
@@ -93,6 +94,7 @@ export class Machine extends pulumi.ComponentResource {
         ROLE: role,
         CLUSTER_ID: clusterId,
         ...parameters,
+        ...ipv6Parameter(host),
         ...adoptParameter(config.spec, host.name),
         ...(config.movesEndpoint && role === "control-plane" && { ENDPOINT_MOVES: "yes" as const }),
         SUSPECTED: parameters.SUSPECTED + suspected,

@@ -34,6 +34,7 @@ import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kube
 import { podNetworkOf } from "../network/podNetwork";
 import { adoptParameter } from "./adoptParameter";
 import type { HostArgs } from "./hostArgs";
+import { ipv6Parameter } from "./ipv6Parameter";
 import { etcdReleases, packagesOf } from "./packages";
 
 /** The preparation a role needs, with its parameters. */
@@ -70,6 +71,7 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
           ...base,
           ...nodeParameters(role, host, config.spec),
           ...(base.ADOPT !== undefined && { ADDRESS: host.address }),
+          ...ipv6Parameter(host),
         },
       };
   }
@@ -153,6 +155,7 @@ export function proxyExceptions(spec: Spec): string[] {
   return [
     ...new Set([
       ...["localhost", "127.0.0.1", network.podSubnet, network.serviceSubnet],
+      ...(network.ipv6 ? ["::1", network.ipv6.podSubnet, network.ipv6.serviceSubnet] : []),
       ...[".svc", `.${network.dnsDomain}`],
       endpointOf(spec).host,
       ...mirrors.map((url) => new URL(url).hostname),

@@ -7,7 +7,7 @@ import { podNetworkOf } from "../network/podNetwork";
 import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
-import { clusterProofParameters } from "./render/clusterProof";
+import { clusterProofParameters, dualStackParameter } from "./render/clusterProof";
 import { drainRbac } from "./render/drainRbac";
 import { initConfiguration, kubeProxyConfiguration } from "./render/kubeadm";
 
@@ -35,6 +35,7 @@ export function installAddons(
       DNS_ADDRESS,
       DNS_DOMAIN,
       POD_NETWORK_HELP,
+      ...dualStackParameter(spec),
     },
     {
       parent: cluster.beforeJoins,

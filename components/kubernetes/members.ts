@@ -19,10 +19,10 @@ import { labelsOf, taintsOf } from "./render/nodeMetadata";
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
   return hosts.results.apply((results) =>
     memberLines(
-      nodesOf(spec).map(({ name, address }) => {
-        if (hosts.waits({ name })) return { name, address, identity: "-", role: "worker" };
+      nodesOf(spec).map(({ name, address, ipv6Address: ipv6 }) => {
+        if (hosts.waits({ name })) return { name, address, identity: "-", role: "worker", ipv6 };
         const host = hosts.get({ name });
-        return { name, address, identity: host.identity(results), role: host.role };
+        return { name, address, identity: host.identity(results), role: host.role, ipv6 };
       }),
     ),
   );

@@ -14,7 +14,7 @@ import { joinedNodeLines } from "../steps/records";
 import type { Cluster } from "./cluster";
 import { keysParameters } from "../pki/parameters";
 import { membershipOf, type Members } from "./members";
-import { clusterProofParameters } from "./render/clusterProof";
+import { clusterProofParameters, dualStackParameter } from "./render/clusterProof";
 import { containerdConfig } from "./render/containerd";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
 
@@ -49,6 +49,7 @@ export function verifyCluster(
       DNS_DOMAIN,
       POD_NETWORK,
       POD_NETWORK_HELP,
+      ...dualStackParameter(spec),
       NODES: pulumi
         .output(
           nodes.map(({ host: { name, address, role, mode }, uid }) => ({

@@ -66,10 +66,12 @@ export function ciliumManifest(cilium: CiliumSpec, spec: Spec): string {
 function configurationOf(cilium: CiliumSpec, { network }: Spec): Tree {
   return {
     ...(cilium.mtu !== undefined && { mtu: String(cilium.mtu) }),
+    ...(network.ipv6 && { "enable-ipv6": "true" }),
     ...(cilium.routing === "native" && {
       "routing-mode": "native",
       "auto-direct-node-routes": "true",
       "ipv4-native-routing-cidr": network.podSubnet,
+      ...(network.ipv6 && { "ipv6-native-routing-cidr": network.ipv6.podSubnet }),
     }),
     ...(cilium.encryption === "wireguard" && {
       "enable-wireguard": "true",

@@ -4,6 +4,13 @@ import { configurationAnnotation } from "./configurationAnnotation";
 
 const namespace = "kube-flannel";
 const labels = { app: "flannel", tier: "node" };
+const flanneld = "/opt/bin/flanneld";
+
+/**
+ * Starts flannel with the Node's IPv6 address, which a pod only gets in a list with the IPv4 address. By itself flannel chooses any
+ * address of the interface, even a link-local one.
+ */
+const withNodeIpv6 = ["sh", "-c", 'exec "$0" --public-ipv6="${HOST_IPS#*,}" "$@"', flanneld];
 
 /** flannel's DaemonSet. The upstream manifest has the same names. */
 export const flannelDaemonSet = { namespace, name: "kube-flannel-ds" } as const;
@@ -11,6 +18,8 @@ export const flannelDaemonSet = { namespace, name: "kube-flannel-ds" } as const;
 /** The settings of the cluster that flannel needs. */
 export interface FlannelCluster {
   readonly podSubnet: string;
+  /** Only with dual stack. */
+  readonly ipv6PodSubnet?: string | undefined;
   /** The control-plane endpoint's host and port. */
   readonly endpoint: { readonly host: string; readonly port: number };
 }
@@ -23,6 +32,9 @@ export function flannelManifest(
   flannel: Extract<CniSpec, { plugin: "flannel" }>,
   cluster: FlannelCluster,
 ): string {
+  const isDual = cluster.ipv6PodSubnet !== undefined;
+  // flannel takes the 50 bytes of VXLAN over IPv4 off its MTU, also where it sends over IPv6, whose header has 20 more.
+  const mtu = isDual && flannel.mtu !== undefined ? flannel.mtu - 20 : flannel.mtu;
   const configuration = {
     // The oldest flannel CNI plugin in use supports this version too.
     "cni-conf.json": json({
@@ -35,9 +47,10 @@ export function flannelManifest(
     }),
     "net-conf.json": json({
       Network: cluster.podSubnet,
+      ...(isDual && { EnableIPv6: true, IPv6Network: cluster.ipv6PodSubnet }),
       EnableNFTables: false,
       // JSON leaves out an MTU that is not set.
-      Backend: { Type: flannel.backend, MTU: flannel.mtu },
+      Backend: { Type: flannel.backend, MTU: mtu },
     }),
   };
   return yamlDocuments([
@@ -89,6 +102,7 @@ function daemonSet(
   cluster: FlannelCluster,
   configuration: string,
 ): object {
+  const isDual = cluster.ipv6PodSubnet !== undefined;
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
@@ -127,7 +141,7 @@ function daemonSet(
             {
               name: "kube-flannel",
               image: flannel.image,
-              command: ["/opt/bin/flanneld"],
+              command: isDual ? withNodeIpv6 : [flanneld],
               args: ["--ip-masq", "--kube-subnet-mgr"],
               resources: { requests: { cpu: "100m", memory: "50Mi" } },
               // The CNI plugin needs this file. Without the probe, a pod that starts earlier fails, and is retried only
@@ -147,6 +161,7 @@ function daemonSet(
                 // The node's address. By default flannel uses the interface with the default route, which may be in
                 // another network than the other nodes, or not exist.
                 fieldRef("FLANNELD_IFACE", "status.hostIP"),
+                ...(isDual ? [fieldRef("HOST_IPS", "status.hostIPs")] : []),
                 { name: "EVENT_QUEUE_DEPTH", value: "5000" },
                 { name: "KUBERNETES_SERVICE_HOST", value: cluster.endpoint.host },
                 { name: "KUBERNETES_SERVICE_PORT", value: String(cluster.endpoint.port) },

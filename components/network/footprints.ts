@@ -29,7 +29,7 @@ export interface Footprint {
 }
 
 const flannel: Footprint = {
-  links: ["cni0", "flannel\\.1"],
+  links: ["cni0", "flannel(-v6)?\\.1"],
   runFolder: "/run/flannel",
   addressFolders: ["/var/lib/cni/networks/cbr0"],
   folders: ["/var/lib/cni/flannel"],

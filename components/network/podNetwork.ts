@@ -65,7 +65,11 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
   flannel: {
     network: (cni, spec) => ({
       manifest: () =>
-        flannelManifest(cni, { podSubnet: spec.network.podSubnet, endpoint: endpointOf(spec) }),
+        flannelManifest(cni, {
+          podSubnet: spec.network.podSubnet,
+          ipv6PodSubnet: spec.network.ipv6?.podSubnet,
+          endpoint: endpointOf(spec),
+        }),
       isVerified: true,
       enforcesPolicies: false,
       images: [cni.image, cni.cniPluginImage],

@@ -49,11 +49,19 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
 export function preflightProgram({
   ADOPT,
   ROLE,
+  IPV6_ADDRESS,
 }: {
   readonly ADOPT?: unknown;
   readonly ROLE?: unknown;
+  readonly IPV6_ADDRESS?: unknown;
 }): string {
-  return `${compact(preflightText(script, ADOPT !== undefined, ROLE === "worker"))}run_step preflight\n`;
+  const text = preflightText(
+    script,
+    ADOPT !== undefined,
+    ROLE === "worker",
+    IPV6_ADDRESS !== undefined,
+  );
+  return `${compact(text)}run_step preflight\n`;
 }
 
 const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {

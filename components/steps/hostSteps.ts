@@ -45,6 +45,10 @@ export interface HostSteps {
     LOWEST_CONTAINERD?: string;
     /** The paths of the user's static pods and their files, which a new control plane may have already; separated by spaces. */
     POD_FILES?: string;
+    /** These three are only given to the nodes of a cluster with dual stack. */
+    IPV6_ADDRESS?: string;
+    IPV6_POD_SUBNET?: string;
+    IPV6_SERVICE_SUBNET?: string;
   };
   "check-registries": {
     HOST_NAME: string;
@@ -106,6 +110,8 @@ export interface HostSteps {
     APPROVES_KUBELETS?: "yes";
     /** Only given with `ADOPT`. */
     ADDRESS?: string;
+    /** Only given with dual stack. */
+    IPV6_ADDRESS?: string;
   };
   teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
   claim: { CLUSTER_ID: string };

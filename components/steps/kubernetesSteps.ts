@@ -92,6 +92,7 @@ export interface KubernetesSteps {
     DNS_ADDRESS: string;
     DNS_DOMAIN: string;
     POD_NETWORK_HELP: string;
+    DUAL_STACK?: "yes";
   };
   "apply-manifests": {
     HOST_NAME: string;
@@ -227,6 +228,7 @@ export interface KubernetesSteps {
     DNS_DOMAIN: string;
     POD_NETWORK: "verify" | "enforcing" | "none";
     POD_NETWORK_HELP: string;
+    DUAL_STACK?: "yes";
     /** By `joinedNodeLines`. */
     NODES: string;
     /** What `reconcile-etcd-members` printed; empty unless etcd is external. */

@@ -100,6 +100,7 @@ export interface OperationSteps {
     DNS_DOMAIN: string;
     POD_NETWORK: "verify" | "enforcing" | "none";
     POD_NETWORK_HELP: string;
+    DUAL_STACK?: "yes";
     NODE_NAMES: string;
   };
   "issue-kubeconfig": {

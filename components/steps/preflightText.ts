@@ -26,10 +26,12 @@ export function preflightText(
   script: (name: string) => string,
   isAdoptee: boolean,
   isWorker: boolean,
+  hasIpv6: boolean,
 ): string {
   const own = [
     isAdoptee ? adoptionFiles.map(script).join("") : withoutAdoption,
     isWorker ? "" : script("preflight-servers"),
+    hasIpv6 ? script("preflight-ipv6") : "",
     ...ownFiles.map(script),
   ].join("");
   const words = new Set(own.split(/\W+/));

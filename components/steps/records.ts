@@ -17,6 +17,8 @@ export interface EtcdMemberRecord extends HostAddress {
 /** A wanted node. */
 export interface MemberRecord extends EtcdMemberRecord {
   readonly role: Role;
+  /** Only with dual stack. Without it, the line has no such column. */
+  readonly ipv6?: string | undefined;
 }
 
 /** A member of an external etcd after its join. */
@@ -59,20 +61,22 @@ export interface PodNetworkRecord {
   readonly removal: string;
 }
 
-function layout<R extends Readonly<Record<keyof R, string>>>(
+function layout<R extends Readonly<Partial<Record<keyof R, string | undefined>>>>(
   ...columns: readonly (keyof R)[]
 ): (records: readonly R[]) => string {
   return (records) =>
-    records.map((record) => `${columns.map((column) => record[column]).join(" ")}\n`).join("");
+    records
+      .map((record) => `${columns.flatMap((column) => record[column] ?? []).join(" ")}\n`)
+      .join("");
 }
 
 /** Writes the layout `host`. */
 export const hostLines = layout<HostAddress>("name", "address");
 
 /** Writes the layout `member`. */
-export const memberLines = layout<MemberRecord>("name", "address", "identity", "role");
+export const memberLines = layout<MemberRecord>("name", "address", "identity", "role", "ipv6");
 
-/** Writes the layout `member` without its last column: the members of an external etcd have only one role. */
+/** Writes the layout `member` without its last two columns: the members of an external etcd have only one role. */
 export const etcdMemberLines = layout<EtcdMemberRecord>("name", "address", "identity");
 
 /** Writes the layout `joined-etcd`. */

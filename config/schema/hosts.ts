@@ -1,5 +1,6 @@
 import { z } from "zod";
 
+import { ipv6Address } from "./ipv6";
 import { controlPlaneSettings, nodeSettings } from "./ownSettings";
 import {
   dottedName,
@@ -97,6 +98,12 @@ const taint = z.strictObject({
 /** A control plane or a worker. */
 export const node = z.strictObject({
   ...hostShape,
+  ipv6Address: ipv6Address
+    .optional()
+    .describe(
+      "The IPv6 address that the other nodes use, and the Node's second internal IP. It is required with `network.ipv6`, and refused without it.",
+    )
+    .meta({ examples: ["2001:db8:1::11"] }),
   labels: z
     .record(labelKey, labelValue)
     .default({})

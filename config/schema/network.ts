@@ -1,6 +1,7 @@
 import { z } from "zod";
 
 import { ciliumVersion } from "../facts/cilium";
+import { ipv6Cidr } from "./ipv6";
 import { cidr, dnsName, localPath } from "./values";
 
 const imageReference = z
@@ -32,12 +33,14 @@ const flannel = z
       .max(65_535)
       .optional()
       .describe(
-        "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha maintenance --reboot always`.",
+        "The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say. Pods get 50 less, or 70 less with dual stack. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha maintenance --reboot always`.",
       )
       .meta({ examples: [1400] }),
     image: imageReference
       .default("ghcr.io/flannel-io/flannel:v0.28.10")
-      .describe("flannel's image. It must contain the programs `cp` and `test`."),
+      .describe(
+        "flannel's image. It must contain the programs `cp` and `test`, and for dual stack `sh`.",
+      ),
     cniPluginImage: imageReference
       .default("ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3")
       .describe("The image that installs flannel's CNI plugin."),
@@ -116,6 +119,15 @@ const cni = z
   )
   .prefault({ plugin: "flannel" });
 
+const ipv6 = z.strictObject({
+  podSubnet: ipv6Cidr
+    .describe("IPv6 network of the pods, /48 to /64. Each node gets a /64 of it.")
+    .meta({ examples: ["fd12:3456:789a::/56"] }),
+  serviceSubnet: ipv6Cidr
+    .describe("IPv6 network of the Services, /108 to /124. It must not overlap with `podSubnet`.")
+    .meta({ examples: ["fd12:3456:789a:ffff::/112"] }),
+});
+
 /** The cluster's networks. */
 export const network = z
   .strictObject({
@@ -129,6 +141,16 @@ export const network = z
       .describe(
         "Network of the Services, /12 to /28. It must not overlap with `podSubnet`, nor contain the address of a host or of the API's endpoint. It cannot change in a running cluster.",
       ),
+    ipv6: ipv6
+      .optional()
+      .describe(
+        "Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.",
+      )
+      .meta({
+        examples: [
+          { podSubnet: "fd12:3456:789a::/56", serviceSubnet: "fd12:3456:789a:ffff::/112" },
+        ],
+      }),
     allowConflicts: z
       .boolean()
       .optional()

@@ -49,7 +49,7 @@ export function exactVersion(major: number, example: string): z.ZodString {
 
 const ipv4Message = "must be an IPv4 address such as 192.168.1.11";
 
-/** An IPv4 address in dotted decimals. IPv6 clusters are not supported in this version. */
+/** An IPv4 address in dotted decimals. */
 export const ipv4 = z.ipv4(ipv4Message);
 
 /** Networks that no machine can have its address in (RFC 6890). */

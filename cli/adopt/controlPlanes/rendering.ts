@@ -9,6 +9,7 @@ import { containerd, kubernetes } from "../../../config/schema/kubernetes";
 import { network } from "../../../config/schema/network";
 import { Failure } from "../../failure";
 import { sectionsIn } from "../../support/sections";
+import { ipv4SubnetIn, ipv6AddressIn, ipv6SubnetIn, isDualStack } from "../dualStack";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { endpointIn, textAt } from "../record";
 import type { Manifest } from "./running";
@@ -23,7 +24,7 @@ export interface Rendering {
 
 /** The settings that the description of the control planes does not decide, as kubeadm's record has them. */
 export function frameOf(
-  { version, configuration }: FoundCluster,
+  { version, configuration, controlPlanes }: FoundCluster,
   etcdEndpoints: readonly string[] | undefined,
 ): KubeadmCluster {
   const recorded = (path: string, otherwise: string): string =>
@@ -35,8 +36,16 @@ export function frameOf(
     clusterName: recorded("clusterName", "kubernetes"),
     kubernetesVersion: version,
     endpoint: `${host}:${port}`,
-    podSubnet: recorded("networking.podSubnet", defaults.podSubnet),
-    serviceSubnet: recorded("networking.serviceSubnet", defaults.serviceSubnet),
+    podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
+    serviceSubnet: ipv4SubnetIn(configuration, "serviceSubnet") || defaults.serviceSubnet,
+    // Without the pods' networks the takeover is refused, and kubeadm must still render the manifests for the other findings.
+    ...(isDualStack(configuration) && {
+      ipv6: {
+        podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
+        serviceSubnet: ipv6SubnetIn(configuration, "serviceSubnet"),
+        addresses: new Map(controlPlanes.map((one) => [one.name, ipv6AddressIn(one)])),
+      },
+    }),
     dnsDomain: recorded("networking.dnsDomain", defaults.dnsDomain),
     certificateNames: [],
     certificateValidityHours: kubeadmValidityHours,

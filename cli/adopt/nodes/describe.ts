@@ -3,6 +3,7 @@ import { minor } from "semver";
 import type { Tree } from "../../../components/text/merge";
 import { forAll } from "../../setup/forAll";
 import type { Describer, Description } from "../description";
+import { isDualStack } from "../dualStack";
 import { merged } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { listAt } from "../record";
@@ -95,7 +96,7 @@ async function readNode(
     kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
     kubeletArguments: accepted(
       "kubernetes.kubeletArguments",
-      readKubeletArguments(inventory),
+      readKubeletArguments(inventory, isDualStack(cluster.configuration)),
       version,
     ),
     containerdSettings: accepted("containerd.settings", containerd, version),

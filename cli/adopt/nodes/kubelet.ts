@@ -4,6 +4,7 @@ import { valueAt } from "../../../config/schema/fragments/tree";
 import { addressIn, cidr } from "../../../config/schema/values";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
+import { ipv4SubnetIn } from "../dualStack";
 import { textAt } from "../record";
 import type { Inventory } from "./inventory";
 import { argumentsOf, thresholdArguments } from "./kubeletArguments";
@@ -48,7 +49,7 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
 }
 
 function kubeadmDefaults({ configuration }: FoundCluster): Tree {
-  const services = textAt(configuration, "networking.serviceSubnet") || "10.96.0.0/12";
+  const services = ipv4SubnetIn(configuration, "serviceSubnet") || "10.96.0.0/12";
   return {
     authentication: {
       anonymous: { enabled: false },

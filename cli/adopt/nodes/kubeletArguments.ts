@@ -1,4 +1,6 @@
+import { canonicalList } from "../../../config/schema/ipv6";
 import { kubernetes } from "../../../config/schema/kubernetes";
+import { ipv6AddressIn } from "../dualStack";
 import { setKubeletArgument } from "../fixes";
 import { listAt, textAt } from "../record";
 import { linesOf, type Inventory } from "./inventory";
@@ -38,8 +40,11 @@ export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
 }
 
 /** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
-export function readKubeletArguments(inventory: Inventory): Reading {
+export function readKubeletArguments(inventory: Inventory, isDualStack = false): Reading {
   const all = argumentsOf(inventory);
+  const { host } = inventory;
+  const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
+  const addresses = ipv6 === undefined ? [host.address] : [host.address, ipv6];
   const own = [...all].filter(
     ([name]) => !(elsewhere.includes(name) || name in fixed || name in thresholdArguments),
   );
@@ -57,13 +62,13 @@ export function readKubeletArguments(inventory: Inventory): Reading {
           "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
         ),
       ),
-      ...naming(changedAddress(inventory, all), (address) =>
+      ...naming(changedAddress(inventory, all, addresses.join()), (address) =>
         loss(
-          `the kubelet's --node-ip ${address} becomes ${inventory.host.address}`,
+          `the kubelet's --node-ip ${address} becomes ${addresses.join()}`,
           `to keep it, move it to ${kubeadmFile}`,
         ),
       ),
-      ...addressRemarks(inventory, all),
+      ...addressRemarks(inventory, all, addresses.length),
       ...pendingRemarks(inventory),
       ...variableRemarks(inventory, leaves.length > 0),
     ],
@@ -98,23 +103,31 @@ function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Rema
   ];
 }
 
-function changedAddress(inventory: Inventory, all: ReadonlyMap<string, string>): string[] {
-  const address = all.get("node-ip") ?? inventory.host.address;
+function changedAddress(
+  inventory: Inventory,
+  all: ReadonlyMap<string, string>,
+  wanted: string,
+): string[] {
+  const address = all.get("node-ip") ?? wanted;
   const stays =
-    address === inventory.host.address || argumentsIn(inventory, kubeadmFile).has("node-ip");
+    canonicalList(address) === wanted || argumentsIn(inventory, kubeadmFile).has("node-ip");
   return stays ? [] : [address];
 }
 
 /** Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. */
-function addressRemarks({ host }: Inventory, all: ReadonlyMap<string, string>): Remark[] {
+function addressRemarks(
+  { host }: Inventory,
+  all: ReadonlyMap<string, string>,
+  families: number,
+): Remark[] {
   const internal = listAt(host.node, "status.addresses").filter(
     (one) => textAt(one, "type") === "InternalIP",
   );
-  const isChosen = internal.length > 1 || all.get("cloud-provider") === "external";
+  const isChosen = internal.length > families || all.get("cloud-provider") === "external";
   if (all.has("node-ip") || !isChosen) return [];
   return [
     note(
-      "the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP",
+      `the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP${families > 1 ? ", in each family" : ""}`,
       `to choose otherwise, put your own --node-ip into ${kubeadmFile} first`,
     ),
   ];

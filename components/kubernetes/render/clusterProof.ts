@@ -16,8 +16,15 @@ export interface ClusterProofParameters {
   readonly POD_NETWORK: "verify" | "enforcing" | "none";
   /** What to check if pods do not reach each other. */
   readonly POD_NETWORK_HELP: string;
+  /** Given if pods and Services have IPv6, too. */
+  readonly DUAL_STACK?: "yes";
   /** A line for each node that is not in maintenance. */
   readonly NODE_NAMES: string;
+}
+
+/** What makes a step prove the cluster in both families. A cluster without dual stack has no such parameter. */
+export function dualStackParameter({ network }: Spec): Pick<ClusterProofParameters, "DUAL_STACK"> {
+  return network.ipv6 === undefined ? {} : { DUAL_STACK: "yes" };
 }
 
 /** The parameters of the step `probe`, without the host's name. `verify` and `addons` take a part of them. */
@@ -30,6 +37,7 @@ export function clusterProofParameters(spec: Spec): ClusterProofParameters {
     DNS_DOMAIN: network.dnsDomain,
     POD_NETWORK: enforcesPolicies ? "enforcing" : isVerified ? "verify" : "none",
     POD_NETWORK_HELP: help,
+    ...dualStackParameter(spec),
     NODE_NAMES: nodesOf(spec)
       .filter((node) => !node.maintenance)
       .map(({ name }) => `${name}\n`)

@@ -12,6 +12,11 @@ export function fixedSettings(cluster: KubeadmCluster, etcdTopology: string): st
     "network.podSubnet": cluster.podSubnet,
     "network.serviceSubnet": cluster.serviceSubnet,
     "network.dnsDomain": cluster.dnsDomain,
+    // The record of a cluster without dual stack lacks these keys.
+    ...(cluster.ipv6 && {
+      "network.ipv6.podSubnet": cluster.ipv6.podSubnet,
+      "network.ipv6.serviceSubnet": cluster.ipv6.serviceSubnet,
+    }),
   };
   return Object.entries(settings)
     .map(([key, value]) => `${key}=${value}\n`)

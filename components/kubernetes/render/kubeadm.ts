@@ -123,8 +123,9 @@ function localApiEndpoint(node: HostAddress): Record<string, unknown> {
 }
 
 function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<string, unknown> {
+  const ipv6Address = cluster.ipv6?.addresses.get(node.name);
   const args = {
-    "node-ip": node.address,
+    "node-ip": ipv6Address === undefined ? node.address : `${node.address},${ipv6Address}`,
     // kubeadm only sets it if the hostname differs now. A host that is renamed later would lose its Node.
     "hostname-override": node.name,
   };

@@ -1,3 +1,4 @@
+import { subnetList, type Subnets } from "../../../config/facts/dualStack";
 import { etcdPorts } from "../../../config/facts/ports";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
 import type { NamedSpec } from "../../../config/schema/spec";
@@ -6,6 +7,7 @@ import {
   endpointText,
   etcdEndpointsOf,
   externalEtcdFiles,
+  nodesOf,
 } from "../../../config/facts/topology";
 import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
 import { withFilesFolder } from "./controlPlaneFiles";
@@ -23,6 +25,8 @@ export interface KubeadmCluster {
   readonly endpoint: string;
   readonly podSubnet: string;
   readonly serviceSubnet: string;
+  /** Only with dual stack: the IPv6 networks, and the IPv6 address of each node by its name. */
+  readonly ipv6?: Subnets & { readonly addresses: ReadonlyMap<string, string | undefined> };
   readonly dnsDomain: string;
   /** Names and addresses for the API servers' certificates, in addition to kubeadm's and the user's. */
   readonly certificateNames: readonly string[];
@@ -61,6 +65,12 @@ export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
     endpoint: endpointText(spec),
     podSubnet: network.podSubnet,
     serviceSubnet: network.serviceSubnet,
+    ...(network.ipv6 && {
+      ipv6: {
+        ...network.ipv6,
+        addresses: new Map(nodesOf(spec).map(({ name, ipv6Address }) => [name, ipv6Address])),
+      },
+    }),
     dnsDomain: network.dnsDomain,
     certificateNames: certificateNamesOf(spec),
     certificateValidityHours: kubernetes.certificates.validityHours,
@@ -90,8 +100,8 @@ export function clusterConfiguration(cluster: KubeadmCluster): Tree {
       kubernetesVersion: `v${cluster.kubernetesVersion}`,
       controlPlaneEndpoint: cluster.endpoint,
       networking: {
-        podSubnet: cluster.podSubnet,
-        serviceSubnet: cluster.serviceSubnet,
+        podSubnet: subnetList(cluster, "podSubnet"),
+        serviceSubnet: subnetList(cluster, "serviceSubnet"),
         dnsDomain: cluster.dnsDomain,
       },
       ...(cluster.etcdEndpoints !== undefined && {

@@ -30,6 +30,7 @@ export function fixedSettingRefusals(situation: Situation): Objection[] {
       problem: `${key} is ${was.get(key)} in the cluster, ${value} in the stack file; it cannot change in a running cluster`,
       fix: `set ${key} to ${was.get(key)}, or create a new cluster`,
     })),
+    ...otherFamilies(was, is),
     ...otherPodNetwork(situation),
     ...ciliumJump(situation),
   ];
@@ -45,6 +46,28 @@ export function encryptionWarnings(situation: Situation): Objection[] {
         "network.cni.encryption changes, which the run will refuse unless Cilium has the new setting already",
       fix: "set it back, or first change it by hand (kubeadm-ha/docs/pod-networks.md)",
     },
+  ];
+}
+
+/** A Node gets its pod ranges when it is created, and never a second one later. */
+function otherFamilies(
+  was: ReadonlyMap<string, string>,
+  is: ReadonlyMap<string, string>,
+): Objection[] {
+  const [pods, services] = ["network.ipv6.podSubnet", "network.ipv6.serviceSubnet"];
+  if (!was.has("network.podSubnet") || was.has(pods) === is.has(pods)) return [];
+  return [
+    is.has(pods)
+      ? {
+          problem:
+            "the cluster has only IPv4, and the stack file has network.ipv6; a running cluster cannot get dual stack",
+          fix: "remove network.ipv6 and each ipv6Address, or create a new cluster",
+        }
+      : {
+          problem:
+            "the cluster has dual stack, and the stack file lacks network.ipv6; a running cluster cannot lose IPv6",
+          fix: `set ${pods} to ${was.get(pods)} and ${services} to ${was.get(services)}, and give each node its ipv6Address back; or create a new cluster`,
+        },
   ];
 }
 

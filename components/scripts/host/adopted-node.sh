@@ -9,7 +9,7 @@ fit_adopted_node() {
     DRAFT='' write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <"$CONTAINERD_TOML")"
   fi
   # The user may have had these two in the file that gets kubernetes.kubeletArguments.
-  add_kubeadm_flag node-ip "$ADDRESS"
+  add_kubeadm_flag node-ip "$ADDRESS${IPV6_ADDRESS:+,$IPV6_ADDRESS}"
   add_kubeadm_flag hostname-override "$HOST_NAME"
   # Format 1 has commented swap out of /etc/fstab, which today's teardown would not undo.
   if grep -qs '^#kubeadm-ha# ' /etc/fstab; then

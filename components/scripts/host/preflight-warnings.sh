@@ -2,13 +2,13 @@
 
 # A firewall is only a warning, because it may already allow the ports. A host that has been prepared was warned before.
 warn_of_firewall() {
-  local firewall fix
+  local firewall fix subnet
   [[ ! -f $MARKER ]] || return 0
   if [[ $(ufw status 2>/dev/null) == "Status: active"* ]]; then
     firewall="the firewall ufw is active"
     # shellcheck disable=SC2086 # a list of words
     printf -v fix 'ufw allow %s; ' ${OPEN_PORTS/ vrrp/}
-    fix+=${POD_SUBNET:+ufw allow from $POD_SUBNET; ufw route allow from $POD_SUBNET; ufw route allow to $POD_SUBNET; }
+    for subnet in $POD_SUBNET $IPV6_POD_SUBNET; do fix+="ufw allow from $subnet; ufw route allow from $subnet; ufw route allow to $subnet; "; done
     # Before 0.36.2, ufw's commands cannot name VRRP. The rule follows a line that ufw requires in this file, and is never there twice.
     [[ $OPEN_PORTS != *vrrp* ]] ||
       fix+="sed -i -e '/^-A ufw-before-input -p 112 -j ACCEPT/d' -e '/^:ufw-not-local /a -A ufw-before-input -p 112 -j ACCEPT' /etc/ufw/before.rules; ufw reload"
@@ -19,10 +19,11 @@ warn_of_firewall() {
     # One call adds either ports or protocols.
     if [[ $OPEN_PORTS == *vrrp* ]]; then fix+="; firewall-cmd --permanent --add-protocol=vrrp"; fi
     fix="firewall-cmd --permanent$fix; "
-    fix+="${POD_SUBNET:+firewall-cmd --permanent --zone=trusted --add-source=$POD_SUBNET; }firewall-cmd --reload"
+    for subnet in $POD_SUBNET $IPV6_POD_SUBNET; do fix+="firewall-cmd --permanent --zone=trusted --add-source=$subnet; "; done
+    fix+="firewall-cmd --reload"
   elif refuses_the_rest; then
     firewall="there are firewall rules that refuse whatever no other rule accepts (nft list ruleset)"
-    fix="accept these ports${POD_SUBNET:+, and forward what comes from and goes to the pods, $POD_SUBNET}"
+    fix="accept these ports${POD_SUBNET:+, and forward what comes from and goes to the pods, $POD_SUBNET}${IPV6_POD_SUBNET:+ and $IPV6_POD_SUBNET}"
   else
     return 0
   fi

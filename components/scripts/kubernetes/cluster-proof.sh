@@ -1,6 +1,7 @@
 # The proof that a cluster works: a write is accepted, a controller acts on it, and the scheduler places pods that start (test-pods.sh); API
-# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh); and a NetworkPolicy
-# is enforced, where the pod network does that (policy-proof.sh). This file has their order and what they share.
+# servers reach the kubelets (kubelet-proof.sh); and pods reach each other, DNS and a new Service (network-proof.sh), with dual stack
+# also by IPv6 (ipv6-proof.sh); and a NetworkPolicy is enforced, where the pod network does that (policy-proof.sh).
+# This file has their order and what they share.
 # As in node-proof.sh, a proof that fails sets FAULT. FIX says what to do. A check that a policy of the user's prevents is left out
 # (user-policies.sh).
 
@@ -72,6 +73,7 @@ prove_cluster() {
   let_probes_through && find_own_probe &&
     unless_blocked podNetwork "whether pods reach each other" "$BLOCKING" prove_pod_network "$1" &&
     unless_blocked dns "the cluster's DNS" "$BLOCKING|dns" prove_dns || return 1
+  [[ -z ${DUAL_STACK:-} ]] || prove_ipv6 "$1" || return 1
   if [[ -n $PROBES_TRY ]]; then
     unless_blocked services "whether every node reaches a Service" dns prove_services "$1"
   else

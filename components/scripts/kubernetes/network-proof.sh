@@ -1,16 +1,19 @@
 # The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
 
 # create_probe_service: creates a second Service for the pods of the cluster's DNS, and sets PROBE_SERVICE and PROBE_SERVICE_ADDRESS. If the
-# user has brought another DNS, or admission refuses the Service, nothing is created, and the proofs ask the existing one.
+# user has brought another DNS, or admission refuses the Service, nothing is created, and the proofs ask the existing one. With dual stack
+# the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
 create_probe_service() {
-  local dns created
-  PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS
+  local dns created families='{}' second=''
+  [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
+  PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
   dns=$(kube -n kube-system get service kube-dns --ignore-not-found -o json 2>"$ANSWER") || write_fault "a new Service" || return 1
   [[ $(jq '.spec.selector | length' <<<"$dns") -gt 0 ]] || return 0
-  if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" '{apiVersion, kind, metadata: {generateName: "\($app)-", labels: $labels},
-    spec: {selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]}}' <<<"$dns" |
-    kube -n kube-system create -o 'jsonpath={.metadata.name}.kube-system {.spec.clusterIP}' -f - 2>"$ANSWER"); then
-    read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS <<<"$created"
+  if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
+    metadata: {generateName: "\($app)-", labels: $labels},
+    spec: ({selector: .spec.selector, ports: [.spec.ports[] | select(.port == 53) | del(.nodePort)]} + $families)}' <<<"$dns" |
+    kube -n kube-system create -o "jsonpath={.metadata.name}.kube-system {.spec.clusterIP}$second" -f - 2>"$ANSWER"); then
+    read -r PROBE_SERVICE PROBE_SERVICE_ADDRESS PROBE_SERVICE_IPV6 <<<"$created"
   else
     write_fault "a new Service" || [[ -n $REFUSAL ]] || return 1
     leave_out newService "whether DNS and the nodes learn of a new Service, because $FAULT" "$REFUSAL_FIX"
@@ -28,9 +31,18 @@ find_own_probe() {
 
 # prove_pod_network NAMES: pings the test pods of these nodes from there.
 prove_pod_network() {
-  local pods node address
-  pods=$(among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready' | pick test-pod 'node address')
-  all_pass "the pod network" answers_full_size "$pods" && return
+  reach_probes "$(running_probes "$1" | pick test-pod 'node address')"
+}
+
+# running_probes NAMES: prints the lines of these nodes' test pods that run.
+running_probes() {
+  among test-pod node "$1" <<<"$PROBES" | among test-pod state 'running ready'
+}
+
+# reach_probes LINES: a line is `NODE ADDRESS`.
+reach_probes() {
+  local node address
+  all_pass "the pod network" answers_full_size "$1" && return
   read -r node address <<<"$BEHIND"
   if pings "$address" 56 >>"$LOG" 2>&1; then
     cluster_fault "full-size packets do not get from $HOST_NAME to the pod $address on $node and back; small ones do" \
@@ -53,13 +65,14 @@ restart_command() {
 }
 
 # answers_full_size NODE ADDRESS: pings with the largest packet that the MTU allows. A route may have a smaller MTU than its interface. The
-# headers of IP and ICMP have 28 bytes.
+# headers of IP and ICMP have 28 bytes, or 48 with IPv6.
 answers_full_size() {
-  local route mtu
+  local route mtu headers=28
+  [[ $2 != *:* ]] || headers=48
   route=$("${IN_POD[@]}" ip -json route get "$2") || return 1
   mtu=$(jq -r '[.. | .mtu? | values][0] // empty' <<<"$route")
   [[ -n $mtu ]] || mtu=$("${IN_POD[@]}" ip -json link show "$(jq -r '.[0].dev' <<<"$route")" | jq '[.[0].mtu, 65535] | min') || return 1
-  pings "$2" $((mtu - 28))
+  pings "$2" $((mtu - headers))
 }
 
 # pings ADDRESS BYTES: sends them in one packet, which must not be fragmented.

@@ -14,6 +14,8 @@ remove_flannel_routes() {
   local network
   network=$(sed -n 's/^FLANNEL_NETWORK=//p' /run/flannel/subnet.env 2>>"$LOG") || true
   [[ -z $network ]] || attempt ip -4 route flush root "$network"
+  network=$(sed -n 's/^FLANNEL_IPV6_NETWORK=//p' /run/flannel/subnet.env 2>>"$LOG") || true
+  [[ -z $network ]] || attempt ip -6 route flush root "$network"
 }
 
 # remove_cilium_routes FAMILY

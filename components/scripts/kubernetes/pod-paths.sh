@@ -12,8 +12,9 @@ read_pod_paths() {
   local found=''
   ! runs_flannel || return 0
   if [[ -d /run/cilium ]]; then
-    found=$(read_lists podsReached '"targets", (.[] | select(.spec.health.ipv4) | [.metadata.name, .spec.health.ipv4,
-      (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(".")))] | join(" "))' /apis/cilium.io/v2/ciliumnodes)
+    # shellcheck disable=SC2016 # This variable is jq's.
+    found=$(read_lists podsReached '"targets", (.[] | (.spec.health | .ipv4, .ipv6 | values) as $health | [.metadata.name, $health,
+      (.spec.addresses[]? | select(.type == "CiliumInternalIP").ip | select(contains(":") == ($health | contains(":"))))] | join(" "))' /apis/cilium.io/v2/ciliumnodes)
     [[ $found == targets* ]] || {
       printf '%s\n' "$found"
       return 0
@@ -22,23 +23,34 @@ read_pod_paths() {
   reach_pods "${found#targets}"
 }
 
-# reach_pods LINES: asks all nodes at once. A line is `NODE ADDRESS [SECOND-ADDRESS]`.
+# reach_pods LINES: asks all nodes at once. A line is `NODE ADDRESS [SECOND-ADDRESS]`. With dual stack a node has a line for each family,
+# and counts as reached if both answer.
 reach_pods() {
-  local node first second
+  local node first second address='([0-9.]+|[0-9a-f]+:[0-9a-f:]+)'
   {
     while read -r node first second _; do
-      [[ $node != "$HOST_NAME" && $first == +([0-9.]) && $second == *([0-9.]) ]] || continue
-      if reaches "$first" "${second:-$first}"; then echo "\"$node\":true"; else echo "\"$node\":false"; fi &
+      [[ $node != "$HOST_NAME" && $first =~ ^$address$ && $second =~ ^($address)?$ ]] || continue
+      if reaches "$first" "${second:-$first}"; then echo "$node $first true"; else echo "$node $first false"; fi &
     done <<<"$1"
     wait
-  } | awk '{ all = all comma $0; comma = "," } END { print "{\"podsReached\":{" all "}}" }'
+  } | awk '
+    { nodes[$1] }
+    $3 == "false" { if ($2 ~ /:/) no_ipv6[$1]; else no_ipv4[$1] }
+    END {
+      for (node in nodes) {
+        all = all (all ? "," : "") "\"" node "\":" ((node in no_ipv4) || (node in no_ipv6) ? "false" : "true")
+        if ((node in no_ipv6) && !(node in no_ipv4)) half = half (half ? "," : "") "\"" node "\""
+      }
+      print "{\"podsReached\":{" all "}" (half ? ",\"reachedOnlyByIpv4\":[" half "]" : "") "}"
+    }'
 }
 
 # reaches ADDRESS SECOND-ADDRESS: pings the first. A firewall may drop pings, so then it tries the kubelet's port at the second, where a
 # refusal is an answer, too. Without a route of the pod network it sends nothing: the packets would leave the cluster.
 reaches() {
-  local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said
-  [[ $'\n'$(ip -4 route show match "$1" 2>>"$LOG") == *$'\n'[1-9]* ]] || return 1
+  local seconds=$(((${READ_SECONDS:-2} + 2) / 3)) said family=-4 route=$'\n''([1-9]|[0-9a-f]+:)'
+  [[ $1 != *:* ]] || family=-6
+  [[ $'\n'$(ip "$family" route show match "$1" 2>>"$LOG") =~ $route ]] || return 1
   ! ping -n -q -c 1 -i 0.3 -w "$seconds" "$1" >>"$LOG" 2>&1 || return 0
   # shellcheck disable=SC2016 # expanded by the inner shell
   said=$(timeout "$seconds" bash -c 'exec 3<>"/dev/tcp/$0/10250"' "$2" 2>&1) || [[ $said == *refused* ]]

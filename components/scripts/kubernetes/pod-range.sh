@@ -9,7 +9,7 @@ POD_ADDRESSES=/var/lib/cni/networks/cbr0
 
 # follow_pod_range: changes nothing if the ranges agree. The bridge is deleted last, so an interrupted run continues.
 follow_pod_range() {
-  local range gateway bridge
+  local range gateway bridge range6=''
   [[ -f $FLANNEL_CNI_FILE && -f $FLANNEL_SUBNET_FILE ]] || return 0
   # The verification reports a node on which flannel does not run.
   if ! wait_until 90 "the Node's pod range" read_gateway; then
@@ -17,7 +17,7 @@ follow_pod_range() {
     return
   fi
   bridge=$(bridge_address)
-  if flannel_has "$gateway" && [[ -z $bridge || $bridge == "$gateway" ]]; then return; fi
+  if flannel_has "$gateway" && { [[ -z $bridge ]] || { [[ $bridge == "$gateway" ]] && bridge_has_ipv6; }; }; then return; fi
   note "the Node has another pod range than this host: restarting the pods, with the gateway $gateway"
   if ! flannel_has "$gateway"; then
     # The kubelet starts flannel again. If that takes long, no pod may get the former range meanwhile.
@@ -27,6 +27,7 @@ follow_pod_range() {
   end_sandboxes
   # The former flannel has taken the range for another node's, and its route would come before the new bridge's.
   attempt ip -4 route flush exact "$range"
+  [[ -z $range6 ]] || attempt ip -6 route flush exact "$range6"
   [[ -z $(bridge_address) ]] || run_logged ip link delete cni0
 }
 
@@ -35,19 +36,30 @@ bridge_address() {
   ip -4 -oneline address show dev cni0 2>>"$LOG" | awk '{ print $4 }' || true
 }
 
+bridge_has_ipv6() {
+  [[ -z $range6 || -n $(ip -6 -oneline address show dev cni0 to "$range6" 2>>"$LOG") ]]
+}
+
 # read_gateway: sets the caller's `range` to the Node's, and `gateway` to its first address, as flannel writes it. The annotation shows
-# that flannel takes its range from the Node: in a cluster that was taken over, it may have another source.
+# that flannel takes its range from the Node: in a cluster that was taken over, it may have another source. With dual stack it also
+# sets `range6`.
 read_gateway() {
   local found
   found=$(kube get node "$HOST_NAME" \
     -o 'jsonpath={.spec.podCIDR} {.metadata.annotations.flannel\.alpha\.coreos\.com/kube-subnet-manager}') || return 1
   [[ $found =~ ^([0-9.]+)\.([0-9]+)/([0-9]+)\ true$ ]] || return 1
   range=${found% *} gateway=${BASH_REMATCH[1]}.$((BASH_REMATCH[2] + 1))/${BASH_REMATCH[3]}
+  grep -qs ^FLANNEL_IPV6_SUBNET= "$FLANNEL_SUBNET_FILE" || return 0
+  range6=$(kube get node "$HOST_NAME" -o 'jsonpath={.spec.podCIDRs[1]}')
 }
 
-# flannel_has GATEWAY
+# flannel_has GATEWAY: with dual stack it must also have the gateway of `range6`, which differs from that range only in its last digit.
 flannel_has() {
-  grep -qsxF "FLANNEL_SUBNET=$1" "$FLANNEL_SUBNET_FILE"
+  local own wanted
+  grep -qsxF "FLANNEL_SUBNET=$1" "$FLANNEL_SUBNET_FILE" || return 1
+  [[ -n $range6 ]] || return 0
+  own=$(ipv6_digits "$(sed -nE 's|^FLANNEL_IPV6_SUBNET=(.*)/.*|\1|p' "$FLANNEL_SUBNET_FILE")") wanted=$(ipv6_digits "${range6%/*}")
+  [[ ${own%?} == "${wanted%?}" ]]
 }
 
 # end_sandboxes: ends those of the pods at the bridge. The kubelet then starts these pods again, with new addresses.

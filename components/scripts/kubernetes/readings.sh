@@ -24,7 +24,8 @@ admin_credential() {
 }
 
 # Unlike the others, this one goes through the load balancer: an answer shows that the API is available to its clients. With flannel,
-# the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet.
+# the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet,
+# in each family.
 read_nodes() {
   local server found nodes
   server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
@@ -38,7 +39,8 @@ read_nodes() {
     + ([(select(.spec.unschedulable) | "cordoned"), (.spec.taints[]? | select(.effect != "PreferNoSchedule") | "taint \(.key)")]
       | if length > 0 then {closedBy: .[0]} else {} end))},
     (.[] | select(.metadata.annotations["flannel.alpha.coreos.com/backend-type"] == "vxlan" and .spec.podCIDR)
-      | "\(.metadata.name) \(.spec.podCIDR | split("/")[0])")' /api/v1/nodes)
+      | "\(.metadata.name) \(.spec.podCIDR, (select(.metadata.annotations["flannel.alpha.coreos.com/backend-v6-data"]).spec.podCIDRs[1] | values)
+        | split("/")[0])")' /api/v1/nodes)
   nodes=${found%%$'\n'*} server=${server#https://}
   # An endpoint that accepts no connection is not slow, but away.
   if [[ $nodes == '{"slow"'* ]] && ! tcp_open "${server%:*}" "${server##*:}"; then return 0; fi

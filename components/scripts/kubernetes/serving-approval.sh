@@ -32,7 +32,7 @@ answer_request() {
 
 # vouch_for REQUEST MEMBERS: succeeds if the request may be approved, and otherwise prints why not.
 vouch_for() {
-  local node address pem
+  local node address ipv6 pem
   node=$(jq -r '.spec | select(any(.groups[]?; . == "system:nodes")).username | capture("\\Asystem:node:(?<name>[a-z0-9.-]+)\\z").name' <<<"$1")
   [[ -n $node ]] || object "it does not come from a kubelet" || return 1
   address=$(recorded_address "$node" "$2")
@@ -45,7 +45,9 @@ vouch_for() {
     object "it is not a single request in PEM" || return 1
   [[ $(openssl req -noout -subject -nameopt RFC2253 <<<"$pem" 2>>"$LOG") == "subject=CN=system:node:$node,O=system:nodes" ]] ||
     object "its subject is not O=system:nodes, CN=system:node:$node" || return 1
-  names_only "$node" "$address" "$pem" || object "it asks for $(requested_names "$pem"), and the stack has only $node and $address for this node"
+  ipv6=$(pick member ipv6 name="$node" <<<"$2")
+  names_only "$node" "$address" "$ipv6" "$pem" ||
+    object "it asks for $(requested_names "$pem"), and the stack has only $node and $address${ipv6:+ and $ipv6} for this node"
 }
 
 # object WHY: prints the objection, and fails.
@@ -54,20 +56,24 @@ object() {
   return 1
 }
 
-# names_only NAME ADDRESS PEM: succeeds if the request asks for this name, this address or both. The bytes are compared, because in
-# openssl's text a name with a line break could hide others, and a second list of names is not shown.
+# names_only NAME ADDRESS IPV6-ADDRESS PEM: succeeds if the request asks for some of these, and nothing else. The IPv6 address may be empty.
+# The bytes are compared, because in openssl's text a name with a line break could hide others, and a second list of names is not shown.
 names_only() {
-  local structure asked name address
-  structure=$(openssl asn1parse <<<"$3" 2>>"$LOG") || return 1
+  local structure asked name address ipv6='' addresses names
+  structure=$(openssl asn1parse <<<"$4" 2>>"$LOG") || return 1
   asked=$(grep -a -A 1 ':X509v3 Subject Alternative Name' <<<"$structure") || return 1
   [[ $(wc -l <<<"$asked") == 2 ]] || return 1
   name=$(der 82 "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n' | tr a-f A-F)")
   # shellcheck disable=SC2086 # the four numbers of the address
   address=$(der 87 "$(printf %02X ${2//./ })")
-  case ${asked##*'[HEX DUMP]:'} in
-    "$(der 30 "$name$address")" | "$(der 30 "$name")" | "$(der 30 "$address")") ;;
-    *) return 1 ;;
-  esac
+  [[ -z $3 ]] || ipv6=$(der 87 "$(ipv6_digits "$3")")
+  # A kubelet sorts its addresses as texts, so either family can come first.
+  for addresses in "$address$ipv6" "$ipv6$address" "$address" "$ipv6" ''; do
+    for names in "$name$addresses" "$addresses"; do
+      [[ -z $names || ${asked##*'[HEX DUMP]:'} != "$(der 30 "$names")" ]] || return 0
+    done
+  done
+  return 1
 }
 
 # der TAG CONTENT: prints an element of ASN.1 with less than 128 bytes, all in hexadecimal digits. A node's name has at most 63.

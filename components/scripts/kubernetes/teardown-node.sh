@@ -18,6 +18,7 @@ clean_node() {
   unmount_below "$STATE/"
   remove_cni_configuration
   remove_network
+  restore_ipv6
   empty "${ours[@]}"
   FOLDERS+=("${ours[@]}")
   # The kubelet and the runtime create these folders for optional plugins.

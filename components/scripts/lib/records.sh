@@ -5,7 +5,7 @@
 declare -gA LAYOUTS=(
   # components/steps/records.ts writes these and explains their columns. Each `member` line is also a `host` line.
   ['host']='name address'
-  ['member']='name address identity role'
+  ['member']='name address identity role ipv6'
   ['joined-etcd']='name address id mode'
   ['joined-node']='name address role uid mode'
   ['node-metadata']='name uid labels taints'

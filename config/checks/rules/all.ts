@@ -9,6 +9,7 @@ import {
   externalEtcdProblems,
   networkingProblems,
 } from "./decidedSettings";
+import { ipv6AddressProblems, ipv6MtuProblems, ipv6SizeProblems } from "./dualStack";
 import {
   etcdCertificateProblems,
   etcdTimingProblems,
@@ -80,6 +81,9 @@ const rules: readonly Rule[] = [
   rule(["network", "hosts"], hostAddressProblems),
   rule(["endpoint", "loadBalancer", "network"], endpointAddressProblems),
   rule(["network", "controlPlanes", "workers", "kubernetes"], podSubnetCapacityProblems),
+  rule(["network", "hosts"], ipv6AddressProblems),
+  rule(["network", "kubernetes"], ipv6SizeProblems),
+  rule(["network"], ipv6MtuProblems),
   rule(["hosts"], goneProblems),
   rule(["hosts"], goneInMaintenanceProblems),
   rule(["hosts", "loadBalancer", "etcd", "controlPlanes"], maintenanceProblems),

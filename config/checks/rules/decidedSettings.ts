@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { isPlaceholder } from "../../schema/fragments/fragments";
 import { secondsOf } from "../../schema/fragments/scalars";
 import { isTree, valueAt } from "../../schema/fragments/tree";
+import { canonicalList } from "../../schema/ipv6";
+import { subnetList } from "../../facts/dualStack";
 import { apiServerPort } from "../../facts/ports";
 import {
   endpointOf,
@@ -92,7 +94,9 @@ export function networkingProblems({
     unless(
       kubernetes,
       `cluster.networking.${key}`,
-      oneOf([network[key]]),
+      key === "dnsDomain"
+        ? oneOf([network[key]])
+        : (value) => typeof value === "string" && canonicalList(value) === subnetList(network, key),
       differs(`network.${key}`),
     ),
   );

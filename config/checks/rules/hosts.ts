@@ -1,3 +1,4 @@
+import { ipv6AddressOf } from "../../facts/dualStack";
 import { sshServerOf } from "../../facts/logins";
 import type { HostSpec } from "../../schema/spec";
 import type { Problem } from "../problem";
@@ -7,13 +8,13 @@ const onlyOneEntry = "each machine must have exactly one entry";
 
 /** No two hosts have the same name or address. The address of a host with `gone: true` is free again. */
 export function duplicateHostProblems({ hosts }: Settings<"hosts">): Problem[] {
-  return (["name", "address"] as const).flatMap((field) =>
-    repeated(field === "name" ? hosts : present(hosts), (host) => host[field]).map(
-      ({ path, first, value }) => ({
-        path: `${path}.${field}`,
-        message: `${value} is already used by ${first}; ${onlyOneEntry}`,
-      }),
-    ),
+  return (["name", "address", "ipv6Address"] as const).flatMap((field) =>
+    repeated(field === "name" ? hosts : present(hosts), (host) =>
+      field === "ipv6Address" ? ipv6AddressOf(host) : host[field],
+    ).map(({ path, first, value }) => ({
+      path: `${path}.${field}`,
+      message: `${value} is already used by ${first}; ${onlyOneEntry}`,
+    })),
   );
 }
 
@@ -40,11 +41,12 @@ function present(hosts: Settings<"hosts">["hosts"]): Settings<"hosts">["hosts"] 
 /** The hosts that have the same value as an earlier host, each with the path of that earlier one. */
 function repeated(
   hosts: Settings<"hosts">["hosts"],
-  valueOf: (host: HostSpec) => string,
+  valueOf: (host: HostSpec) => string | undefined,
 ): readonly { readonly path: string; readonly first: string; readonly value: string }[] {
   const seen = new Map<string, string>();
   return hosts.flatMap(({ path, host }) => {
     const value = valueOf(host);
+    if (value === undefined) return [];
     const first = seen.get(value);
     if (first === undefined) seen.set(value, path);
     return first === undefined ? [] : [{ path, first, value }];

@@ -1,5 +1,6 @@
 import { Netmask } from "netmask";
 
+import { familiesOf, ipv6AddressOf } from "../../facts/dualStack";
 import { ipv4 } from "../../schema/values";
 import type { Problem } from "../problem";
 import { argumentValues } from "./extraArgs";
@@ -13,12 +14,13 @@ export interface Conflict extends Problem {
 
 /** The subnets of pods and Services do not overlap. */
 export function subnetOverlapProblems({ network }: Settings<"network">): Conflict[] {
-  const { podSubnet, serviceSubnet } = network;
-  const [pods, services] = [new Netmask(podSubnet), new Netmask(serviceSubnet)];
-  if (!pods.contains(services.base) && !services.contains(pods.base)) return [];
-  const message = `${serviceSubnet} overlaps with network.podSubnet ${podSubnet}; choose another network`;
-  const warning = `network.serviceSubnet ${serviceSubnet} overlaps with network.podSubnet ${podSubnet}. A pod that gets the address of a Service cannot be reached.\n  fix: see that your pod network gives pods no addresses of ${serviceSubnet}`;
-  return [{ path: "network.serviceSubnet", message, warning }];
+  return familiesOf(network).flatMap(({ section, podSubnet, serviceSubnet }) => {
+    const [pods, services] = [new Netmask(podSubnet), new Netmask(serviceSubnet)];
+    if (!pods.contains(services.base) && !services.contains(pods.base)) return [];
+    const message = `${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}; choose another network`;
+    const warning = `${section}.serviceSubnet ${serviceSubnet} overlaps with ${section}.podSubnet ${podSubnet}. A pod that gets the address of a Service cannot be reached.\n  fix: see that your pod network gives pods no addresses of ${serviceSubnet}`;
+    return [{ path: `${section}.serviceSubnet`, message, warning }];
+  });
 }
 
 /** kubeadm accepts the sizes of the subnets. A pod subnet that is too small is reported by {@link podSubnetCapacityProblems}. */
@@ -56,9 +58,13 @@ export function endpointAddressProblems({
 
 /** No host's address is in a subnet of the cluster. */
 export function hostAddressProblems({ network, hosts }: Settings<"network" | "hosts">): Problem[] {
-  return hosts.flatMap(({ path, host }) =>
-    addressInSubnetProblems(network, `${path}.address`, host.address),
-  );
+  return hosts.flatMap(({ path, host }) => {
+    const ipv6 = ipv6AddressOf(host);
+    return [
+      ...addressInSubnetProblems(network, `${path}.address`, host.address),
+      ...(ipv6 === undefined ? [] : addressInSubnetProblems(network, `${path}.ipv6Address`, ipv6)),
+    ];
+  });
 }
 
 /** Reports an address that is in the subnet of the pods or of the Services. */
@@ -73,13 +79,15 @@ export function addressInSubnetProblems(
     serviceSubnet:
       "A Service that gets such an address hides it from the nodes.\n  fix: see with `kubectl get services -A` that no Service has one, and choose the clusterIP of new Services yourself",
   };
-  return (["podSubnet", "serviceSubnet"] as const)
-    .filter((key) => new Netmask(network[key]).contains(address))
-    .map((key) => {
-      const message = `${address} is in network.${key} ${network[key]}; choose another subnet or address`;
-      const warning = `network.${key} ${network[key]} contains the address of a host or of the API's endpoint. ${risks[key]}`;
-      return { path, message, warning };
-    });
+  return familiesOf(network).flatMap((family) =>
+    (["podSubnet", "serviceSubnet"] as const)
+      .filter((key) => new Netmask(family[key]).contains(address))
+      .map((key) => {
+        const message = `${address} is in ${family.section}.${key} ${family[key]}; choose another subnet or address`;
+        const warning = `${family.section}.${key} ${family[key]} contains the address of a host or of the API's endpoint. ${risks[key]}`;
+        return { path, message, warning };
+      }),
+  );
 }
 
 /** The prefix length of the subnet that the controller manager gives each node. */
@@ -90,19 +98,28 @@ export function nodeMaskOf({ cluster }: Settings["kubernetes"]): number {
   return Number(own.at(-1) ?? 24);
 }
 
+/** The same for IPv6. */
+export function ipv6NodeMaskOf({ cluster }: Settings["kubernetes"]): number {
+  return Number(
+    argumentValues(cluster["controllerManager"], "node-cidr-mask-size-ipv6").at(-1) ?? 64,
+  );
+}
+
 /** The pod subnet is large enough for all nodes. */
 export function podSubnetCapacityProblems({
-  network: { podSubnet },
+  network,
   controlPlanes,
   workers,
   kubernetes,
 }: Settings<"network" | "controlPlanes" | "workers" | "kubernetes">): (Problem | Conflict)[] {
-  const mask = nodeMaskOf(kubernetes);
-  const capacity = Math.floor(2 ** (mask - new Netmask(podSubnet).bitmask));
-  const nodes = controlPlanes.length + workers.length;
-  if (nodes <= capacity) return [];
-  const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
-  const warning = `network.podSubnet ${message}. The other nodes get no podCIDR.\n  fix: none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes`;
-  // kubeadm itself refuses a subnet that is smaller than that of a node.
-  return [{ path: "network.podSubnet", message, ...(capacity > 0 && { warning }) }];
+  return familiesOf(network).flatMap(({ section, podSubnet }) => {
+    const mask = section === "network" ? nodeMaskOf(kubernetes) : ipv6NodeMaskOf(kubernetes);
+    const capacity = Math.floor(2 ** (mask - new Netmask(podSubnet).bitmask));
+    const nodes = controlPlanes.length + workers.length;
+    if (nodes <= capacity) return [];
+    const message = `${podSubnet} is too small: it has room for ${capacity} nodes (a /${mask} each), but the stack file has ${nodes}`;
+    const warning = `${section}.podSubnet ${message}. The other nodes get no podCIDR.\n  fix: none if your pod network assigns addresses by itself, as Calico and Cilium usually do; flannel starts no pods on those nodes`;
+    // kubeadm itself refuses a subnet that is smaller than that of a node.
+    return [{ path: `${section}.podSubnet`, message, ...(capacity > 0 && { warning }) }];
+  });
 }

@@ -8,7 +8,7 @@ import type { Settings } from "./rule";
 /** flannel and Cilium give pods the addresses of their node's subnet. Other pod networks may not. */
 export function podAddressProblems({
   kubernetes,
-  network: { cni },
+  network: { cni, ipv6 },
 }: Settings<"kubernetes" | "network">): Problem[] {
   if (cni.plugin !== "flannel" && cni.plugin !== "cilium") return [];
   const { settings } = readKubernetes(kubernetes);
@@ -19,7 +19,7 @@ export function podAddressProblems({
     .filter((path) => Number(valueAt(settings, path)) > addresses)
     .map((path) => ({
       path: `kubernetes.${path}`,
-      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size`,
+      message: `a node's /${mask} has only ${addresses} addresses for pods; lower this number, or give a new cluster larger subnets with the controller manager's argument node-cidr-mask-size${ipv6 ? "-ipv4" : ""}`,
     }));
 }
 

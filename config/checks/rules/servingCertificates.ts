@@ -1,11 +1,13 @@
+import { ipv6AddressOf } from "../../facts/dualStack";
 import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { valueAt } from "../../schema/fragments/tree";
+import { canonicalAddress } from "../../schema/ipv6";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
 /**
- * A kubelet's serving certificate has its node's name and address, and is of the same CA as those of the API servers. So a worker that
+ * A kubelet's serving certificate has its node's name and addresses, and is of the same CA as those of the API servers. So a worker that
  * shares a name with the API could pose as the API. Control planes have the API's certificates anyway, and other rules keep workers
  * apart from the endpoint and the load balancers.
  */
@@ -16,16 +18,18 @@ export function workerNameProblems(
   if (!requestsServingCertificates({ ...settings, kubernetes })) return [];
   const certSANs = valueAt(kubernetes, "cluster.apiServer.certSANs");
   const own = Array.isArray(certSANs) ? certSANs.map(String) : [];
-  const ofApi = own.map((name) => name.toLowerCase());
+  const ofApi = own.map((name) => canonicalAddress(name).toLowerCase());
   const ofService = /^kubernetes(\.default(\.svc(\..+)?)?)?$/;
   return settings.hosts
     .filter(({ role }) => role === "worker")
     .flatMap(({ path, host }) =>
-      (["name", "address"] as const)
-        .filter((key) => ofService.test(host[key]) || ofApi.includes(host[key]))
-        .map((key) => ({
+      Object.entries({ name: host.name, address: host.address, ipv6Address: ipv6AddressOf(host) })
+        .filter(
+          ([, value]) => value !== undefined && (ofService.test(value) || ofApi.includes(value)),
+        )
+        .map(([key, value]) => ({
           path: `${path}.${key}`,
-          message: `${host[key]} also names the Kubernetes API, so this worker could pose as the API with its serving certificate; change it here, or in kubernetes.cluster.apiServer.certSANs`,
+          message: `${value} also names the Kubernetes API, so this worker could pose as the API with its serving certificate; change it here, or in kubernetes.cluster.apiServer.certSANs`,
         })),
     );
 }

@@ -6,6 +6,7 @@
 # These are empty if the host is not a node.
 : "${KUBERNETES_VERSION?}" "${CONTAINERD_PACKAGE?}" "${POD_SUBNET?}" "${SERVICE_SUBNET?}" "${NETWORK_CARD_FOR?}" "${POD_RESOLV_CONF?}"
 : "${KERNEL_NEEDS?}" "${LOWEST_CONTAINERD:=}" "${ADOPT:=}" "${ENDPOINT_MOVES:=}" "${POD_FILES:=}"
+: "${IPV6_ADDRESS:=}" "${IPV6_POD_SUBNET:=}" "${IPV6_SERVICE_SUBNET:=}"
 
 # A preflight changes nothing, so run_step writes neither a lock nor a log.
 export WITHOUT_LOCK=yes
@@ -18,6 +19,7 @@ main() {
   check_system
   check_resources
   check_address
+  [[ -z $IPV6_ADDRESS ]] || check_ipv6_address
   check_owner
   [[ $ROLE == worker ]] || check_control_plane
   check_ports
@@ -43,6 +45,7 @@ main() {
   printf %s "$LATE_WARNING"
   warn_of_other_interface <<<"$SUSPECTED"
   warn_of_networks
+  [[ -z $IPV6_ADDRESS ]] || warn_of_ipv6
   warn_of_name_servers
   warn_of_firewall
   warn_of_clock

@@ -1,7 +1,7 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
 # nodes. It runs after the control planes are updated.
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
-: "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}"
+: "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${DUAL_STACK:=}"
 
 # While kube-proxy is updated, this file has its former configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config

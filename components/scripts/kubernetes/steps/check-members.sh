@@ -27,6 +27,7 @@ main() {
   removed=$(removed_members "$recorded")
   superseded=$(superseded_members "$recorded")
   STAYING=$(staying_members "$recorded")
+  refuse_changed_ipv6 "$recorded"
   # An external etcd's members are checked on its own hosts (check-etcd-members).
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     # shellcheck disable=SC2034 # refuse_majority_loss reads it
@@ -58,9 +59,26 @@ refuse_changed_settings() {
     was=$(sed -n "s|^$key=||p" <<<"$recorded")
     [[ $was == "${line#*=}" ]] || changed+=("$key is ${was:-unset} in the cluster, ${line#*=} in the stack file")
   done <<<"${SETTINGS%$'\n'}"
+  # These keys only exist with dual stack.
+  while IFS='=' read -r key was; do
+    [[ $key != network.ipv6.* || $SETTINGS == *"$key="* ]] || changed+=("$key is $was in the cluster, unset in the stack file")
+  done <<<"$recorded"
   if [[ ${changed[*]} == *"endpoint is "* ]]; then moving="; the endpoint can change with formerLoadBalancer (kubeadm-ha/docs/endpoint.md)"; fi
   ((${#changed[@]} == 0)) || die "these settings cannot change in a running cluster: $(printf '\n    %s' "${changed[@]}")" \
     "set them back, or create a new cluster$moving"
+}
+
+# refuse_changed_ipv6 RECORD: a kubelet gets its addresses when it joins, so a machine that has a Node cannot get another one.
+refuse_changed_ipv6() {
+  local name address node
+  local -A recorded_ipv6=()
+  index_by_name recorded_ipv6 member ipv6 "$(among member name "$STAYING" <<<"$1")"
+  while read -r name address; do
+    [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
+    node=$(kube get node "$name" --ignore-not-found -o name)
+    [[ -z $node ]] || die "$name is a member with the IPv6 address ${recorded_ipv6[$name]}, and the stack file has $address" \
+      "set its \`ipv6Address\` back, or let it leave the cluster and join again (kubeadm-ha/docs/dual-stack.md)"
+  done < <(pick member 'name ipv6' ipv6!= <<<"$MEMBERS")
 }
 
 # addresses_of_leaving RECORD NAMES: prints the recorded addresses of the control planes among these names.

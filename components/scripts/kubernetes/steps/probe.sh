@@ -1,6 +1,7 @@
 # Proves that the cluster works, for `kubeadm-ha status --probe`, drills and maintenance. NODE_NAMES has a line for each node that is not in
 # maintenance. Prints warnings about what it has left out.
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${NODE_NAMES:?}"
+: "${DUAL_STACK:=}"
 
 main() {
   require_endpoint

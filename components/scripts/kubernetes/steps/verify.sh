@@ -2,7 +2,7 @@
 # the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
 # or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
-: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}"
+: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}"
 
 main() {
   local names control_planes away
@@ -14,6 +14,7 @@ main() {
   control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
   verify_api_servers "$control_planes"
   verify_versions
+  [[ -z $DUAL_STACK ]] || verify_ipv6_nodes "$(without_left_out "$names")"
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
     [[ $POD_NETWORK != enforcing ]] || verify_cilium

@@ -1,0 +1,66 @@
+# IPv6 on the nodes of a cluster with dual stack.
+
+IPV6_SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha-ipv6.conf
+# The values that the settings of that file had before, a line `key=value` each, in the order in which the teardown sets them again.
+IPV6_ORIGINALS=$STATE/ipv6-originals
+
+# forward_ipv6: once a host forwards, the kernel drops the default routes that routers have announced, and ignores further advertisements,
+# except on interfaces with accept_ra=2. So that comes first, also in the file, which is applied in its order at each boot. A node that
+# was taken over forwards already, and keeps its own settings.
+forward_ipv6() {
+  local key settings=()
+  [[ -n $IPV6_ADDRESS ]] && ! was_adopted || return 0
+  [[ -f $IPV6_ORIGINALS ]] || DRAFT='' write_if_changed "$IPV6_ORIGINALS" 0600 "$(ipv6_originals)"
+  for key in $(grep -o '^.*\.accept_ra' "$IPV6_ORIGINALS" || true); do
+    # The interface may be gone, or a program may have taken the advertisements over since.
+    [[ $(sysctl -n "$key" 2>>"$LOG" || true) != [12] ]] || settings+=("$key=2")
+  done
+  settings+=(net.ipv6.conf.{all,default}.forwarding=1)
+  write_if_changed "$IPV6_SYSCTLS" 0644 "$(printf '%s\n' "# Written by kubeadm-ha." "${settings[@]}")"
+  run_logged sysctl -w "${settings[@]}"
+  for key in "${settings[@]}"; do to_baseline sysctl "${key%=*}" "${key#*=}"; done
+}
+
+# ipv6_originals: names only the interfaces on which the kernel accepts advertisements now. systemd-networkd, NetworkManager and dhcpcd
+# read them by themselves, whether or not the host forwards, and set accept_ra to 0.
+ipv6_originals() {
+  local name key
+  for name in all default; do
+    printf '%s=%s\n' "net.ipv6.conf.$name.forwarding" "$(sysctl -n "net.ipv6.conf.$name.forwarding")"
+  done
+  for name in $(ipv6_uplinks); do
+    # In a key, a slash stands for the dot in a name such as eth0.100.
+    key=net.ipv6.conf.${name//.//}
+    [[ $(sysctl -n "$key".{forwarding,accept_ra} | xargs) != "0 1" ]] || printf '%s\n' "$key".{forwarding=0,accept_ra=1}
+  done
+}
+
+# ipv6_uplinks: prints the interface with the node's address, and those that have got a route or an address from a router.
+ipv6_uplinks() {
+  {
+    ip -6 -oneline address show to "$IPV6_ADDRESS"
+    ip -6 -oneline address show dynamic
+    ip -6 route show protocol ra | grep -oE ' dev \S+' || true
+  } | awk '{ print $2 }' | sort -u
+}
+
+# restore_ipv6: forwarding ends before accept_ra is set back, so the host keeps its default route.
+restore_ipv6() {
+  local setting
+  rm -f "$IPV6_SYSCTLS"
+  [[ -f $IPV6_ORIGINALS ]] || return 0
+  while read -r setting; do
+    [[ $setting != *.accept_ra=* || $(sysctl -n "${setting%=*}" 2>>"$LOG" || true) == 2 ]] || continue
+    attempt sysctl -w "$setting"
+  done <"$IPV6_ORIGINALS"
+}
+
+# ipv6_digits ADDRESS: prints its 32 hexadecimal digits in uppercase, which are the same for all its spellings.
+ipv6_digits() {
+  local group left=() right=() groups=()
+  IFS=: read -ra left <<<"${1%%::*}"
+  [[ $1 != *::* ]] || IFS=: read -ra right <<<"${1#*::}"
+  groups=("${left[@]}")
+  while ((${#groups[@]} + ${#right[@]} < 8)); do groups+=(0); done
+  for group in "${groups[@]}" "${right[@]}"; do printf %04X "0x$group"; done
+}

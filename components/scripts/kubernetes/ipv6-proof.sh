@@ -1,0 +1,51 @@
+# The proofs that a cluster with dual stack works by IPv6, too. They follow those of network-proof.sh, and use the same pods and Service.
+
+# verify_ipv6_nodes NAMES: a kubelet reports its IPv6 address only while its host has it.
+verify_ipv6_nodes() {
+  wait_until 60 "the Nodes' IPv6 addresses" nodes_have_ipv6 "$1" || die "these Nodes have no IPv6 address: ${BEHIND//$'\n'/ }" \
+    "see that each host has its \`ipv6Address\`, and that --node-ip in /var/lib/kubelet/kubeadm-flags.env has both addresses; journalctl -u kubelet"
+}
+
+# nodes_have_ipv6 NAMES: sets BEHIND to those that have none.
+nodes_have_ipv6() {
+  local found
+  BEHIND=$1
+  found=$(kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.addresses[?(@.type=="InternalIP")].address}{"\n"}{end}') || return 1
+  BEHIND=$(except host name "$(awk '/:/ { print $1 }' <<<"$found")" <<<"$1")
+  [[ -z $BEHIND ]]
+}
+
+# prove_ipv6 NAMES
+prove_ipv6() {
+  unless_blocked ipv6PodNetwork "whether pods reach each other by IPv6" "$BLOCKING" prove_ipv6_pods "$1" || return 1
+  if [[ -n $PROBE_SERVICE_IPV6 ]]; then
+    unless_blocked ipv6Service "whether a Service answers by IPv6" "$BLOCKING|dns" prove_ipv6_service
+  else
+    leave_out ipv6Service "whether a Service answers by IPv6, because no test Service for the pods of kube-dns could be created" \
+      "try a Service of your own with \`ipFamilyPolicy: RequireDualStack\`"
+  fi
+}
+
+# prove_ipv6_pods NAMES
+prove_ipv6_pods() {
+  local pods without
+  pods=$(proof_kube -n kube-system get pods -l "run=$PROBE_RUN" -o json |
+    jq -r '.items[] | "\(.spec.nodeName) \([.status.podIPs[]?.ip | select(contains(":"))][0] // "-")"') ||
+    cluster_fault "not checked: the test pods' IPv6 addresses, because the API does not answer" "$RUN_AGAIN" || return 1
+  pods=$(among host name "$(running_probes "$1" | pick test-pod node)" <<<"$pods")
+  without=$(pick host name address=- <<<"$pods" | paste -sd ' ')
+  [[ -z $without ]] || cluster_fault "a new pod gets no IPv6 address on $without" \
+    "turn IPv6 on in the settings of the pod network, with the network in network.ipv6.podSubnet (kubeadm-ha/docs/dual-stack.md)" || return 1
+  reach_probes "$pods"
+}
+
+# One request shows both that the Service's IPv6 address leads to CoreDNS, and that DNS has that address.
+prove_ipv6_service() {
+  wait_until "$PATIENCE" "a new Service by IPv6" resolves_by_ipv6 ||
+    cluster_fault "a new Service does not answer a pod on $HOST_NAME at its IPv6 address, $PROBE_SERVICE_IPV6" \
+      "see what kube-proxy or the pod network logs there, and that CoreDNS listens on IPv6"
+}
+
+resolves_by_ipv6() {
+  [[ $("${IN_POD[@]}" host -t AAAA -W 2 "$PROBE_SERVICE.svc.$DNS_DOMAIN." "$PROBE_SERVICE_IPV6") == *" has IPv6 address "* ]]
+}

@@ -1,0 +1,65 @@
+import { Netmask } from "netmask";
+
+import { ipv6AddressOf } from "../../facts/dualStack";
+import { isKubernetesNode } from "../../facts/topology";
+import type { CniSpec } from "../../schema/spec";
+import type { Problem } from "../problem";
+import { argumentValues } from "./extraArgs";
+import { ipv6NodeMaskOf } from "./network";
+import type { Settings } from "./rule";
+
+/** Linux turns IPv6 off on an interface with a smaller MTU (RFC 8200). */
+const smallestMtu = 1280;
+
+/** Either all nodes have an IPv6 address and the cluster has IPv6 networks, or neither. */
+export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "hosts">): Problem[] {
+  const isDual = network.ipv6 !== undefined;
+  const message = isDual
+    ? "is missing; with network.ipv6, every control plane and worker needs its IPv6 address"
+    : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/dual-stack.md)";
+  return hosts
+    .filter(({ role, host }) => isKubernetesNode(role) && !host.gone)
+    .filter(({ host }) => (ipv6AddressOf(host) !== undefined) !== isDual)
+    .map(({ path }) => ({ path: `${path}.ipv6Address`, message }));
+}
+
+/** kubeadm and the controller manager accept the sizes of the IPv6 networks. The limits are those of `subnetSizeProblems`, in 128 bits. */
+export function ipv6SizeProblems({
+  network: { ipv6 },
+  kubernetes,
+}: Settings<"network" | "kubernetes">): Problem[] {
+  if (ipv6 === undefined) return [];
+  const { podSubnet, serviceSubnet } = ipv6;
+  const problems: Problem[] = [];
+  const largest = ipv6NodeMaskOf(kubernetes) - 16;
+  if (new Netmask(podSubnet).bitmask < largest) {
+    const message = `${podSubnet} is too large; kubeadm accepts at most a /${largest}`;
+    problems.push({ path: "network.ipv6.podSubnet", message });
+  }
+  const { bitmask } = new Netmask(serviceSubnet);
+  if (bitmask < 108 || bitmask > 124) {
+    const message = `${serviceSubnet} is too ${bitmask < 108 ? "large" : "small"}; kubeadm accepts /108 to /124`;
+    problems.push({ path: "network.ipv6.serviceSubnet", message });
+  }
+  if (argumentValues(kubernetes.cluster["controllerManager"], "node-cidr-mask-size").length > 0) {
+    const message =
+      "the controller manager refuses node-cidr-mask-size with dual stack; use node-cidr-mask-size-ipv4 and node-cidr-mask-size-ipv6";
+    problems.push({ path: "kubernetes.cluster.controllerManager.extraArgs", message });
+  }
+  return problems;
+}
+
+/** What the pod network leaves of `mtu` is enough for IPv6. */
+export function ipv6MtuProblems({ network: { ipv6, cni } }: Settings<"network">): Problem[] {
+  if (ipv6 === undefined || !("mtu" in cni) || cni.mtu === undefined) return [];
+  const lowest = smallestMtu + overheadOf(cni);
+  if (cni.mtu >= lowest) return [];
+  const message = `must be at least ${lowest} with network.ipv6, because IPv6 needs ${smallestMtu} bytes inside the pod network`;
+  return [{ path: "network.cni.mtu", message }];
+}
+
+/** flannel carries IPv6 in VXLAN over IPv6, and Cilium carries both families over IPv4. */
+function overheadOf(cni: CniSpec): number {
+  if (cni.plugin !== "cilium") return 70;
+  return (cni.routing === "tunnel" ? 50 : 0) + (cni.encryption === "wireguard" ? 95 : 0);
+}
