@@ -2,6 +2,7 @@ import { Command } from "commander";
 
 import { addBackupCommand } from "./commands/backup";
 import { addCleanCommand } from "./commands/clean";
+import { addConformanceCommand } from "./commands/conformance";
 import { addDownCommand } from "./commands/down";
 import { addHealthCommand } from "./commands/health";
 import { addPowerCommands } from "./commands/power";
@@ -26,6 +27,7 @@ export function program(): Command {
   addPulumiCommand(lab);
   addHealthCommand(lab);
   addBackupCommand(lab);
+  addConformanceCommand(lab);
   addPowerCommands(lab);
   addWipeCommand(lab);
   addCleanCommand(lab);

@@ -1,6 +1,7 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { addedPackages } from "./recipes/addedPackages";
 import { ciliumImages } from "./recipes/ciliumImages";
+import { conformanceImages } from "./recipes/conformanceImages";
 import { containerdIoPackage } from "./recipes/containerdPackages";
 import { images } from "./recipes/images";
 import { keepalivedImage } from "./recipes/keepalived";
@@ -17,6 +18,7 @@ const optionalImages = {
   keepalived: keepalivedImage,
   metallb: metallbImages,
   "local-path": localPathImages,
+  conformance: conformanceImages,
 };
 
 /** The images and packages that the lab builds only when a stack file or a scenario asks for them. */
