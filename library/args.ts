@@ -756,6 +756,11 @@ export interface ControlPlaneArgs {
    * `false`.
    */
   readonly maintenance?: boolean;
+  /**
+   * The IPv6 address that the other nodes use, and the Node's second internal IP. It is required with `network.ipv6`,
+   * and refused without it.
+   */
+  readonly ipv6Address?: Input<string>;
   /** Labels of the Node. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Taints of the Node, in addition to kubeadm's. */
@@ -828,6 +833,11 @@ export interface WorkerArgs {
    * `false`.
    */
   readonly maintenance?: boolean;
+  /**
+   * The IPv6 address that the other nodes use, and the Node's second internal IP. It is required with `network.ipv6`,
+   * and refused without it.
+   */
+  readonly ipv6Address?: Input<string>;
   /** Labels of the Node. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Taints of the Node, in addition to kubeadm's. */
@@ -909,6 +919,11 @@ export interface NetworkArgs {
    */
   readonly serviceSubnet?: string;
   /**
+   * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
+   * `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.
+   */
+  readonly ipv6?: NetworkIpv6Args;
+  /**
    * For a cluster that was adopted, and cannot change its networks: only warn if they overlap, contain the address of a
    * host or of the API's endpoint, or have no /24 for each node. `kubeadm-ha adopt` sets this if the cluster needs it.
    * Default: false.
@@ -925,6 +940,17 @@ export interface NetworkArgs {
   readonly hostsEntries?: boolean;
 }
 
+/**
+ * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
+ * `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.
+ */
+export interface NetworkIpv6Args {
+  /** IPv6 network of the pods, /48 to /64. Each node gets a /64 of it. */
+  readonly podSubnet: string;
+  /** IPv6 network of the Services, /108 to /124. It must not overlap with `podSubnet`. */
+  readonly serviceSubnet: string;
+}
+
 /** `network.cni` with `plugin: flannel`. */
 export interface FlannelCniArgs {
   /**
@@ -937,11 +963,13 @@ export interface FlannelCniArgs {
   readonly backend?: "vxlan" | "host-gw";
   /**
    * The largest packet that the network between the nodes carries, in bytes, if that is less than their interfaces say.
-   * Pods get 50 less. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha maintenance --reboot always`.
+   * Pods get 50 less, or 70 less with dual stack. Only for `vxlan`. After a change, reboot the nodes: `kubeadm-ha
+   * maintenance --reboot always`.
    */
   readonly mtu?: number;
   /**
-   * flannel's image. It must contain the programs `cp` and `test`. Default: `"ghcr.io/flannel-io/flannel:v0.28.10"`.
+   * flannel's image. It must contain the programs `cp` and `test`, and for dual stack `sh`. Default:
+   * `"ghcr.io/flannel-io/flannel:v0.28.10"`.
    */
   readonly image?: string;
   /**

@@ -38,7 +38,10 @@ export function isDualStack(configuration: Tree): boolean {
 }
 
 /** Why the families of the cluster rule it out. */
-export function familyRefusals(configuration: Tree): Finding[] {
+export function familyRefusals(
+  configuration: Tree,
+  nodes: readonly Pick<FoundNode, "name" | "node">[],
+): Finding[] {
   const first = [
     ...keys.map((key) => ipv4SubnetIn(configuration, key)),
     endpointIn(configuration).host,
@@ -49,9 +52,17 @@ export function familyRefusals(configuration: Tree): Finding[] {
     return [obstacle([], what, moveWorkloads)];
   }
   const pods = subnetsIn(configuration, "podSubnet");
-  if (pods.length === 0 || pods.length > 1 === isDualStack(configuration)) return [];
+  const isDual = isDualStack(configuration);
+  if (pods.length === 0 || pods.length > 1 === isDual)
+    return isDual ? nodes.flatMap(addressRefusals) : [];
   const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
   return [obstacle([], what, moveWorkloads)];
+}
+
+function addressRefusals(node: Pick<FoundNode, "name" | "node">): Finding[] {
+  if (ipv6AddressIn(node) !== undefined) return [];
+  const what = "the cluster has dual stack, but the Node has no IPv6 address as an InternalIP";
+  return [obstacle([node.name], what, setKubeletArgument("node-ip", "IPV4-ADDRESS,IPV6-ADDRESS"))];
 }
 
 /** A Node's internal IPv6 address; `undefined` if it has none. */
@@ -87,18 +98,7 @@ export function describeDualStack({
     entries: Object.fromEntries(
       nodes.flatMap(({ name, ipv6Address }) => (ipv6Address ? [[name, { ipv6Address }]] : [])),
     ),
-    findings: [
-      note,
-      ...nodes
-        .filter(({ ipv6Address }) => ipv6Address === undefined)
-        .map(({ name }) =>
-          obstacle(
-            [name],
-            "the cluster has dual stack, but the Node has no IPv6 address as an InternalIP",
-            setKubeletArgument("node-ip", "IPV4-ADDRESS,IPV6-ADDRESS"),
-          ),
-        ),
-    ],
+    findings: [note],
   };
 }
 

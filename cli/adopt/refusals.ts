@@ -28,7 +28,7 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
   return [
     ...versionRefusals(versionIn(configuration)),
     ...(isDirect ? [] : endpointRefusals(endpointIn(configuration).host, nodes)),
-    ...familyRefusals(configuration),
+    ...familyRefusals(configuration, nodes),
     ...(["", "/etc/kubernetes/pki"].includes(folder)
       ? []
       : [

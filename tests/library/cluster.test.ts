@@ -4,7 +4,7 @@ import { plan } from "../support/product";
 import { late, onNewMachines, runProgram } from "../support/program";
 import type { Registration } from "../support/registrations";
 import { sshKey } from "../support/sshKey";
-import { agent, stackFile } from "../support/stackFile";
+import { agent, dualStack, stackFile } from "../support/stackFile";
 
 const unknown = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 const own = (all: readonly Registration[]) => all.filter(({ type }) => !type.startsWith("test:"));
@@ -88,6 +88,18 @@ describe.each([
     expect(JSON.stringify(own(update))).toMatch(/t0ps3cret[^]*pa55w0rd|pa55w0rd[^]*t0ps3cret/);
     expect(JSON.stringify(plain)).not.toMatch(/t0ps3cret|pa55w0rd|PRIVATE KEY-----\\n/);
   });
+});
+
+it("a preview need not know a node's IPv6 address, and shows no stand-in for it", async () => {
+  const file: any = dualStack(stackFile({ controlPlanes: 1, workers: 0 }, agent));
+  const controlPlanes = () => [
+    { ...file.controlPlanes[0], ipv6Address: late("v6", "2001:db8::1") },
+  ];
+  const preview = await runProgram(() => ({ ...file, controlPlanes: controlPlanes() }), {
+    preview: true,
+  });
+  expect(JSON.stringify(named(preview, "cluster-init").inputs["stdin"])).toContain(unknown);
+  expect(JSON.stringify(own(preview))).not.toContain("fdff:ffff");
 });
 
 it("arguments create exactly the resources of the same stack file", async () => {

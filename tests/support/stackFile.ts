@@ -99,3 +99,20 @@ export function withPools(
     ...(pools && { pools: pools as SpecInput["pools"] }),
   };
 }
+
+/** The same stack file with dual stack. A node's IPv6 address ends as its IPv4 address does: 2001:db8::21 for cp1. */
+export function dualStack(file: SpecInput): SpecInput {
+  const withIpv6 = <T extends { address: string }>(node: T): T => ({
+    ...node,
+    ipv6Address: `2001:db8::${node.address.split(".")[3]}`,
+  });
+  return {
+    ...file,
+    controlPlanes: file.controlPlanes.map(withIpv6),
+    workers: file.workers?.map(withIpv6),
+    network: {
+      ...file.network,
+      ipv6: { podSubnet: "fd00:244::/56", serviceSubnet: "fd00:96::/112" },
+    },
+  };
+}

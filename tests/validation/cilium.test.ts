@@ -6,7 +6,7 @@ import type { Tree } from "../../components/text/merge";
 import type { SpecInput } from "../../config/schema/spec";
 import { Chart } from "../../tools/cilium/chart";
 import { specOf } from "../support/spec";
-import { hosts, stackFile } from "../support/stackFile";
+import { dualStack, hosts, stackFile } from "../support/stackFile";
 
 let chart: Chart;
 // The first run downloads Cilium's module.
@@ -63,6 +63,16 @@ it("all settings together do what the chart's values do", () => {
 
 it.each([true, false])("exclusive: %s does what the chart's value does", (exclusive) => {
   expect(ours({ exclusive })).toEqual(helms({ cni: { exclusive } }));
+});
+
+it.each([
+  [{}, {}],
+  [settings.routing[0], { ...settings.routing[1], ipv6NativeRoutingCIDR: "fd00:244::/56" }],
+])("dual stack with %j does what the chart's values do", (cni, values) => {
+  const network = { podSubnet: "10.32.0.0/14", cni: { plugin: "cilium" as const, ...cni } };
+  expect(ours({}, dualStack(stackFile({}, { network })))).toEqual(
+    helms({ ...values, ipv6: { enabled: true } }),
+  );
 });
 
 it("the endpoint's port reaches all containers", () => {

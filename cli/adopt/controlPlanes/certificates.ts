@@ -6,6 +6,7 @@ import { minor } from "semver";
 import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
 import type { Tree } from "../../../components/text/merge";
 import { valueAt } from "../../../config/schema/fragments/tree";
+import { canonicalAddress } from "../../../config/schema/ipv6";
 import type { Spec } from "../../../config/schema/spec";
 import { addressIn } from "../../../config/schema/values";
 import { certificatesIn } from "../../../config/sources/pem";
@@ -36,7 +37,12 @@ function namesIn(certificate: X509Certificate | undefined): readonly string[] {
   const names = (certificate?.subjectAltName ?? "").matchAll(
     /(?:^|, )(?:DNS|IP Address):([\w.:*-]+)/g,
   );
-  return [...names].map(([, name = ""]) => name.toLowerCase());
+  return [...names].map(([, name = ""]) => spelled(name));
+}
+
+/** A name or an address in the one spelling in which they are compared. A certificate shows an IPv6 address with all its zeros. */
+function spelled(name: string): string {
+  return canonicalAddress(name).toLowerCase();
 }
 
 function endpointHostOf({ endpoint }: KubeadmCluster): string {
@@ -59,7 +65,7 @@ export function certificateNameSettings(
     const unused = [valueAt(record, path) ?? []]
       .flat()
       .map(String)
-      .filter((name) => !all.includes(name.toLowerCase()));
+      .filter((name) => !all.includes(spelled(name)));
     if (unused.length > 0) {
       report(
         "note",
@@ -81,7 +87,7 @@ export function certificateNameSettings(
   const ofEtcd = (kind: string): readonly string[] =>
     frame.etcdEndpoints
       ? []
-      : further(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "0:0:0:0:0:0:0:1"]);
+      : further(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
   const local = filled({ serverCertSANs: ofEtcd("server"), peerCertSANs: ofEtcd("peer") });
   return filled({ apiServer: filled({ certSANs }), etcd: filled({ local }) });
 }
@@ -101,7 +107,7 @@ export function reportRenewals(
 ): readonly Component[] {
   const own = namesIn(certificates.get("apiserver.crt"));
   const missing = [endpointHostOf(frame), "127.0.0.1", ...certSANs].filter(
-    (name) => !own.includes(name),
+    (name) => !own.includes(canonicalAddress(name)),
   );
   if (
     own.length > 0 &&

@@ -41,6 +41,10 @@ const describes = (part: object) =>
 const stackFile = () => world.read("project/Pulumi.prod.yaml");
 const keyFile = (name: string) => `/etc/kubernetes/pki/${name}`;
 const planes = () => ["cp1", "cp2", "cp3"].map((name) => cluster.host(name));
+const bothFamilies = {
+  podSubnet: "10.244.0.0/16,FD00:0:0::/56",
+  serviceSubnet: "10.96.0.0/12,fd00:96::/112",
+};
 const marker = "/var/lib/kubeadm-ha/marker";
 
 beforeEach(() => {
@@ -109,6 +113,20 @@ describe("the stack file", () => {
     cluster.configuration.controlPlaneEndpoint = given;
     const written = await settings();
     expect([written.loadBalancer, written.endpoint]).toEqual([{ kind: "none" }, endpoint]);
+  });
+
+  it("has both families of a cluster with dual stack, whose sysctls stay", async () => {
+    cluster.configuration.networking = bothFamilies;
+    Object.values(cluster.hosts).forEach(({ node }, i) =>
+      node.status.addresses.push({ type: "InternalIP", address: `2001:db8:0::${i + 1}` }),
+    );
+    expect(await cluster.adopt()).toContain("the nodes keep their own sysctls for IPv6");
+    const { network, workers } = (load(stackFile()) as any).config;
+    expect(network).toEqual({
+      ipv6: { podSubnet: "fd00::/56", serviceSubnet: "fd00:96::/112" },
+      cni: { plugin: "none" },
+    });
+    expect(workers).toMatchObject([{ address: "192.168.1.21", ipv6Address: "2001:db8::4" }]);
   });
 
   it("has what differs from the defaults, what the describers bring, and the user's settings", async () => {
@@ -253,7 +271,13 @@ describe("obstacles", () => {
           node.status.nodeInfo.kubeletVersion = "v1.29.3";
       },
     ],
-    ["IPv6 or dual stack", record({ networking: { podSubnet: "10.244.0.0/16,fd00::/56" } })],
+    ["has only IPv6", record({ networking: { serviceSubnet: "fd00:96::/112" } })],
+    ["IPv6 as its first family", record({ networking: { podSubnet: "fd00::/56,10.244.0.0/16" } })],
+    [
+      "only the cluster's podSubnet has an IPv6 network",
+      record({ networking: { podSubnet: "10.244.0.0/16,fd00::/56" } }),
+    ],
+    ["the Node has no IPv6 address", record({ networking: bothFamilies })],
     ["keys are in /srv/pki", record({ certificatesDir: "/srv/pki" })],
     ["invalid at name: must be a DNS label", record({ clusterName: "My Cluster" })],
     ["w1: the Node is not Ready", worker({ conditions: [{ type: "Ready", status: "Unknown" }] })],

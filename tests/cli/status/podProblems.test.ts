@@ -59,6 +59,13 @@ describe("pods that cannot be reached", () => {
     expect(cut(isBroken).problems()).toEqual([expect.stringMatching(text)]);
   });
 
+  it("are said to lack only IPv6 if IPv4 reaches them", () => {
+    const cluster = cut((from, to) => from === "cp1" && to === "w1");
+    expect(cluster.change("cp1", { reachedOnlyByIpv4: ["w1"] }).problems()).toEqual([
+      expect.stringContaining("the pods on w1 cannot be reached from cp1 by IPv6\n"),
+    ]);
+  });
+
   it("are left out on a node that has another problem", () => {
     const names = (cluster: ObservedCluster) => cluster.status().problems.map(({ name }) => name);
     const broken = () => cut((_, to) => to === "w1");

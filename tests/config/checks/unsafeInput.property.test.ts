@@ -4,7 +4,7 @@ import { z } from "zod";
 import { etcdUnit } from "../../../components/etcd/render/member";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
 import { validate } from "../../../config/checks/validate";
-import { hosts, stackFile } from "../../support/stackFile";
+import { dualStack, hosts, stackFile } from "../../support/stackFile";
 import { keepalived } from "../../support/staticPods";
 
 /**
@@ -148,6 +148,7 @@ const others: readonly SpecInput[] = [
       { ...keepalived(), files: [{ path: "/etc/a", text: "{{values.priority}}", mode: "0755" }] },
     ],
   },
+  dualStack(stackFile({ controlPlanes: 1, workers: 0 })),
   { ...stackFile(), etcd: { topology: "existing", endpoints: ["https://etcd.example.com:2379"] } },
   {
     ...stackFile(),

@@ -108,6 +108,16 @@ it.each([
   expect(answer(one)).toMatchObject(approved);
 });
 
+it.each([
+  [`${ownNames},IP:2001:db8::101`, true],
+  ["DNS:w1,IP:2001:DB8:0:0:0:0:0:101,IP:192.168.1.101", true],
+  [`${ownNames},IP:2001:db8::21`, false],
+  [`${ownNames},IP:2001:db8::101,DNS:kubernetes`, false],
+])("with dual stack, whether it approves a request for %s: %s", (names, is) => {
+  host.write("/members", "w1 192.168.1.101 b worker 2001:db8::101\n");
+  expect(answer(request(asking(names)))?.[0]).toBe(`${path}/csr-1${is ? "/approval" : ""}`);
+});
+
 const stranger = pem(["subjectAltName=DNS:w9"], "/O=system:nodes/CN=system:node:w9");
 const otherNames = "and the stack has only w1 and 192.168.1.101 for this node";
 it.each([
@@ -125,6 +135,7 @@ it.each([
   ["with a second block", request(own + asking("DNS:kubernetes")), "not a single request"],
   ["for a name of the API", request(asking(`${ownNames},DNS:kubernetes`)), "DNS:kubernetes, and"],
   ["for another host", request(asking("DNS:w1,IP:192.168.1.21")), "IP Address:192.168.1.21, and"],
+  ["for an IPv6 address", request(asking(`${ownNames},IP:2001:db8::101`)), otherNames],
   ["for a longer name", request(asking("DNS:w1.example.com")), otherNames],
   ["for no name", request(pem([])), "it asks for no name"],
   ["with a line break in a name", request(asking(encoded("w1\n", "kubernetes"))), otherNames],

@@ -373,3 +373,25 @@ it("leaves an external etcd to check-etcd-members", () => {
   expect(machine.calls("etcdctl")).toEqual([]);
   expect(cluster.nodes()).toEqual(["cp1", "cp3", "w1"]);
 });
+
+describe("dual stack", () => {
+  const dual = `${settings}network.ipv6.podSubnet=fd00::/56\n`;
+  const members = (last: string): string => all.replace("worker", `worker 2001:db8::${last}`);
+
+  it("cannot be turned on or off", () => {
+    const fixed =
+      "these settings cannot change in a running cluster: \n    network.ipv6.podSubnet is";
+    expectRefused(check(members("1"), { SETTINGS: dual }), `${fixed} unset in the cluster`);
+    cluster.setRecord("settings", dual);
+    expectRefused(check(all), `${fixed} fd00::/56 in the cluster, unset in the stack file`);
+  });
+
+  it("a member keeps its IPv6 address", () => {
+    cluster.setRecord("members", members("1").trimEnd());
+    expect(check(members("1"))).toEqual(checked);
+    expectRefused(
+      check(members("2")),
+      "w1 is a member with the IPv6 address 2001:db8::1, and the stack file has 2001:db8::2",
+    );
+  });
+});

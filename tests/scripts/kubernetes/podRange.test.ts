@@ -59,3 +59,22 @@ it("restarts nothing if flannel does not take its range from the Node", () => {
   member("10.244.7.1/24", "10.244.7.1/24", "");
   expect(join()).toEqual([]);
 });
+
+it.each([
+  ["fd00:0:0:3::1/64", []],
+  [
+    "fd00:0:0:7::1/64",
+    [
+      "pkill -x flanneld",
+      ...restartOfPods.toSpliced(2, 0, "ip -6 route flush exact fd00:0:0:3::/64"),
+    ],
+  ],
+])("with dual stack it also compares flannel's IPv6 range, %s", (own, expected) => {
+  member("10.244.3.1/24", "10.244.3.1/24");
+  const subnets = (ipv6: string) => `FLANNEL_SUBNET=10.244.3.1/24\nFLANNEL_IPV6_SUBNET=${ipv6}\n`;
+  host.write(subnetFile, subnets(own));
+  host.extendStub("kubectl", "[[ $* != *podCIDRs* ]] || exec echo fd00:0:0:3::/64");
+  host.extendStub("ip", '[[ $* != "-6 -oneline"* ]] || echo "4: cni0 inet6 fd00:0:0:3::1/64"');
+  host.stub("pkill", `printf '${subnets("fd00:0:0:3::1/64")}' >${subnetFile}`);
+  expect(join()).toEqual(expected);
+});

@@ -262,6 +262,22 @@ describe("whether applications can run", () => {
     expect(machine.calls("ping").join()).not.toMatch(/127\.244\.[04]\./);
   });
 
+  it("with dual stack, a node must answer in both families", () => {
+    machine.write("/run/flannel/subnet.env", "");
+    machine.stub("ping", "[[ ${*: -1} == @(127.244.[13].0|fd00:1::) ]]");
+    machine.extendStub("ip", "[[ $5 != fd00:3:: ]] || exit 0");
+    const dual = (i: number): object => {
+      const one: any = node(`w${i}`, i, { podCIDRs: [`127.244.${i}.0/24`, `fd00:${i}::/64`] });
+      one.metadata.annotations["flannel.alpha.coreos.com/backend-v6-data"] = "{}";
+      return one;
+    };
+    list("nodes", dual(1), dual(3));
+    expect(observed()).toMatchObject({
+      podsReached: { w1: true, w3: false },
+      reachedOnlyByIpv4: ["w3"],
+    });
+  });
+
   it("with Cilium, at their health endpoints, and then at their routers", () => {
     const own = (name: string, health: string | undefined, router: string): object => ({
       metadata: { name },

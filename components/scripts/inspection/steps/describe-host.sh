@@ -18,9 +18,9 @@ describe_machine() {
     'grep -iE "^(export +)?[a-z]+_proxy=" /etc/environment'
   section packages.txt "dpkg-query --show --showformat='\${db:Status-Abbrev} \${Package} \${Version}\n'"
   section units.txt 'systemctl list-units --all --failed' 'systemctl list-units --all --type=service' 'systemctl list-timers --all'
-  section network.txt 'ip address' 'ip route' 'ip rule' 'ip neighbour' 'ss -lntup' 'cat /etc/hosts' 'cat /etc/resolv.conf' \
-    'sysctl net.ipv4.ip_forward net.ipv4.conf.all.rp_filter net.bridge.bridge-nf-call-iptables net.netfilter.nf_conntrack_{count,max}'
-  section firewall.txt 'nft list ruleset' iptables-save
+  section network.txt 'ip address' 'ip route' 'ip -6 route' 'ip rule' 'ip neighbour' 'ss -lntup' 'cat /etc/hosts' 'cat /etc/resolv.conf' \
+    'sysctl net.ipv4.ip_forward net.ipv6.conf.all.forwarding net.ipv4.conf.all.rp_filter net.bridge.bridge-nf-call-iptables net.netfilter.nf_conntrack_{count,max}'
+  section firewall.txt 'nft list ruleset' iptables-save ip6tables-save
   section disks.txt 'df -lh -x tmpfs -x overlay' 'df -li -x tmpfs -x overlay' lsblk 'cat /proc/swaps'
   section kubeadm-ha.txt "cat $STATE_FOLDER/marker" "ls -lA --time-style=long-iso $STATE_FOLDER{,/snapshots} /run/kubeadm-ha"
   section certificates.txt "find $STATE_FOLDER/pki /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -printf '\n%p\n' \

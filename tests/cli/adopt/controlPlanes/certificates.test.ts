@@ -1,6 +1,9 @@
 import { X509Certificate } from "node:crypto";
 
-import { reportRenewals } from "../../../../cli/adopt/controlPlanes/certificates";
+import {
+  certificateNameSettings,
+  reportRenewals,
+} from "../../../../cli/adopt/controlPlanes/certificates";
 import { issue } from "../../../support/companyPki";
 import { kubeadmCluster } from "../../../support/kubeadmCluster";
 
@@ -25,3 +28,19 @@ it.each([
     expect(kinds.includes("obstacle")).toBe(is);
   },
 );
+
+it("an IPv6 address is the same name in every spelling", () => {
+  const { certificate } = issue("/CN=kube-apiserver", {
+    extensions: "subjectAltName=DNS:cp1,IP:2001:db8::11",
+  });
+  const plane: any = {
+    host: { name: "cp1" },
+    certificates: new Map([["apiserver.crt", new X509Certificate(certificate)]]),
+  };
+  const report = jest.fn();
+  const record = { apiServer: { certSANs: ["2001:DB8:0::11"] } };
+  expect(certificateNameSettings([plane], kubeadmCluster(), record, report)).toEqual({
+    apiServer: { certSANs: ["2001:db8::11"] },
+  });
+  expect(report).not.toHaveBeenCalled();
+});
