@@ -17,6 +17,8 @@ export interface ByHand {
   readonly cluster?: object;
   /** An endpoint that `beforeInit` provides, in place of HAProxy on a load balancer. */
   readonly endpoint?: { readonly host: string; readonly port: number };
+  /** Further keys of flannel's `net-conf.json`. */
+  readonly flannel?: object;
   /** Runs when the packages are installed, before `kubeadm init`. */
   readonly beforeInit?: () => Promise<void>;
 }
@@ -60,7 +62,11 @@ export async function buildByHand(suite: Suite, how: ByHand = {}): Promise<void>
     install -d -o admin -g admin /home/admin/.kube
     install -m 0600 -o admin -g admin /etc/kubernetes/admin.conf /home/admin/.kube/config`,
   );
+  const further = Object.entries(how.flannel ?? {}).map(
+    ([key, value]) => `"${key}": ${JSON.stringify(value)}, `,
+  );
   const input = flannel
+    .replace('"Backend":', (backend) => `${further.join("")}${backend}`)
     .replace("value: ENDPOINT", `value: ${endpoint}`)
     .replace('value: "6443"', `value: "${how.endpoint?.port ?? 6443}"`)
     .replace(/ +annotations:\n +kubeadm-ha.*\n/, "");
