@@ -63,5 +63,8 @@ await_router() {
   done
 }
 
-"$@" </dev/null
+case $1 in
+  settle) settle "${@:2}" ;;
+  await_router) await_router ;;
+esac </dev/null
 exit
