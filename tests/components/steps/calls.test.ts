@@ -98,7 +98,7 @@ describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => 
 });
 
 it("a preflight brings every function that it calls, once", () => {
-  const { defines, calls } = parse(preflightProgram({ ADOPT: "d1" }));
+  const { defines, calls } = parse(preflightProgram({ ADOPT: "d1", IPV6_ADDRESS: "2001:db8::1" }));
   // run_step neither takes the lock nor writes a baseline for a preflight.
   const unused = ["take_lock", "begin_baseline", "save_baseline"];
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);

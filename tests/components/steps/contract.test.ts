@@ -50,7 +50,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   probe: clusterProof,
   "reconcile-members": ["drain"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
-  preflight: ["peers", "preflight-warnings", "preflight-servers"],
+  preflight: ["peers", "preflight-warnings", "preflight-servers", "preflight-ipv6"],
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
@@ -80,6 +80,7 @@ it("reads the types as they are, intersections too", () => {
     "DNS_ADDRESS",
     "DNS_DOMAIN",
     "POD_NETWORK_HELP",
+    "DUAL_STACK",
   ]);
   expect(typed.get("prepare-load-balancer")).toEqual(
     expect.arrayContaining(["APT_SOURCE", "PACKAGES"]),
@@ -113,6 +114,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       "hand-over-records",
       "peers",
       "preflight",
+      "preflight-ipv6",
       "preflight-servers",
       "preflight-warnings",
       "read-route",
