@@ -2,6 +2,7 @@ import { isBuilt, type Recipe } from "./recipe";
 import { addedPackages } from "./recipes/addedPackages";
 import { ciliumImages } from "./recipes/ciliumImages";
 import { containerdIoPackage } from "./recipes/containerdPackages";
+import { flannelChartImage } from "./recipes/flannelChart";
 import { images } from "./recipes/images";
 import { keepalivedImage } from "./recipes/keepalived";
 import { localPathImages } from "./recipes/localPath";
@@ -17,6 +18,7 @@ const optionalImages = {
   keepalived: keepalivedImage,
   metallb: metallbImages,
   "local-path": localPathImages,
+  "flannel-chart": flannelChartImage,
 };
 
 /** The images and packages that the lab builds only when a stack file or a scenario asks for them. */

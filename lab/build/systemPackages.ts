@@ -101,12 +101,12 @@ export async function requireGo(): Promise<void> {
 /**
  * Checks that micromamba is installed. The lab cannot install it, because Debian 12 does not have it.
  *
- * @param version the release of Kubernetes that it is needed for.
+ * @param version the release of the program that it is needed for.
  * @throws Failure if it is missing.
  */
-export function requireMicromamba(version: string): void {
+export function requireMicromamba(version: string, program = "Kubernetes"): void {
   if (findPrograms("micromamba").length > 0) return;
   throw new Failure(
-    `the lab needs micromamba to download Kubernetes ${version} from conda-forge: install it, and check that it is on $PATH`,
+    `the lab needs micromamba to download ${program} ${version} from conda-forge: install it, and check that it is on $PATH`,
   );
 }

@@ -18,11 +18,11 @@ export const privateRegistry = {
   username: "robot$cluster",
 } as const;
 
-const settings = `version: 0.1
+const settings = (isEmpty: boolean): string => `version: 0.1
 log: { level: warn }
 storage:
   filesystem: { rootdirectory: /registry }
-  maintenance: { readonly: { enabled: true } }
+  maintenance: { readonly: { enabled: ${!isEmpty} } }
 auth:
   htpasswd: { realm: company, path: /settings/htpasswd }
 http:
@@ -68,16 +68,24 @@ export async function setRegistryPassword(folder: string, password: string): Pro
  * Starts the registry in the lab's network. It needs no build, because it reads the mirror's program and data.
  *
  * @param folder has the files of {@link makeRegistryCertificates} and {@link setRegistryPassword}.
+ * @param options.isEmpty whether it begins without images, and takes uploads, which go with its container. Default: false.
  */
-export async function startPrivateRegistry(parts: MirrorParts, folder: string): Promise<void> {
+export async function startPrivateRegistry(
+  parts: MirrorParts,
+  folder: string,
+  { isEmpty = false }: { readonly isEmpty?: boolean } = {},
+): Promise<void> {
   const { container, address, project } = privateRegistry;
-  writeFileSync(path.join(folder, "registry.yml"), settings);
+  writeFileSync(path.join(folder, "registry.yml"), settings(isEmpty));
   const data = "docker/registry/v2";
+  const images = {
+    [`/registry/${data}/blobs`]: path.join(parts.registry, data, "blobs"),
+    [`/registry/${data}/repositories/${project}`]: path.join(parts.registry, data, "repositories"),
+  };
   const mounts = {
     "/docker-registry": parts.registryProgram,
     "/settings": folder,
-    [`/registry/${data}/blobs`]: path.join(parts.registry, data, "blobs"),
-    [`/registry/${data}/repositories/${project}`]: path.join(parts.registry, data, "repositories"),
+    ...(!isEmpty && images),
   };
   await stopPrivateRegistry();
   await podman([
