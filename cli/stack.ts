@@ -2,6 +2,10 @@ import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../components/outputs";
 import {
+  parseRegistryPasswords,
+  type RegistryPasswords,
+} from "../config/sources/registryPasswords";
+import {
   pinsIn,
   recordIn,
   settingsIn,
@@ -36,6 +40,8 @@ export interface Stack {
   readonly settings: StackSettings;
   /** The SSH private key, if it is a secret of the stack. */
   readonly sshPrivateKey: string | undefined;
+  /** Those of the stack file. A program that passes them as an argument has none here. */
+  readonly registryPasswords: RegistryPasswords;
   /** The text of the stack file. That of a program has no settings of the cluster. */
   readonly file: string;
   /** What `pulumi stack export` prints. Its secrets are encrypted. */
@@ -86,6 +92,7 @@ export async function readStack({ stack, configFile, cluster }: StackOptions): P
   return {
     name,
     ...(await settingsOf(stackFile, anyState, cluster)),
+    registryPasswords: parseRegistryPasswords(stackFile.registryPasswords),
     // A backup needs a file to keep.
     file: text === "" ? "config: {}\n" : text,
     exportState: () => runPulumi(["stack", "export", ...selected]),

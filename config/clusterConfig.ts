@@ -2,9 +2,11 @@ import { createHash } from "node:crypto";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { renderCharts, type RenderedCharts } from "./charts/renderCharts";
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
+import { parseChartSecrets } from "./sources/chartSecrets";
 import { parseEtcdAccess, type EtcdAccess } from "./sources/etcdAccess";
 import { parseEncryptionKey, parseOwnKeys, type OwnKeyName } from "./sources/ownKeys";
 import { parseRegistryPasswords, type RegistryPasswords } from "./sources/registryPasswords";
@@ -42,10 +44,12 @@ export interface ClusterConfig extends StackSettings {
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
-  /** The user's own CNI manifest (`network.cni.plugin: manifest`). */
+  /** The user's own CNI manifest (`network.cni.plugin: manifest`), or the objects of the pod network's chart. */
   readonly cniManifest: string | undefined;
   /** The text of each of the user's add-ons. It may have Secrets. */
   readonly addons: readonly Addon[];
+  /** The charts among them, and that of the pod network. Default: none. */
+  readonly charts?: RenderedCharts;
   /** SHA-256 of an external etcd's release archives, by architecture. */
   readonly etcdChecksums: Partial<Record<Architecture, string>>;
   /** The password and the keys of the backup repository, as a secret. */
@@ -75,12 +79,12 @@ export interface ClusterConfig extends StackSettings {
 }
 
 /**
- * Validates a stack file, and reads the local files that it names.
+ * Validates a stack file, reads the local files that it names, and renders its charts.
  *
  * @throws RunError with every problem and its path.
  */
 export function resolveConfig(file: StackFile): ClusterConfig {
-  const settings = settingsOrRunError(file);
+  const settings = orRunError(() => resolveSettings(file));
   warnOfEmptyPassphrase();
   const { spec } = settings;
   for (const warning of warningsOf(file, spec)) void pulumi.log.warn(warning);
@@ -88,12 +92,20 @@ export function resolveConfig(file: StackFile): ClusterConfig {
   const { apt } = spec.mirror;
   const { cni } = spec.network;
   const etcdAccess = parseEtcdAccess(file.pki);
+  const passwords = parseRegistryPasswords(file.registryPasswords);
+  const isUnread = file.unreadSecrets?.includes("chartSecrets") === true;
+  const secrets = isUnread ? undefined : parseChartSecrets(file.chartSecrets);
+  const charts = orRunError(() =>
+    renderCharts(spec, { fileName: file.fileName, passwords, secrets }),
+  );
   return {
     ...settings,
     sshPrivateKey: sshPrivateKey(spec, file.sshPrivateKey),
     aptKey: apt && readLocalFile(apt.keyFile)?.trim(),
-    cniManifest: cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined,
-    addons: addonsOf(spec),
+    cniManifest:
+      cni.plugin === "manifest" ? readLocalFile(cni.file) : charts.network?.applied.manifest,
+    addons: addonsOf(spec, (name) => charts.addons.get(name)?.applied),
+    charts,
     listsWorkers: Array.isArray(file.values["workers"]),
     etcdChecksums: etcdChecksumsOf(spec),
     backupCredentials: pulumi.secret(parseBackupCredentials(file.backupCredentials)),
@@ -104,7 +116,7 @@ export function resolveConfig(file: StackFile): ClusterConfig {
         caFile === undefined ? [] : [[host, readCaFile(caFile) ?? ""] as const],
       ),
     ),
-    registryPasswords: pulumi.secret(parseRegistryPasswords(file.registryPasswords)),
+    registryPasswords: pulumi.secret(passwords),
     ...(file.pki !== undefined && { pki: givenKeys(file.pki) }),
     ...(etcdAccess && { etcdAccess: pulumi.secret(etcdAccess) }),
   };
@@ -124,9 +136,9 @@ function givenEncryptionKey(key: string): GivenEncryptionKey {
 }
 
 /** Pulumi shows a RunError without a stack trace. */
-function settingsOrRunError(file: StackFile): StackSettings {
+function orRunError<T>(read: () => T): T {
   try {
-    return resolveSettings(file);
+    return read();
   } catch (error) {
     throw error instanceof InvalidStackFile ? new pulumi.RunError(error.message) : error;
   }

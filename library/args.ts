@@ -88,8 +88,8 @@ export interface HighlyAvailableClusterArgs {
   /** Install metrics-server, which `kubectl top` and the HorizontalPodAutoscaler need. Default: `false`. */
   readonly metricsServer?: boolean;
   /**
-   * Your own manifests, which are applied in this order when the cluster works. Objects that leave them are deleted:
-   * see kubeadm-ha/docs/addons.md.
+   * Your own manifests and Helm charts, which are applied in this order when the cluster works. Objects that leave them
+   * are deleted: see kubeadm-ha/docs/addons.md.
    */
   readonly addons?: readonly AddonArgs[];
   /**
@@ -122,6 +122,8 @@ export interface HighlyAvailableClusterArgs {
   readonly secretFiles?: Input<Readonly<Record<string, Input<string>>>>;
   /** The password of each entry of `registries` that has a `username`, by its `host`. */
   readonly registryPasswords?: Input<Readonly<Record<string, Input<string>>>>;
+  /** Secret values of Helm charts, by name. In a chart's `values`, `{{secret.NAME}}` stands for one. */
+  readonly chartSecrets?: Input<Readonly<Record<string, Input<string>>>>;
   /**
    * Your own CAs and service account key, in PEM, by the names of kubeadm's files: `ca.crt`, `ca.key`,
    * `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They only change with
@@ -917,7 +919,7 @@ export interface NetworkArgs {
   /** DNS domain of the Services. It cannot change in a running cluster. Default: `"cluster.local"`. */
   readonly dnsDomain?: string;
   /** The pod network. Default: `{"plugin":"flannel"}`. */
-  readonly cni?: FlannelCniArgs | CiliumCniArgs | ManifestCniArgs | NoneCniArgs;
+  readonly cni?: FlannelCniArgs | CiliumCniArgs | ManifestCniArgs | ChartCniArgs | NoneCniArgs;
   /**
    * Write the names of the API's endpoint and of all nodes to `/etc/hosts` on every host. With an existing load
    * balancer, the endpoint's name must be in DNS. Default: `false`.
@@ -928,9 +930,9 @@ export interface NetworkArgs {
 /** `network.cni` with `plugin: flannel`. */
 export interface FlannelCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
-   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
-   * cannot be replaced by another one.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
+   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "flannel";
   /** `host-gw` is faster, but all nodes must be in the same layer 2 network. Default: `"vxlan"`. */
@@ -953,9 +955,9 @@ export interface FlannelCniArgs {
 /** `network.cni` with `plugin: cilium`. */
 export interface CiliumCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
-   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
-   * cannot be replaced by another one.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
+   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "cilium";
   /**
@@ -989,28 +991,81 @@ export interface CiliumCniArgs {
 /** `network.cni` with `plugin: manifest`. */
 export interface ManifestCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
-   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
-   * cannot be replaced by another one.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
+   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "manifest";
   /** File with the manifest of your pod network. */
   readonly file: string;
 }
 
+/** `network.cni` with `plugin: chart`. */
+export interface ChartCniArgs {
+  /**
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
+   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * network stays, and cannot be replaced by another one.
+   */
+  readonly plugin: "chart";
+  /**
+   * The chart's namespace. It is created if it is missing, and the hardened profile exempts it from Pod Security.
+   * Default: `"kube-system"`.
+   */
+  readonly namespace?: string;
+  /** The Helm chart of your pod network: see kubeadm-ha/docs/pod-networks.md. */
+  readonly chart: ChartArgs;
+}
+
+/** A Helm chart with its values. */
+export interface ChartArgs {
+  /**
+   * URL of the chart's repository, or `oci://` with a registry and a path, without the chart's name. The CA and the
+   * login are those of that host's entry in `registries`.
+   */
+  readonly repository?: string;
+  /** The chart's name in `repository`. */
+  readonly name?: string;
+  /** The chart's exact version. With a `file` it is optional. */
+  readonly version?: string;
+  /** The chart's archive, instead of `repository` and `name`. */
+  readonly file?: string;
+  /**
+   * SHA-256 of the chart's archive. Any other archive is refused. Without this setting, `pulumi preview` stops and
+   * prints the value to set.
+   */
+  readonly digest?: string;
+  /** The release name, after which most charts name their objects. Default: the add-on's `name`, or `pod-network`. */
+  readonly release?: string;
+  /** The chart's values. In a text, `{{secret.NAME}}` stands for an entry of the secret `chartSecrets`. */
+  readonly values?: Readonly<Record<string, unknown>>;
+  /** File with values, in YAML. `values` win over it. */
+  readonly valuesFile?: string;
+  /**
+   * APIs that the chart finds in the cluster, beside those of Kubernetes and the CRDs of the pod network and of earlier
+   * add-ons.
+   */
+  readonly apiVersions?: readonly string[];
+  /** Leave out the chart's folder `crds/`, for example because another add-on has these CRDs. Default: false. */
+  readonly skipCrds?: boolean;
+}
+
 /** `network.cni` with `plugin: none`. */
 export interface NoneCniArgs {
   /**
-   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you
-   * install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and
-   * cannot be replaced by another one.
+   * `flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a
+   * Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed
+   * network stays, and cannot be replaced by another one.
    */
   readonly plugin: "none";
 }
 
-/** A manifest of your own. */
+/** A manifest or a Helm chart of your own. */
 export interface AddonArgs {
-  /** Its name in the preview and in messages. You can change it at any time. */
+  /**
+   * Its name in the preview and in messages. You can change it at any time; with a chart, first set `chart.release` to
+   * the former name.
+   */
   readonly name: string;
   /** Namespace of its objects that name none, in place of `default`. It is created if it is missing. */
   readonly namespace?: string;
@@ -1021,6 +1076,15 @@ export interface AddonArgs {
    * a file.
    */
   readonly manifest?: string;
+  /** A Helm chart, instead of `file`: see kubeadm-ha/docs/charts.md. */
+  readonly chart?: ChartArgs;
+  /**
+   * Wait until its workloads are ready before the next add-on is applied, and fail the run if they do not get ready.
+   * Default: false.
+   */
+  readonly wait?: boolean;
+  /** How long `wait` may take, and how long each hook of a chart may run. Default: 300. */
+  readonly timeoutSeconds?: number;
 }
 
 /** Where packages, images and release archives come from, if not from upstream. */

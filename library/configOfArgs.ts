@@ -22,9 +22,23 @@ export async function configOfArgs(
   name: string,
   args: HighlyAvailableClusterArgs,
 ): Promise<ClusterConfig> {
-  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki, ...settings } =
-    args;
-  const given = { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki };
+  const {
+    sshPrivateKey,
+    backupCredentials,
+    secretFiles,
+    registryPasswords,
+    chartSecrets,
+    pki,
+    ...settings
+  } = args;
+  const given = {
+    sshPrivateKey,
+    backupCredentials,
+    secretFiles,
+    registryPasswords,
+    chartSecrets,
+    pki,
+  };
   const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
@@ -108,6 +122,7 @@ async function settleSecrets(given: Readonly<Record<SecretKey, unknown>>): Promi
     backupCredentials: undefined,
     secretFiles: undefined,
     registryPasswords: undefined,
+    chartSecrets: undefined,
     pki: undefined,
   };
   const unread: SecretKey[] = [];

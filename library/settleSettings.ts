@@ -45,7 +45,7 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
 }
 
 const secret =
-  "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles)";
+  "is a secret, but would be plain text in Pulumi's state; pass it through pulumi.unsecret() if it need not be one (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)";
 
 /** Going on without the cluster is no way out: Pulumi would delete its resources, and so clean all hosts. */
 function whyUnknown(): string {

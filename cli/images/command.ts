@@ -1,6 +1,8 @@
 import type { Command } from "commander";
 
 import { pendingIntermediate } from "../../components/plan/intermediateEtcd";
+import { renderCharts, type RenderedCharts } from "../../config/charts/renderCharts";
+import { InvalidStackFile } from "../../config/sources/stackSettings";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { readStack, type Stack, type StackOptions } from "../stack";
@@ -13,7 +15,7 @@ export function createCommand(): Command {
   return stackCommand("images", {
     summary: "list the images, packages and archives that a mirror needs",
     description:
-      "Lists all that the hosts download with the stack's settings. If the stack has a mirror, a second column says where each image and archive must be. It contacts no host, and needs no cluster.",
+      "Lists all that the hosts download with the stack's settings. If the stack has a mirror, a second column says where each image and archive must be. It contacts no host, and needs no cluster. For charts it needs Helm.",
     examples: [
       ["images", "see what to take across an air gap"],
       ["images --json", "the same for a script that fills the mirror"],
@@ -25,10 +27,27 @@ export function createCommand(): Command {
 
 async function run(options: StackOptions & { readonly json?: boolean }): Promise<void> {
   const stack = await readStack(options);
-  const downloads = downloadsOf(stack.settings.spec, await intermediateOf(stack));
+  const downloads = downloadsOf(
+    stack.settings.spec,
+    await intermediateOf(stack),
+    renderedIn(stack),
+  );
   const json = `${JSON.stringify(downloads, undefined, 2)}\n`;
   process.stdout.write(options.json === true ? json : textOf(downloads));
   for (const warning of downloads.warnings) process.stderr.write(`warning: ${warning}\n`);
+}
+
+/** The charts with stand-ins for their secret values, which the list must not have. */
+function renderedIn({ name, settings, registryPasswords: passwords }: Stack): RenderedCharts {
+  try {
+    return renderCharts(settings.spec, {
+      fileName: `the stack ${name}`,
+      passwords,
+      secrets: undefined,
+    });
+  } catch (error) {
+    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
+  }
 }
 
 /** The release that the next run gives etcd before the wanted one. A stack without a cluster needs none. */

@@ -3,12 +3,13 @@ import { loadAll, YAMLException } from "js-yaml";
 import { metricsServerImage } from "../../components/addons/render/metricsServer";
 import { etcdReleases, packagesOf } from "../../components/hosts/packages";
 import { podNetworkOf } from "../../components/network/podNetwork";
+import type { RenderedCharts } from "../../config/charts/renderCharts";
 import { allPodsOf, imagesOf } from "../../config/facts/staticPods";
 import { areImagesKnown, etcdImageOf, kubeadmImages } from "../../config/facts/kubeadmImages";
 import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
 import { isTree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
-import { addonsOf, objectsOf } from "../../config/sources/addons";
+import { addonsOf, hookEvents, hooksOf, objectsOf, type Addon } from "../../config/sources/addons";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 
@@ -37,17 +38,19 @@ export interface Downloads {
  * What a cluster with these settings needs. It contacts no host.
  *
  * @param intermediate a release that etcd gets before the wanted one.
+ * @param charts those of these settings, if they have any.
  */
-export function downloadsOf(spec: Spec, intermediate?: string): Downloads {
+export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
   const { kubernetes, network } = spec;
   const ofRelease = releaseDownloads(spec, intermediate);
   const images = new Set([
     ...ofRelease.images.map(({ source }) => source),
     ...podNetworkOf(spec).images,
     ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
+    ...(charts?.network ? imagesOfAddon(charts.network.shown) : []),
     ...imagesOf(allPodsOf(spec)),
     ...(spec.metricsServer ? [metricsServerImage] : []),
-    ...addonsOf(spec).flatMap((addon) => imagesIn(objectsOf(addon).map(({ value }) => value))),
+    ...addonsOf(spec, (name) => charts?.addons.get(name)?.shown).flatMap(imagesOfAddon),
   ]);
   const ofRoles = hostEntriesOf(spec).flatMap(({ role }) =>
     packagesOf(role, spec).PACKAGES.split(" "),
@@ -118,6 +121,11 @@ function imagesOfManifest(file: string): readonly string[] {
   }
 }
 
+function imagesOfAddon(addon: Addon): readonly string[] {
+  const objects = [...objectsOf(addon), ...hookEvents.flatMap((event) => hooksOf(addon, event))];
+  return imagesIn(objects.map(({ value }) => value));
+}
+
 function imagesIn(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap(imagesIn);
   if (!isTree(value)) return [];
@@ -140,10 +148,9 @@ function warningsOf({
     );
   }
   if (cni.plugin === "none") warnings.push("add the images of your pod network");
-  if (cni.plugin === "manifest") {
-    warnings.push(
-      `if ${cni.file} installs an operator, add the images of the pods that it creates`,
-    );
+  if (cni.plugin === "manifest" || cni.plugin === "chart") {
+    const source = cni.plugin === "chart" ? "the pod network's chart" : cni.file;
+    warnings.push(`if ${source} installs an operator, add the images of the pods that it creates`);
   }
   if (addons.length > 0) {
     warnings.push("if an add-on creates pods of its own, as an operator does, add their images");

@@ -2,6 +2,9 @@ import { YAMLException, loadAll } from "js-yaml";
 
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import type { Spec } from "../../config/schema/spec";
+import { Failure } from "../failure";
+import type { Stack } from "../stack";
+import { appliedIn } from "../state";
 
 /** A DaemonSet of a pod network. */
 export interface NetworkDaemon {
@@ -20,13 +23,25 @@ interface ManifestObject {
   };
 }
 
-/** The DaemonSets in the user's manifest of the pod network. There are none with another `network.cni.plugin`. */
-export function ownNetworkOf({ network: { cni } }: Spec): readonly NetworkDaemon[] {
-  return cni.plugin === "manifest" ? daemonsIn(readLocalFile(cni.file) ?? "") : [];
+/**
+ * The DaemonSets in the user's manifest or chart of the pod network. There are none with another `network.cni.plugin`. Those of a chart
+ * are the ones that the last run has applied, so that no Helm is needed.
+ */
+export async function ownNetworkOf(
+  { network: { cni } }: Spec,
+  stack: Pick<Stack, "state">,
+): Promise<readonly NetworkDaemon[]> {
+  if (cni.plugin === "manifest") return daemonsIn(readLocalFile(cni.file) ?? "");
+  if (cni.plugin !== "chart") return [];
+  const state = await stack.state().catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+  });
+  const applied = state ? appliedIn(state).applied("addons") : undefined;
+  return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }
 
-/** The DaemonSets of a manifest that select their pods by labels. */
-export function daemonsIn(manifest: string): readonly NetworkDaemon[] {
+/** The DaemonSets of a manifest that select their pods by labels. @param usual the namespace of those that name none. */
+export function daemonsIn(manifest: string, usual = "default"): readonly NetworkDaemon[] {
   let objects: readonly (ManifestObject | null)[];
   try {
     // Like kubectl, this accepts a key that is there twice.
@@ -37,7 +52,7 @@ export function daemonsIn(manifest: string): readonly NetworkDaemon[] {
     throw error;
   }
   return objects.flatMap((object) => {
-    const { name, namespace = "default" } = object?.metadata ?? {};
+    const { name, namespace = usual } = object?.metadata ?? {};
     const labels = Object.entries(object?.spec?.selector?.matchLabels ?? {});
     if (object?.kind !== "DaemonSet" || name === undefined || labels.length === 0) return [];
     return { namespace, name, selector: labels.map((label) => label.join("=")).join(",") };

@@ -27,14 +27,14 @@ export interface Demands {
  * @param deadline milliseconds since 1970.
  */
 export async function waitForHealth(
-  stack: Pick<Stack, "settings" | "history">,
+  stack: Pick<Stack, "settings" | "history" | "state">,
   hosts: Pick<StackHosts, "run">,
   deadline: number,
   demands: Demands = {},
 ): Promise<Status> {
   const { spec } = stack.settings;
   const newer = newerPatchOf(spec);
-  const daemons = ownNetworkOf(spec);
+  const daemons = await ownNetworkOf(spec, stack);
   const ownNetwork = daemons.map(({ name }) => name);
   let reported = "";
   for (;;) {

@@ -1,11 +1,12 @@
 import type { Spec } from "../../config/schema/spec";
+import type { Addon } from "../../config/sources/addons";
 import type { ClusterState } from "../state";
 
 /** What `backupSettings` adds to the credentials. */
 const publicSettings = /^(RESTIC_REPOSITORY|SNAPSHOTS_\w+|REPOSITORY_DAYS)$/;
 
 /**
- * The user's secrets that hosts have got: the backups' credentials, the registries' logins, and what may be secret in `secretFiles`. Unlike keys, they cannot be
+ * The user's secrets that hosts have got: the backups' credentials, the registries' logins, the charts' secret values, and what may be secret in `secretFiles`. Unlike keys, they cannot be
  * recognized by their looks. They are taken from the state, which has them wherever the program got them from.
  */
 export function knownSecretsIn(
@@ -28,8 +29,20 @@ export function knownSecretsIn(
   const logins = resources
     .filter(({ name }) => name.endsWith("-registries"))
     .flatMap(({ inputs: { stdin } }) => loginsIn(assigned(typeof stdin === "string" ? stdin : "")));
+  const values = resources
+    .filter(({ name }) => /-(addons|apply-manifests)$/.test(name))
+    .flatMap(({ inputs: { stdin } }) => valuesIn(assigned(typeof stdin === "string" ? stdin : "")));
   // A shorter text, such as `true`, is also part of much that is no secret.
-  return [...new Set([...secrets, ...logins])].filter((secret) => secret.length >= 6);
+  return [...new Set([...secrets, ...logins, ...values])].filter((secret) => secret.length >= 6);
+}
+
+/** The secret values of the charts in a step's parameters: each as it is, in base64, and its words, as a log has them of a longer text. */
+function valuesIn(parameters: ReadonlyMap<string, string>): readonly string[] {
+  const text = parameters.get("ADDONS") ?? parameters.get("CNI_CHART") ?? "[]";
+  return [JSON.parse(text) as Addon | Addon[]]
+    .flat()
+    .flatMap(({ release }) => release?.secrets ?? [])
+    .flatMap((value) => [Buffer.from(value).toString("base64"), ...secretWordsIn(value)]);
 }
 
 /** The logins in the files of `configure-registries`: each as it is there, and its password. */

@@ -1,9 +1,10 @@
 import { yamlDocument } from "../../components/text/yaml";
+import type { ChartSpec } from "../../config/schema/chart";
 import type { StackSettings } from "../../config/sources/stackSettings";
 import type { ClusterState } from "../state";
 import { table } from "../table";
 
-/** The settings with their defaults. Of `kubernetes.files`, static pods and add-ons' manifests there are only the sizes: they may have credentials. */
+/** The settings with their defaults. Of `kubernetes.files`, static pods, add-ons' manifests and charts' values there are only the sizes: they may have credentials. */
 export function settingsText({ spec, lostHosts }: StackSettings): string {
   const sizes = Object.entries(spec.kubernetes.files).map(([name, text]) => [
     name,
@@ -13,7 +14,13 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
   const addons = spec.addons.map((addon) => ({
     ...addon,
     manifest: addon.manifest && `${addon.manifest.length} characters`,
+    chart: addon.chart && withoutValues(addon.chart),
   }));
+  const { cni } = spec.network;
+  const network = {
+    ...spec.network,
+    cni: cni.plugin === "chart" ? { ...cni, chart: withoutValues(cni.chart) } : cni,
+  };
   const staticPods = spec.staticPods?.map((pod) => ({
     ...pod,
     manifest: `${pod.manifest.length} characters`,
@@ -22,8 +29,12 @@ export function settingsText({ spec, lostHosts }: StackSettings): string {
   const gone = lostHosts.map(({ host }) => host.name);
   // YAML has no `undefined`.
   return yamlDocument(
-    JSON.parse(JSON.stringify({ ...spec, kubernetes, staticPods, addons, gone })),
+    JSON.parse(JSON.stringify({ ...spec, kubernetes, network, staticPods, addons, gone })),
   );
+}
+
+function withoutValues(chart: ChartSpec): object {
+  return { ...chart, values: chart.values && `${JSON.stringify(chart.values).length} characters` };
 }
 
 /** A run as `pulumi stack history --json` prints it. */

@@ -1,5 +1,6 @@
 import path from "node:path";
 
+import { chartsOf } from "../../config/charts/chartsOf";
 import { warningsOf } from "../../config/checks/warnings";
 import { secretKeys, type SecretKey, type StackFile } from "../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
@@ -40,9 +41,11 @@ export function validateFile(
     file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
   const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
   const here = process.cwd();
+  let hasCharts: boolean;
   process.chdir(project.programFolder);
   try {
     const { spec } = resolveSettings(file, localFiles);
+    hasCharts = chartsOf(spec).length > 0;
     for (const warning of warningsOf(file, spec)) process.stderr.write(`warning: ${warning}\n`);
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
@@ -56,6 +59,7 @@ export function validateFile(
     ...secretKeys.filter((key) => !isChecked(key)).map((key) => `the content of ${key}`),
     ...(hasEnvironment ? ["what `environment` adds"] : []),
     ...(localFiles ? [] : ["the SSH key and local files"]),
+    ...(hasCharts ? ["the charts and their digests"] : []),
     "the hosts",
     "changes to a running cluster",
   ];

@@ -2,8 +2,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { nodesOf } from "../../config/facts/topology";
-import { objectsOf, type Addon } from "../../config/sources/addons";
-import { withoutSecretData } from "../../config/sources/manifest";
+import type { Addon } from "../../config/sources/addons";
 import { runStep } from "../engine/command";
 import { isInState } from "../engine/existingResources";
 import { Part } from "../engine/part";
@@ -11,7 +10,7 @@ import type { Host } from "../hosts/host";
 import type { Cluster } from "../kubernetes/cluster";
 import { caValidityHours, Certificates } from "../pki/certificates";
 import { certificateSuffix, keysInUse } from "../pki/keyState";
-import { yamlDocuments } from "../text/yaml";
+import { previewOf } from "./preview";
 import { metricsServerHost, metricsServerManifest } from "./render/metricsServer";
 
 /**
@@ -52,21 +51,17 @@ export function applyManifests(
 
   // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
   const show = (type: string, own: string, addon: Addon): void => {
-    const { namespace } = addon;
-    const objects = objectsOf(addon).map(({ value }) => withoutSecretData(value));
     const options = { parent, dependsOn: [applied], protect: false };
-    const shown = {
-      manifest: yamlDocuments(objects),
-      ...(namespace !== undefined && { namespace }),
-    };
-    new Part(type, `${name}-${own}`, shown, options);
+    new Part(type, `${name}-${own}`, previewOf(addon), options);
   };
   if (spec.metricsServer) {
     const none = { caCertificate: "", certificate: "", key: "" };
     const manifest = metricsServerManifest(nodes, none);
     show("MetricsServer", "metrics-server", { name: "metrics-server", manifest });
   }
-  for (const addon of config.addons) show("Addon", `addon-${addon.name}`, addon);
+  for (const addon of config.addons) {
+    show("Addon", `addon-${addon.name}`, config.charts?.addons.get(addon.name)?.shown ?? addon);
+  }
   return applied;
 }
 

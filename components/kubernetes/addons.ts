@@ -1,7 +1,9 @@
 import type { remote } from "@pulumi/command";
 
 import { hasSecretData, readManifest } from "../../config/sources/manifest";
+import { previewOf } from "../addons/preview";
 import { runStep } from "../engine/command";
+import { Part } from "../engine/part";
 import { firstAvailable } from "../hosts/host";
 import { podNetworkOf } from "../network/podNetwork";
 import { yamlDocument } from "../text/yaml";
@@ -23,12 +25,14 @@ export function installAddons(
   const { host, joined } = firstAvailable(controlPlanes);
   const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP } = clusterProofParameters(spec);
   const manifest = podNetworkOf(spec).manifest(config.cniManifest) ?? "";
-  return runStep(
+  const chart = config.charts?.network;
+  const installed = runStep(
     `${name}-addons`,
     "addons",
     host.target,
     {
       CNI_MANIFEST: manifest,
+      ...(chart && { CNI_CHART: JSON.stringify({ ...chart.applied, manifest: undefined }) }),
       KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, host),
       KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(cluster.kubeadm)),
       DRAIN_RBAC: drainRbac(),
@@ -41,9 +45,13 @@ export function installAddons(
       // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
       // In a restore they wait for all joins, so that their failure leaves no control plane behind.
       dependsOn: spec.restore ? controlPlanes.map((node) => node.joined) : [joined],
-      secret: hasSecretData(readManifest(manifest).objects),
+      secret: chart !== undefined || hasSecretData(readManifest(manifest).objects),
       publicOutput: true,
       runsAgainFor: { RESTORED: cluster.restoreId },
     },
   );
+  // With a chart the step's input is secret, so this shows the changes in a preview.
+  const options = { parent: cluster.beforeJoins, dependsOn: [installed], protect: false };
+  if (chart) new Part("PodNetwork", `${name}-pod-network`, previewOf(chart.shown), options);
+  return installed;
 }

@@ -96,7 +96,8 @@ function configurationDigest({ spec, config, kubeadm }: Cluster, first: Host): s
   const texts = [
     containerdConfig(spec.containerd.settings),
     spec.containerd.package,
-    podNetworkOf(spec).manifest(config.cniManifest) ?? "",
+    // The digest is plain text in the state, and a chart's secret values could be guessed from it.
+    podNetworkOf(spec).manifest(config.charts?.network?.shown.manifest ?? config.cniManifest) ?? "",
     initConfiguration(kubeadm, first),
     kubeletArguments(spec.kubernetes.kubeletArguments),
     ...(hasEntries(spec.kubernetes.patches) ? [JSON.stringify(spec.kubernetes.patches)] : []),

@@ -9,7 +9,7 @@ export interface PodNetwork {
   /**
    * Its manifest; `undefined` if the user installs the network later.
    *
-   * @param own the text of `network.cni.file`.
+   * @param own the text of `network.cni.file`, or the objects of `network.cni.chart`.
    */
   readonly manifest: (own: string | undefined) => string | undefined;
   /** Whether the proofs start pods, and test the network between them. */
@@ -98,6 +98,7 @@ const plugins: { readonly [P in Plugin]: PluginRecord<P> } = {
     }),
   },
   manifest: { network: () => ({ ...usersOwn, manifest: (own) => own, isVerified: true }) },
+  chart: { network: () => ({ ...usersOwn, manifest: (own) => own, isVerified: true }) },
   none: { network: () => ({ ...usersOwn, manifest: () => undefined, isVerified: false }) },
 };
 

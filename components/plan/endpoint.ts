@@ -174,7 +174,10 @@ function mentioningFiles({ wanted }: Situation, pattern: string): string[] {
   const files = { ...wanted.spec.kubernetes.files, ...wanted.secretFiles };
   const texts = [
     ...wanted.addons.map(({ name, manifest }) => [`the add-on ${name}`, manifest] as const),
-    ["network.cni.file", wanted.cniManifest ?? ""] as const,
+    [
+      wanted.spec.network.cni.plugin === "chart" ? "network.cni.chart" : "network.cni.file",
+      wanted.cniManifest ?? "",
+    ] as const,
     ...Object.entries(files).map(
       ([name, text]) => [`the control planes' file ${name}`, text] as const,
     ),

@@ -1,6 +1,7 @@
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { foundationActions } from "./actions/foundation";
+import { hookActions } from "./actions/hooks";
 import { hostActions, servicesOf } from "./actions/hosts";
 import { inClusterActions } from "./actions/inCluster";
 import { keyActions } from "./actions/keys";
@@ -36,6 +37,7 @@ export function planOf(state: StackState, wanted: Wanted, unfinished: Unfinished
     ...foundationActions(situation),
     ...inClusterActions(situation),
     ...addonActions(situation),
+    ...hookActions(situation),
     ...repetition(situation, unfinished),
   ];
   const judges = [

@@ -1,4 +1,5 @@
 // What a stack file asks for, in the parameters that the steps would get. So the plan compares like with like.
+import type { RenderedCharts } from "../../config/charts/renderCharts";
 import { specOfHost } from "../../config/facts/ownSettings";
 import { withProfile } from "../../config/profile/withProfile";
 import type { NodeSpec, Spec } from "../../config/schema/spec";
@@ -23,6 +24,8 @@ import type { Parameters, StackState } from "./state";
 export interface Asked extends Pick<StackSettings, "spec" | "lostHosts" | "logins"> {
   readonly cniManifest: string | undefined;
   readonly addons: readonly Addon[];
+  /** Default: none. */
+  readonly charts?: RenderedCharts;
   /** Whether the file has a list of workers, which may be empty. */
   readonly listsWorkers: boolean;
   /** `undefined` if a preview does not know them. */

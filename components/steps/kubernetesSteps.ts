@@ -84,6 +84,8 @@ export interface KubernetesSteps {
     HOST_NAME: string;
     /** Empty if the user installs a pod network. */
     CNI_MANIFEST: string;
+    /** Only if that is a chart: its `Addon` of config/sources/addons.ts in JSON, without the `manifest`. */
+    CNI_CHART?: string;
     /** kubeadm's complete configuration. */
     KUBEADM_CONFIG: string;
     /** The part of it that is for kube-proxy. */

@@ -127,6 +127,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   manifests: controlPlanes,
   prune: controlPlanes,
   "pod-security": controlPlanes,
+  workloads: controlPlanes,
+  charts: controlPlanes,
   "metrics-server": controlPlanes,
   readings: controlPlanes,
   "pod-paths": controlPlanes,

@@ -13,6 +13,7 @@ const faultsShown = 5;
 export function addonProblems({ addons }: Settings<"addons">): Problem[] {
   const seen = new Map<string, { readonly place: string; readonly object: ManifestObject }>();
   return addonsOf({ addons }).flatMap((addon, index) => {
+    if (addons[index]?.chart !== undefined) return [];
     const { name, manifest } = addon;
     const file = addons[index]?.file;
     const path = `addons[${index}].${file === undefined ? "manifest" : "file"}`;

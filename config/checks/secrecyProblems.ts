@@ -10,7 +10,7 @@ export function secrecyProblems(file: StackFile): Problem[] {
     .map((path) => ({
       path,
       message:
-        "is encrypted, but would be plain text in Pulumi's state; set it without --secret (for secret files on control planes, use secretFiles)",
+        "is encrypted, but would be plain text in Pulumi's state; set it without --secret (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)",
     }));
   const secrets = secretKeys
     .filter((key) => file[key] !== undefined && !encryptedKeys.includes(key))

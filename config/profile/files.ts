@@ -21,7 +21,9 @@ export const limitsAnonymousFrom = 32;
 
 /** The namespaces of the cluster's own pods, to which Pod Security does not apply. */
 export function exemptNamespaces({ network }: Pick<Spec, "network">): readonly string[] {
-  return ["kube-system", ...(network.cni.plugin === "flannel" ? ["kube-flannel"] : [])];
+  const { cni } = network;
+  const ofChart = cni.plugin === "chart" && cni.namespace !== "kube-system" ? [cni.namespace] : [];
+  return ["kube-system", ...(cni.plugin === "flannel" ? ["kube-flannel"] : ofChart)];
 }
 
 /** The contents of the profile's files, by name. */

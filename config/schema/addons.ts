@@ -1,11 +1,14 @@
 import { z } from "zod";
 
+import { chart } from "./chart";
 import { dnsLabel, localPath } from "./values";
 
 const addon = z
   .strictObject({
     name: dnsLabel
-      .describe("Its name in the preview and in messages. You can change it at any time.")
+      .describe(
+        "Its name in the preview and in messages. You can change it at any time; with a chart, first set `chart.release` to the former name.",
+      )
       .meta({ examples: ["metallb"] }),
     namespace: dnsLabel
       .optional()
@@ -25,10 +28,35 @@ const addon = z
         "Its objects as text, instead of `file`. Settings are plain text in Pulumi's state, so a Secret with data must be in a file.",
       )
       .meta({ examples: ["apiVersion: v1\nkind: Namespace\nmetadata: { name: shop }\n"] }),
+    chart: chart
+      .optional()
+      .describe("A Helm chart, instead of `file`: see kubeadm-ha/docs/charts.md.")
+      .meta({
+        examples: [
+          { repository: "https://charts.jetstack.io", name: "cert-manager", version: "v1.19.1" },
+        ],
+      }),
+    wait: z
+      .boolean()
+      .optional()
+      .describe(
+        "Wait until its workloads are ready before the next add-on is applied, and fail the run if they do not get ready. Default: false.",
+      )
+      .meta({ examples: [true] }),
+    timeoutSeconds: z
+      .int()
+      .min(1)
+      .max(3000)
+      .optional()
+      .describe(
+        "How long `wait` may take, and how long each hook of a chart may run. Default: 300.",
+      )
+      .meta({ examples: [900] }),
   })
   .refine(
-    ({ file, manifest }) => (file === undefined) !== (manifest === undefined),
-    "must have either a `file` or a `manifest`",
+    ({ file, manifest, chart }) =>
+      [file, manifest, chart].filter((one) => one !== undefined).length === 1,
+    "must have exactly one of `file`, `manifest` and `chart`",
   );
 
 /** The user's manifests. */

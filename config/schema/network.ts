@@ -1,7 +1,8 @@
 import { z } from "zod";
 
 import { ciliumVersion } from "../facts/cilium";
-import { cidr, dnsName, localPath } from "./values";
+import { chart } from "./chart";
+import { cidr, dnsLabel, dnsName, localPath } from "./values";
 
 const imageReference = z
   .string()
@@ -15,7 +16,7 @@ function plugin<P extends string>(name: P): z.ZodLiteral<P> {
   return z
     .literal(name)
     .describe(
-      "`flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and cannot be replaced by another one.",
+      "`flannel`, which does not enforce NetworkPolicy; `cilium`, which does; `manifest`: your own manifest; `chart`: a Helm chart; `none`: you install and update a pod network yourself. Until then the Nodes are NotReady. An installed network stays, and cannot be replaced by another one.",
     );
 }
 
@@ -112,12 +113,23 @@ const cni = z
           .describe("File with the manifest of your pod network.")
           .meta({ examples: ["cni.yaml"] }),
       }),
+      z.strictObject({
+        plugin: plugin("chart"),
+        namespace: dnsLabel
+          .default("kube-system")
+          .describe(
+            "The chart's namespace. It is created if it is missing, and the hardened profile exempts it from Pod Security.",
+          ),
+        chart: chart
+          .describe("The Helm chart of your pod network: see kubeadm-ha/docs/pod-networks.md.")
+          .meta({ examples: [{ file: "charts/flannel.tgz" }] }),
+      }),
       z.strictObject({ plugin: plugin("none") }),
     ],
     {
       error: ({ code }) =>
         code === "invalid_union"
-          ? "must be flannel, cilium, manifest (with a file) or none"
+          ? "must be flannel, cilium, manifest (with a file), chart or none"
           : undefined,
     },
   )

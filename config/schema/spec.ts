@@ -139,7 +139,7 @@ export const specSchema = z.strictObject({
     .meta({ examples: [true] }),
   addons: addons
     .describe(
-      "Your own manifests, which are applied in this order when the cluster works. Objects that leave them are deleted: see kubeadm-ha/docs/addons.md.",
+      "Your own manifests and Helm charts, which are applied in this order when the cluster works. Objects that leave them are deleted: see kubeadm-ha/docs/addons.md.",
     )
     .meta({ examples: [[{ name: "metallb", file: "addons/metallb.yaml" }]] }),
   addonsMayDelete: addonsMayDelete

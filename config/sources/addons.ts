@@ -13,14 +13,44 @@ export interface Addon {
   readonly namespace?: string;
   /** Objects whose annotation `helm.sh/hook` has one of these values are not applied. Default: none. */
   readonly skippedHooks?: readonly string[];
+  /** Whether the step waits until its workloads are ready. Default: false. */
+  readonly wait?: true;
+  /** The limit of that wait, and of each hook. Default: the step's. */
+  readonly timeoutSeconds?: number;
+  /** Only for a chart, whose `manifest` has no hooks. */
+  readonly release?: Release;
+}
+
+/** The events of Helm whose hooks run. */
+export const hookEvents = ["pre-install", "post-install", "pre-upgrade", "post-upgrade"] as const;
+
+/** One of {@link hookEvents}. */
+export type HookEvent = (typeof hookEvents)[number];
+
+/** What a chart has beside its objects. */
+export interface Release {
+  readonly name: string;
+  /** A digest of its objects and hooks. Secret values could be guessed from it: compare it, and never show it. */
+  readonly revision: string;
+  /** For each event that has hooks, a manifest with them in the order in which they run. */
+  readonly hooks: Readonly<Partial<Record<HookEvent, string>>>;
+  /** The entries of `chartSecrets` that it was rendered with. If it has any, no field of its objects may be shown but their names. */
+  readonly secrets: readonly string[];
 }
 
 /** Helm's events that are no part of an installation or an upgrade. */
 const otherEvents = /^((pre|post)-(delete|rollback)|test(-success|-failure)?)$/i;
 
-/** The add-ons of the stack file, in its order. */
-export function addonsOf({ addons }: Pick<Spec, "addons">): readonly Addon[] {
-  return addons.map(({ name, file, manifest: text, namespace }) => {
+/**
+ * The add-ons of the stack file, in its order.
+ *
+ * @param rendered gives the chart of an add-on by that add-on's name. Default: a chart has no objects.
+ */
+export function addonsOf(
+  { addons }: Pick<Spec, "addons">,
+  rendered: (name: string) => Addon | undefined = () => undefined,
+): readonly Addon[] {
+  return addons.map(({ name, file, manifest: text, namespace, wait, timeoutSeconds }) => {
     const manifest = (file === undefined ? text : readLocalFile(file)) ?? "";
     const skippedHooks = skippedHooksIn(manifest);
     return {
@@ -28,8 +58,16 @@ export function addonsOf({ addons }: Pick<Spec, "addons">): readonly Addon[] {
       manifest,
       ...(namespace !== undefined && { namespace }),
       ...(skippedHooks.length > 0 && { skippedHooks }),
+      ...rendered(name),
+      ...(wait === true && { wait }),
+      ...(timeoutSeconds !== undefined && { timeoutSeconds }),
     };
   });
+}
+
+/** A chart's hooks of one event, in the order in which they run; none for another add-on. */
+export function hooksOf(addon: Addon, event: HookEvent): ManifestObject[] {
+  return objectsOf({ ...addon, manifest: addon.release?.hooks[event] ?? "" });
 }
 
 /** The objects of an add-on that are applied, each with the namespace that it goes to. */
@@ -80,6 +118,19 @@ export function kindDefinedBy({ kind, name, value }: ManifestObject): GroupKind 
   const defined = valueAt(value, "spec.names.kind");
   const group = name.slice(name.indexOf(".") + 1);
   return typeof defined === "string" ? { kind: defined, group } : undefined;
+}
+
+/** What the CRDs among these objects serve, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
+export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
+  return objects.flatMap((object) => {
+    const defined = kindDefinedBy(object);
+    if (defined === undefined) return [];
+    return [valueAt(object.value, "spec.versions")]
+      .flat()
+      .filter((version) => valueAt(version, "served") === true)
+      .map((version) => `${defined.group}/${String(valueAt(version, "name"))}`)
+      .flatMap((api) => [api, `${api}/${defined.kind}`]);
+  });
 }
 
 function skippedHooksIn(manifest: string): string[] {

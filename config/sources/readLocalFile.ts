@@ -10,6 +10,12 @@ export function readLocalFile(file: string): string | undefined {
   return typeof bytes === "string" ? undefined : new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
+/** The same for a file that is no text. */
+export function readLocalBytes(file: string): Buffer | undefined {
+  const bytes = bytesOf(file);
+  return typeof bytes === "string" ? undefined : bytes;
+}
+
 /** A text's encoding. Windows' editors and PowerShell's `>` write a byte order mark, and the latter UTF-16. TextDecoder drops the mark. */
 export function encodingOf(bytes: Buffer): string {
   const mark = bytes.toString("hex", 0, 2);

@@ -6,6 +6,7 @@ export const secretKeys = [
   "backupCredentials",
   "secretFiles",
   "registryPasswords",
+  "chartSecrets",
   "pki",
 ] as const;
 
@@ -28,6 +29,8 @@ export interface StackFile {
   readonly secretFiles: string | undefined;
   /** The secret `registryPasswords`, decrypted. */
   readonly registryPasswords?: string | undefined;
+  /** The secret `chartSecrets`, decrypted. */
+  readonly chartSecrets?: string | undefined;
   /** The secret `pki`, decrypted. */
   readonly pki?: string | undefined;
   /** Secrets that are there, but whose values are not known. Their contents are not checked. */
@@ -49,8 +52,15 @@ export function stackFileOf(
   file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
-  const { sshPrivateKey, backupCredentials, secretFiles, registryPasswords, pki, ...settings } =
-    texts;
+  const {
+    sshPrivateKey,
+    backupCredentials,
+    secretFiles,
+    registryPasswords,
+    chartSecrets,
+    pki,
+    ...settings
+  } = texts;
   const values = Object.fromEntries(
     Object.entries(settings).map(([key, text]) => [key, parseValue(text)]),
   );
@@ -62,6 +72,7 @@ export function stackFileOf(
     backupCredentials,
     secretFiles,
     registryPasswords,
+    chartSecrets,
     pki,
     bytes,
   };

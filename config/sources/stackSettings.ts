@@ -1,4 +1,6 @@
 import { backupCredentialsProblems } from "./backupCredentials";
+import { chartsOf } from "../charts/chartsOf";
+import { chartSecretsProblems } from "./chartSecrets";
 import { staticPodSecretProblems } from "../checks/rules/staticPods";
 import { controlPlaneFilesProblems, parseSecretFiles } from "./controlPlaneFiles";
 import { etcdAccessProblems } from "./etcdAccess";
@@ -81,6 +83,7 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...(registries && isRead("registryPasswords")
       ? registryPasswordsProblems(registries, file.registryPasswords)
       : []),
+    ...(isRead("chartSecrets") ? chartSecretsProblems(chartsOf(settings), file.chartSecrets) : []),
     ...ownKeysProblems(file, etcd?.topology),
     ...(etcd?.topology === "existing" ? etcdAccessProblems(file) : []),
   ];

@@ -18,7 +18,12 @@ type Bare<T> =
 
 type Settings = Omit<
   HighlyAvailableClusterArgs,
-  "sshPrivateKey" | "backupCredentials" | "secretFiles" | "registryPasswords" | "pki"
+  | "sshPrivateKey"
+  | "backupCredentials"
+  | "secretFiles"
+  | "registryPasswords"
+  | "chartSecrets"
+  | "pki"
 >;
 
 type Fits<Given extends Wanted, Wanted> = Given;

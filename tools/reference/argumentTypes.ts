@@ -48,7 +48,8 @@ const ownNames: readonly (readonly [RegExp, name: string, description?: string])
   [/\[\]\.ssh$/, "HostSsh"],
   [/\.taints\[\]$/, "Taint", "A taint of a Node."],
   [/^network\.cni$/, "Cni"],
-  [/^addons\[\]$/, "Addon", "A manifest of your own."],
+  [/^addons\[\]$/, "Addon", "A manifest or a Helm chart of your own."],
+  [/\.chart$/, "Chart", "A Helm chart with its values."],
   [/^staticPods\[\]$/, "StaticPod", "A static pod of your own."],
   [/^staticPods\[\]\.files\[\]$/, "StaticPodFile", "A file that a static pod mounts."],
   [/^registries\[\]$/, "Registry", "An image registry."],
@@ -80,6 +81,12 @@ const secrets: readonly Property[] = [
     key: "registryPasswords",
     type: { kind: "map", of: lateText, isLate: true } as const,
     description: "The password of each entry of `registries` that has a `username`, by its `host`.",
+  },
+  {
+    key: "chartSecrets",
+    type: { kind: "map", of: lateText, isLate: true } as const,
+    description:
+      "Secret values of Helm charts, by name. In a chart's `values`, `{{secret.NAME}}` stands for one.",
   },
   {
     key: "pki",

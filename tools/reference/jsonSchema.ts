@@ -91,6 +91,12 @@ export function stackFileJsonSchema(): JsonSchema {
       type: "object",
       additionalProperties: secret("The password or the access token."),
     },
+    chartSecrets: {
+      description:
+        "Secret values of Helm charts by name, encrypted. `pulumi config set --secret --path 'chartSecrets[\"NAME\"]'` writes one.",
+      type: "object",
+      additionalProperties: secret("The text that `{{secret.NAME}}` stands for."),
+    },
     pki: {
       description:
         "Your own CAs and service account key for a new cluster, and the files for an existing etcd, encrypted. `pulumi config set --secret --path 'pki[\"ca.key\"]' < FILE` writes one file.",

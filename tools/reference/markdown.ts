@@ -18,7 +18,7 @@ config:
 [examples/](../examples/) has complete stack files. \`pulumi preview\` validates the file and reports all mistakes at once.
 Editors that support JSON Schema can complete and check the settings with [stack-file.schema.json](stack-file.schema.json).
 
-Five more keys are secrets, which Pulumi adds to the file encrypted:
+Six more keys are secrets, which Pulumi adds to the file encrypted:
 
 - \`sshPrivateKey\`: the SSH private key. \`pulumi config set --secret sshPrivateKey < FILE\`
 - \`backupCredentials\`: the password and the keys of the [backup repository](#backup).
@@ -27,6 +27,8 @@ Five more keys are secrets, which Pulumi adds to the file encrypted:
   \`pulumi config set --secret --path 'secretFiles["encryption.yaml"]' < FILE\`
 - \`registryPasswords\`: the passwords of [registries](#registries).
   \`pulumi config set --secret --path 'registryPasswords["harbor.example.com"]'\`
+- \`chartSecrets\`: [secret values of Helm charts](charts.md#secret-values).
+  \`pulumi config set --secret --path 'chartSecrets["NAME"]'\`
 - \`pki\`: [your own CAs and service account key](certificates.md#your-own-keys).
   \`pulumi config set --secret --path 'pki["ca.key"]' < FILE\`
 

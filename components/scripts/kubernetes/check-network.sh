@@ -4,7 +4,7 @@
 check_network() {
   refuse_other_networks
   [[ $NETWORK_PLUGIN != cilium ]] || check_cilium
-  [[ $NETWORK_PLUGIN == manifest || $NETWORK_PLUGIN == none ]] || refuse_unknown_network
+  [[ $NETWORK_PLUGIN =~ ^(manifest|chart|none)$ ]] || refuse_unknown_network
 }
 
 # In a stack without a pod network, one that lacks our annotation was installed by the user, and may stay.
@@ -53,7 +53,7 @@ check_cilium() {
   installed=$(cilium_daemon)
   if [[ -n $installed ]]; then
     ! is_left_to_user kube-system/cilium || die "the cluster has a Cilium that kubeadm-ha did not install, and whose settings would be lost" \
-      "set network.cni.plugin to none or manifest, and keep managing it yourself"
+      "set network.cni.plugin to none, manifest or chart, and keep managing it yourself"
     refuse_cilium_jump "$(jq -r '.metadata.labels["helm.sh/chart"] // "" | ltrimstr("cilium-")' <<<"$installed")" "$version"
     refuse_cilium_change routing routing-mode "$routing"
     refuse_cilium_change replaceKubeProxy kube-proxy-replacement "$replaces"

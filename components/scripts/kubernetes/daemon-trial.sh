@@ -11,7 +11,7 @@ try_on_this_node() {
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi
   [[ $former == *'"kind":"DaemonSet"'* ]] || return 0
   write_if_changed "$file" 0600 "$former"
-  apply_objects "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
+  apply_settings "$(jq -c 'if .kind == "DaemonSet" then .spec.updateStrategy = {type: "OnDelete"} else . end' <<<"$objects")"
   now=$(installed_settings "$objects")
   if [[ $(effective <<<"$now") != "$(effective <<<"$former")" ]]; then
     note "trying the new settings of $1 on this node"
@@ -27,6 +27,16 @@ try_on_this_node() {
     remove_probes
   fi
   rm -f "$file"
+}
+
+# apply_settings OBJECTS: the errors of apply_objects may quote a chart's secret values.
+apply_settings() {
+  local said
+  if [[ $HAS_SECRETS == no ]]; then
+    apply_objects "$1"
+  elif ! said=$(kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1" 2>&1 >>"$LOG"); then
+    manifest_fails "the pod network" "$(without_fields "$1" "$said")" "$1"
+  fi
 }
 
 # proves_as_much CHECKS: proves the cluster from this node, and leaves out only these checks. No policy explains the failure of a check
@@ -108,6 +118,10 @@ daemon_error() {
     printf 'its DaemonSet has no pod here'
     return
   fi
+  if [[ $HAS_SECRETS == yes ]]; then
+    printf '%s' "the pod $pod $(sed -E 's/^ready$/runs/; s/^(is not ready).*/\1/' <<<"$condition"); its log may quote a secret value of the chart"
+    return
+  fi
   said=$(kube -n "$namespace" logs "$pod" --all-containers --tail=200 2>>"$LOG" | grep -E '^[EF][0-9]{4} |[Ee]rror|ERROR|FATAL|panic' | tail -n 1) || true
   printf '%.600s' "the pod $pod ${condition/#ready/runs}${said:+: $said}"
 }
@@ -119,7 +133,7 @@ give_up_daemons() {
   note "$why; returning to the former settings"
   remove_probes
   # `kubectl replace` would give the fields an owner of their own, and no later manifest could remove them.
-  apply_objects "$3"
+  apply_settings "$3"
   rm -f "$4"
   restart_daemons "$3" || why+=$'\n'"    and with the former settings: $FAULT"
   die "$1 does not work with the new settings: $why" \

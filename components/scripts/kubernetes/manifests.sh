@@ -12,6 +12,8 @@ NOT_YET+='|being terminated|is terminating|deadline exceeded|Timeout exceeded|[(
 KUBECTL_NOISE='^([EWI][0-9]{4} |Warning: |ensure CRDs are installed|$)'
 # Whether the API server has warned that an add-on violates a Pod Security Standard (pod-security.sh).
 SAW_VIOLATION=no
+# Whether the objects are those of a chart with secret values, which may be in any field but their names (charts.sh).
+HAS_SECRETS=no
 
 # `entry` is an object's line in the layout `object`. Whether its kind has namespaces is not known before the object exists.
 # shellcheck disable=SC2016 # These variables are jq's.
@@ -83,10 +85,17 @@ apply_manifest() {
     failed='' errors=''
     for part in $waiting; do
       if said=$(apply_part "$1" "$part" "$3" 2>&1 >>"$LOG"); then
+        [[ $HAS_SECRETS == no ]] || said=$(grep -o 'would violate PodSecurity' <<<"$said") || true
         [[ $part == secrets ]] || heard+=$said$'\n'
         continue
       fi
-      if [[ $part == secrets ]]; then said=$(without_secrets <<<"$said"); else said=$(without_values <<<"$said"); fi
+      if [[ $HAS_SECRETS == yes ]]; then
+        said=$(without_fields "$3" "$said")
+      elif [[ $part == secrets ]]; then
+        said=$(without_secrets <<<"$said")
+      else
+        said=$(without_values <<<"$said")
+      fi
       failed+=" $part" errors+=$said$'\n'
     done
     [[ -n $failed ]] || break
@@ -128,6 +137,18 @@ without_secrets() {
   known=$(grep -oE "$NOT_YET|(Secret|namespaces) \"[a-z0-9.-]+\" (is invalid|not found)|field is immutable|denied the request|Forbidden" |
     awk '!seen[$0]++' | paste -sd ,) || true
   echo "a Secret is refused${known:+ (${known//,/, })}; \`kubectl apply --server-side --dry-run=server\` shows the whole answer"
+}
+
+# without_fields OBJECTS ERRORS: the same for a chart with secret values. It prints the objects that the errors name, and known phrases.
+without_fields() {
+  local named known
+  named=$(jq -r --rawfile errors <(printf %s "$2") '"\"\(.metadata.name)\"" as $name | select($errors | contains($name))
+    | .kind as $kind | select($errors | test("\\b\($kind[:-1])"; "i"))
+    | "\($kind) \($name)\(if $errors | contains("\($name) is invalid") then " is invalid" else "" end)"' <<<"$1" | head -n 5) || true
+  known=$(grep -oE "$NOT_YET|database space exceeded|field is immutable|cannot change roleRef|denied the request|violates PodSecurity|\
+field not declared in schema|failed to create typed patch object|(Invalid|Required|Unsupported|Duplicate) value|[Ff]orbidden|not found" <<<"$2") || true
+  printf '%s\n' "$named" "$known" | awk 'NF && !seen[$0]++' | paste -sd , | sed 's/,/, /g'
+  echo "the API's answer may quote a secret value of the chart; \`helm template ... | kubectl apply --server-side --dry-run=server -f -\` shows it"
 }
 
 # without_values < ERRORS: the API quotes a structure that it refuses, such as a Job's whole pod. Its words must not be taken for the

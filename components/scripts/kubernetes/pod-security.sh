@@ -3,22 +3,24 @@
 
 ENFORCE_LABEL=pod-security.kubernetes.io/enforce
 
-# warn_of_refused_pods OBJECTS: gives one warning for each namespace. A pod may be refused for another reason before Pod Security sees it.
-# That is only reported if the API server has warned of a violation (SAW_VIOLATION in manifests.sh).
+# warn_of_refused_pods OBJECTS [die]: gives one warning for each namespace, or ends the step. A pod may be refused for another reason before
+# Pod Security sees it. That is only reported if the API server has warned of a violation (SAW_VIOLATION in manifests.sh).
 warn_of_refused_pods() {
   local trials said verdicts namespace titles reason
   trials=$(trial_pods "$1")
   [[ -n $trials ]] || return 0
   # Here "forbidden" is an answer, and no reason to ask again.
   said=$(jq -c .pod <<<"$trials" | UNREADY=${UNREADY/orbidden|/} kube create --dry-run=server -o name -f - 2>&1) || true
-  printf '%s\n' "$said" >>"$LOG"
+  [[ $HAS_SECRETS == yes ]] || printf '%s\n' "$said" >>"$LOG"
   verdicts=$(jq -rn --rawfile said <(printf %s "$said") '($said | split("\n")) as $lines
     | [inputs | .pod.metadata as {$name, $namespace} | select($lines | any(. == "pod/\($name)") | not)
       | {title, $namespace, reason: (first($lines[] | select(contains("\"\($name)\"")) | capture("violates PodSecurity (?<why>.*)").why) // "")}]
     | group_by([.namespace, .reason == ""])[] | [.[0].namespace, (map(.title) | join(", ")), .[0].reason[:300]] | join("\t")' <<<"$trials")
   while IFS=$'\t' read -r namespace titles reason; do
     if [[ -n $reason ]]; then
-      warn "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason" \
+      # What follows the level quotes the pod's fields.
+      [[ $HAS_SECRETS == no ]] || reason=${reason%%: *}
+      "${2:-warn}" "no pod can be created for $titles in the namespace $namespace, because Pod Security enforces $reason" \
         "if you trust these pods, give the Namespace $namespace the label \`$ENFORCE_LABEL: privileged\` (or \`baseline\`) in an add-on, then $RUN_AGAIN"
     elif [[ -n $titles && $SAW_VIOLATION == yes ]]; then
       not_checked "whether Pod Security admits the pods of $titles in the namespace $namespace" \

@@ -60,7 +60,7 @@ export function secondMetricsProblems(
 }
 
 /** An add-on may still patch the APIService of `metricsServer`, for example with a label. */
-function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
+export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
   if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;
   const ours = {
     "spec.service.name": "metrics-server",

@@ -1,6 +1,7 @@
 import type { Problem } from "../problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
 import { duplicateAddonProblems, metricsServerProblems, secondMetricsProblems } from "./addons";
+import { releaseProblems } from "./charts";
 import { argumentNameProblems } from "./argumentNames";
 import {
   clusterNameProblems,
@@ -106,6 +107,7 @@ const rules: readonly Rule[] = [
   rule(["staticPods", "hosts", "loadBalancer"], staticPodProblems),
   rule(["mirror"], aptProblems),
   rule(["addons"], duplicateAddonProblems),
+  rule(["addons", "network"], releaseProblems),
   rule(["metricsServer", "kubernetes", "profile"], metricsServerProblems),
   rule(["metricsServer", "addons"], (settings) => secondMetricsProblems(settings, "manifest")),
   rule(["registries"], duplicateRegistryProblems),

@@ -30,7 +30,11 @@ async function look(first: Look, second: Look = first) {
     const failure = failures?.[name];
     return failure ? Promise.reject(failure) : Promise.resolve(JSON.stringify(facts));
   };
-  const stack = { settings: { spec } as StackSettings, history: () => Promise.resolve("[]") };
+  const stack = {
+    settings: { spec } as StackSettings,
+    history: () => Promise.resolve("[]"),
+    state: jest.fn(),
+  };
   const { state, problems } = await waitForHealth(stack, { run } as unknown as StackHosts, 0);
   return { state, problems: problems.map(({ name, text }) => `${name}: ${text}`), askedAgain };
 }

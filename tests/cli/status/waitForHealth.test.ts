@@ -53,6 +53,7 @@ const look = (demands?: Demands): Promise<Status> =>
   waitForHealth(
     {
       settings: { spec } as StackSettings,
+      state: jest.fn(),
       history: () => settle(history instanceof Failure ? history : JSON.stringify(history)),
     },
     hosts,

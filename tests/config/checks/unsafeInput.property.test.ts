@@ -180,6 +180,20 @@ const others: readonly SpecInput[] = [
       },
     },
   },
+  {
+    ...stackFile(),
+    network: { cni: { plugin: "chart", namespace: "network", chart: { file: "cni.tgz" } } },
+    addons: [
+      {
+        ...{ name: "shop", wait: true, timeoutSeconds: 60 },
+        chart: {
+          ...{ repository: "oci://a.b/c", name: "shop", version: "1.2.3", release: "shop" },
+          ...{ digest: `sha256:${"0".repeat(64)}`, apiVersions: ["a.b/v1"], skipCrds: true },
+          valuesFile: "values.yaml",
+        },
+      },
+    ],
+  },
 ];
 
 /**
@@ -187,7 +201,7 @@ const others: readonly SpecInput[] = [
  * registries' users and the texts of static pods, which they get in Base64, and machines' ids, which no script reads.
  */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|restore\.reason|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|.*\.chart\.(file|valuesFile)|restore\.reason|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;

@@ -1,7 +1,7 @@
 # Gives the pod network, kube-proxy and CoreDNS the version and the settings of the stack file, and lets kubelets drain and prove their own
 # nodes. It runs after the control planes are updated.
 : "${HOST_NAME:?}" "${CNI_MANIFEST?}" "${KUBEADM_CONFIG:?}" "${KUBE_PROXY_CONFIG:?}" "${DRAIN_RBAC:?}"
-: "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}"
+: "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}" "${POD_NETWORK_HELP:?}" "${CNI_CHART:=}"
 
 # While kube-proxy is updated, this file has its former configuration.
 FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
@@ -29,16 +29,22 @@ ignore_nodes_that_are_down() {
 }
 
 install_pod_network() {
-  local objects recorded adopts=no
+  local chart=${CNI_CHART:-'{}'} objects release recorded adopts=no
   objects=$(objects_in "the pod network" "$CNI_MANIFEST") || exit
+  objects=$(placed_objects "$chart" <<<"$objects")
+  release=$(release_objects "the pod network" "$chart") || exit
   recorded=$(recorded_objects pod-network)
   # Earlier releases have neither recorded nor marked what they applied.
   [[ -n $recorded ]] || adopts=yes
   objects=$(ADOPTS=$adopts with_owner pod-network "$objects")
-  record_objects pod-network "$objects"
-  try_on_this_node pod-network network.cni "$objects"
-  ADOPTS=$adopts apply_manifest pod-network "the pod network" "$objects"
-  prune_objects pod-network "$objects"
+  record_objects pod-network "$objects"$'\n'"$release"
+  ADOPTS=$adopts install_with pod-network "the pod network" "$chart" "$objects" apply_pod_network "$objects"
+  prune_objects pod-network "$objects"$'\n'"$release"
+}
+
+apply_pod_network() {
+  try_on_this_node pod-network network.cni "$1"
+  apply_manifest pod-network "the pod network" "$1"
 }
 
 # update_kube_proxy: does nothing in a cluster without kube-proxy, whose pod network replaces it. It only acts if the settings differ from

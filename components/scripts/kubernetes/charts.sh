@@ -1,0 +1,150 @@
+# What a chart needs beside its objects: its hooks, and the record of its release. An ADDON is the JSON of config/sources/addons.ts. It may
+# have secrets, so like OBJECTS (manifests.sh) it never becomes a program's argument.
+#
+# The record is a Secret in the release's namespace, which is written when the last hook has succeeded. So it is missing after a first
+# installation that has failed, it goes with its namespace, and a restore takes it back to the time of the objects.
+
+# How long a hook may run and an add-on may take to get ready, unless the add-on says otherwise.
+TIMEOUT_SECONDS=300
+
+# addon_objects WHAT ADDON JQ-PATH: prints the objects of the manifest at that path, without the skipped hooks. All that name no namespace
+# get the add-on's: kubectl removes it again from those whose kind has none.
+addon_objects() {
+  local manifest objects
+  manifest=$(jq -r "$3 // empty" <<<"$2") || return 1
+  [[ -n $manifest ]] || return 0
+  objects=$(objects_in "$1" "$manifest") || return 1
+  placed_objects "$2" <<<"$objects"
+}
+
+# placed_objects ADDON < OBJECTS
+placed_objects() {
+  jq -c --argjson addon "$(jq -c '{namespace, skippedHooks}' <<<"$1")" '
+    select(.metadata.annotations["helm.sh/hook"] | IN($addon.skippedHooks[]?) | not)
+    | if $addon.namespace and (.metadata.namespace // "") == "" then .metadata.namespace = $addon.namespace else . end'
+}
+
+# release_objects WHAT ADDON: prints a chart's hooks and its record. They are not pruned while the chart has them.
+release_objects() {
+  addon_objects "$1" "$2" '([.release.hooks[]?] | join("\n---\n"))' && release_record "$2"
+}
+
+# release_record ADDON: prints nothing unless it is a chart.
+release_record() {
+  jq -c 'select(.release) | {apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/release",
+    metadata: {name: "kubeadm-ha-release-\(.release.name)", namespace}, data: {revision: (.release.revision | @base64)}}' <<<"$1"
+}
+
+# has_secrets ADDON: prints the value for HAS_SECRETS. It also takes a list of add-ons.
+has_secrets() {
+  jq -r 'if [.] | flatten | any(.release.secrets[0]) then "yes" else "no" end' <<<"$1"
+}
+
+# release_change ADDON: prints `install` or `upgrade`; nothing if the cluster has this rendering of the chart, or if it is no chart.
+release_change() {
+  local record
+  record=$(release_record "$1") || return 1
+  [[ -n $record ]] || return 0
+  jq -c 'del(.data)' <<<"$record" | kube get --ignore-not-found -o json -f - | jq -rn --slurpfile wanted <(printf %s "$record") '
+    [inputs | .items[]? // . | select(.kind == "Secret").data.revision]
+    | if . == [] then "install" elif . != [$wanted[0].data.revision] then "upgrade" else empty end'
+}
+
+# install_with OWNER WHAT ADDON OBJECTS COMMAND...: runs the command, which applies the objects, and waits for them if the add-on asks for
+# that. The hooks of a chart that is new or has changed run before and after it.
+install_with() {
+  local HAS_SECRETS LIMIT change waits
+  HAS_SECRETS=$(has_secrets "$3")
+  LIMIT=$(jq -r ".timeoutSeconds // $TIMEOUT_SECONDS" <<<"$3")
+  waits=$(jq -r .wait <<<"$3")
+  change=$(release_change "$3") || die "the record of $2 cannot be read" "$RUN_AGAIN when the API answers"
+  [[ $change != install ]] || prepare_release "$@"
+  [[ -z $change ]] || run_hooks "$1" "$2" "$3" "pre-$change"
+  "${@:5}"
+  [[ $waits != true ]] || wait_for_workloads "$2" "$4" "$LIMIT"
+  [[ -n $change ]] || return 0
+  run_hooks "$1" "$2" "$3" "post-$change"
+  apply_manifest "$1" "the record of $2" "$(release_record "$3")"
+}
+
+# prepare_release OWNER WHAT ADDON OBJECTS: the first hooks may need the chart's CRDs and namespaces.
+prepare_release() {
+  local namespace found
+  apply_manifest "$1" "$2" "$(jq -c 'select(.kind | IN("Namespace", "CustomResourceDefinition"))' <<<"$4")"
+  namespace=$(jq -r .namespace <<<"$3")
+  found=$(kube get namespace "$namespace" --ignore-not-found -o name)
+  [[ -n $found ]] || run_logged kube create namespace "$namespace"
+}
+
+# run_hooks OWNER WHAT ADDON EVENT: as with Helm, each hook ends before the next one begins, and those that have succeeded are only deleted
+# after the last one, which may need their account.
+run_hooks() {
+  local objects hooks hook title problem='' succeeded=()
+  objects=$(addon_objects "$2" "$3" ".release.hooks[\"$4\"]") || exit
+  [[ -n $objects ]] || return 0
+  # A Job that Kubernetes deletes at its end would not tell whether it has failed.
+  objects=$(jq -c 'if .kind == "Job" and .spec.ttlSecondsAfterFinished then .spec.ttlSecondsAfterFinished |= ([., 60] | max) else . end' <<<"$objects")
+  mapfile -t hooks <<<"$objects"
+  for hook in "${hooks[@]}"; do
+    title="the $4 hook $(jq -r '"\(.kind)/\(.metadata.name)"' <<<"$hook") of $2"
+    note "running $title"
+    delete_hook "$hook" before-hook-creation
+    apply_manifest "$1" "$title" "$hook"
+    wait_for_hook "$hook"
+    if [[ -n $problem ]]; then
+      title+=" $problem"
+      problem=$(hook_advice "$hook")
+      delete_hook "$hook" hook-failed
+      break
+    fi
+    succeeded=("$hook" "${succeeded[@]}")
+  done
+  for hook in "${succeeded[@]}"; do delete_hook "$hook" hook-succeeded; done
+  [[ -z $problem ]] || die "$title" "$problem; correct that, then $RUN_AGAIN, which repeats the hooks"
+}
+
+# shellcheck disable=SC2016 # These variables are jq's.
+HOOK_FUNCTIONS='
+  def runs: "\(.apiVersion) \(.kind)" | IN("batch/v1 Job", "v1 Pod");
+  def has_policy($policy): .metadata.annotations["helm.sh/hook-delete-policy"] // "before-hook-creation"
+    | any(ascii_downcase | splits("[, ]+"); . == $policy);'
+
+# wait_for_hook OBJECT: waits for the end of a Job or a Pod. It sets the caller's `problem` unless that has succeeded.
+wait_for_hook() {
+  local STATES='' runs
+  runs=$(jq "$HOOK_FUNCTIONS runs" <<<"$1")
+  [[ $runs == true ]] || return 0
+  SAW_VIOLATION=no warn_of_refused_pods "$1" die
+  if ! wait_until "$LIMIT" "a hook" has_ended "$1"; then
+    problem="has not ended after $LIMIT s"
+  elif [[ $STATES != ended* ]]; then
+    problem="has failed"
+  fi
+}
+
+has_ended() {
+  read_states "$1" 0 && [[ $STATES != waiting* && $STATES != ready* ]] && return
+  sleep 1
+  return 1
+}
+
+# hook_advice OBJECT: the hook's log may have secrets, so the message only says where it is.
+hook_advice() {
+  jq -r "$HOOK_FUNCTIONS"'"kubectl -n \(.metadata.namespace)" as $kubectl | "\(.kind | ascii_downcase)/\(.metadata.name)" as $name
+    | if has_policy("hook-failed") then "the chart has it deleted, so see `\($kubectl) get events`, or follow `\($kubectl) logs \($name)` during the next run"
+      else "`\($kubectl) logs \($name)` and `\($kubectl) describe \($name)` show why" end' <<<"$1"
+}
+
+# delete_hook OBJECT POLICY: deletes it if it has this policy. Unlike with Helm, a former Job or Pod always makes way, so that a run can be
+# repeated, and an object that holds data always stays.
+delete_hook() {
+  local entry found
+  entry=$(jq -r --arg policy "$2" --arg data "$DATA_KINDS" "$OBJECT_FUNCTIONS$HOOK_FUNCTIONS"'
+    select(.kind | IN($data | splits(" ")) | not) | select(has_policy($policy) or (runs and $policy == "before-hook-creation")) | entry' <<<"$1")
+  [[ -n $entry ]] || return 0
+  found=$(find_object "$entry") || exit
+  [[ -n $found ]] || return 0
+  run_or_die "the hook $entry cannot be deleted" "delete it with kubectl, then $RUN_AGAIN" on_object delete "$entry" --wait=false
+  wait_until "$LIMIT" "the deletion of the hook $entry" is_deleted "$entry" ||
+    die "the hook $entry is still being deleted" "\`kubectl describe\` shows its finalizers; when it is gone, $RUN_AGAIN"
+}

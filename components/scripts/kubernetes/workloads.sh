@@ -1,0 +1,54 @@
+# Waits for the workloads among an add-on's OBJECTS (manifests.sh). No message quotes a log, an event or a status, which may have secrets.
+
+# wait_for_workloads WHAT OBJECTS SECONDS: ends the step unless they get ready. A Job that is gone has been cleaned up after its end.
+wait_for_workloads() {
+  local workloads down failed STATES=''
+  workloads=$(jq -c 'select("\(.apiVersion) \(.kind)" | IN("apps/v1 Deployment", "apps/v1 StatefulSet", "apps/v1 DaemonSet", "batch/v1 Job",
+    "v1 Pod", "apiregistration.k8s.io/v1 APIService"))' <<<"$2")
+  [[ -n $workloads ]] || return 0
+  SAW_VIOLATION=no warn_of_refused_pods "$workloads" die
+  down=$(nodes_down | wc -l)
+  wait_until "$3" "the workloads of $1" have_settled "$workloads" "$down" ||
+    die "$1 is not ready after $3 s: $(titles_in_state waiting)" \
+      "\`kubectl describe\` and \`kubectl logs\` show why; correct that, or raise the add-on's timeoutSeconds, then $RUN_AGAIN"
+  failed=$(titles_in_state failed)
+  [[ -z $failed ]] ||
+    die "$1 is not ready, because this has failed: $failed" "\`kubectl logs\` shows why; correct that, delete what has failed, then $RUN_AGAIN"
+}
+
+# have_settled OBJECTS NODES-DOWN: sets STATES. Succeeds if one of them has failed, or if there is none to wait for.
+have_settled() {
+  read_states "$1" "$2" && { grep -q '^failed ' <<<"$STATES" || ! grep -q '^waiting ' <<<"$STATES"; } && return
+  sleep 1
+  return 1
+}
+
+# titles_in_state STATE: prints those of STATES in one line.
+titles_in_state() {
+  [[ -n $STATES ]] || printf 'the API does not list its workloads'
+  sed -n "s/^$1 //p" <<<"$STATES" | paste -sd , | sed 's/,/, /g'
+}
+
+# read_states OBJECTS NODES-DOWN: sets STATES to a line for each of them that exists: `waiting`, `ready`, `ended` or `failed`, and its title.
+# The rules are those of `kubectl rollout status`. A DaemonSet that tolerates every taint still counts the nodes that are down.
+read_states() {
+  local names found
+  names=$(jq -c '{apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}' <<<"$1") || return 1
+  found=$(kube get --ignore-not-found -o json -f - <<<"$names" | jq -r --argjson down "$2" '
+    def is($type): any(.status.conditions[]?; .type == $type and .status == "True");
+    def count($field): .status[$field] // 0;
+    def excused: if any(.spec.template.spec.tolerations[]?; (.key // "") == "" and .effect != "NoExecute") then $down else 0 end;
+    def is_manual: .spec.updateStrategy.type == "OnDelete";
+    def is_rolled_out: count("observedGeneration") >= .metadata.generation and
+      if .kind == "Deployment" then .spec.paused or
+        (count("updatedReplicas") == .spec.replicas and count("replicas") == .spec.replicas and count("availableReplicas") >= .spec.replicas)
+      elif .kind == "StatefulSet" then count("readyReplicas") >= .spec.replicas and
+        (is_manual or count("updatedReplicas") >= .spec.replicas - (.spec.updateStrategy.rollingUpdate.partition // 0))
+      else (count("desiredNumberScheduled") - excused) as $wanted
+        | count("numberAvailable") >= $wanted and (is_manual or count("updatedNumberScheduled") >= $wanted) end;
+    def state: if is("Failed") or .status.phase == "Failed" then "failed" elif is("Complete") or .status.phase == "Succeeded" then "ended"
+      elif {Job: (.spec.suspend == true), Pod: is("Ready"), APIService: is("Available")} as $ready
+        | if .kind | in($ready) then $ready[.kind] else is_rolled_out end then "ready" else "waiting" end;
+    .items[]? // . | select(.kind != "List") | "\(state) \([.kind, .metadata.namespace, .metadata.name | values] | join("/"))"') || return 1
+  STATES=$found
+}

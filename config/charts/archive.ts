@@ -1,0 +1,119 @@
+import { createHash, randomUUID } from "node:crypto";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+
+import { FAILSAFE_SCHEMA, load } from "js-yaml";
+import { list } from "tar";
+
+import type { ChartSpec } from "../schema/chart";
+import { valueAt } from "../schema/fragments/tree";
+import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
+import { download, type Logins } from "./download";
+import { ChartFault } from "./fault";
+import type { Helm } from "./helm";
+
+/** A chart's archive whose digest is that of the stack file. */
+export interface Archive {
+  /** Its copy in Helm's private folder. */
+  readonly path: string;
+  /** The texts of its files, by their paths below the chart's folder. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+/**
+ * Takes a chart's archive from its file, from the cache or from its repository. The digest is in the stack file, so every machine
+ * refuses the same archives, whatever its cache has.
+ *
+ * @throws ChartFault
+ */
+export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive {
+  const { file, name, version, digest: wanted } = chart;
+  const bytes = file === undefined ? cachedOrDownloaded(helm, chart, logins) : readLocalBytes(file);
+  const what = file ?? `${name ?? ""} ${version ?? ""}`;
+  if (bytes === undefined) throw new ChartFault(whyUnreadable(what) ?? "cannot be read", "file");
+  const path = helm.write("chart.tgz", bytes);
+  const files = filesIn(path);
+  const found = versionIn(files);
+  if (found === undefined) {
+    const fix = "`helm pull` and `helm package` write one";
+    throw new ChartFault(`${what} is not the archive of a chart; ${fix}`);
+  }
+  if (version !== undefined && found.replace(/^v/, "") !== version.replace(/^v/, "")) {
+    throw new ChartFault(
+      `the archive of ${what} has the version ${found}; set that, or take another archive`,
+      "version",
+    );
+  }
+  const digest = digestOf(bytes);
+  if (wanted === undefined) {
+    const message = `is missing; to pin the archive that ${what} has now, set \`digest: ${digest}\``;
+    throw new ChartFault(message, "digest");
+  }
+  if (wanted !== digest) {
+    const message = `${what} has another digest. If you have chosen another chart or version, set \`digest: ${digest}\`. If not, the chart has changed under its version: find out why before you trust it`;
+    throw new ChartFault(message, "digest");
+  }
+  return { path, files };
+}
+
+/** The folder with the downloaded charts. */
+export function chartCache(): string {
+  const { KUBEADM_HA_CHART_CACHE: own, XDG_CACHE_HOME: caches } = process.env;
+  return resolve(own || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
+}
+
+/** A file's name also has the chart's name and version, so a new version with the former digest does not find the former archive. */
+function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffer {
+  const { name = "", version = "", digest } = chart;
+  const fileFor = (of: string): string =>
+    join(chartCache(), `${name}-${version}-${of.replace("sha256:", "")}.tgz`);
+  const cached = digest === undefined ? undefined : readLocalBytes(fileFor(digest));
+  if (cached !== undefined && digestOf(cached) === digest) return cached;
+  const bytes = download(helm, chart, logins);
+  const file = fileFor(digestOf(bytes));
+  const unfinished = `${file}.${randomUUID()}`;
+  try {
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    writeFileSync(unfinished, bytes, { mode: 0o600 });
+    renameSync(unfinished, file);
+  } catch (error) {
+    const { code = "" } = error as NodeJS.ErrnoException;
+    throw new ChartFault(
+      `the cache ${dirname(file)} cannot be written (${code}); name another folder in the variable KUBEADM_HA_CHART_CACHE`,
+    );
+  }
+  return bytes;
+}
+
+function digestOf(bytes: Buffer): string {
+  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+}
+
+/** A damaged archive has no files. */
+function filesIn(file: string): ReadonlyMap<string, string> {
+  const chunks = new Map<string, Buffer[]>();
+  try {
+    list({
+      ...{ file, sync: true as const, strict: true },
+      onReadEntry: (entry) => {
+        const own: Buffer[] = [];
+        chunks.set(entry.path.replace(/^[^/]*\//, ""), own);
+        entry.on("data", (chunk: Buffer) => own.push(chunk));
+      },
+    });
+  } catch {
+    return new Map();
+  }
+  return new Map([...chunks].map(([path, own]) => [path, Buffer.concat(own).toString()]));
+}
+
+function versionIn(files: Archive["files"]): string | undefined {
+  try {
+    const chart = load(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
+    const version = valueAt(chart, "version");
+    return typeof version === "string" ? version : undefined;
+  } catch {
+    return undefined;
+  }
+}

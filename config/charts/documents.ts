@@ -1,0 +1,88 @@
+// Sorts what `helm template` prints into a chart's objects and its hooks.
+import { isTree, valueAt } from "../schema/fragments/tree";
+import { hookOf, type HookEvent } from "../sources/addons";
+import { readManifest, type ManifestObject } from "../sources/manifest";
+
+/** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
+export interface ChartDocument {
+  /** Its file below the chart's folder, such as `templates/secret.yaml`. */
+  readonly source: string;
+  /** It begins with `---`, and ends with a line break. */
+  readonly text: string;
+  readonly objects: readonly ManifestObject[];
+  /** What is wrong with it. That may quote an object's name. */
+  readonly faults: readonly string[];
+}
+
+/** The documents of a chart that reach the cluster: its objects, and the hooks of each event in the order in which they run. */
+export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDocument[]>>;
+
+/**
+ * @param installed what Helm prints for an installation.
+ * @param upgraded what it prints for an upgrade. Only hooks are taken from it.
+ */
+export function renderingOf(installed: string, upgraded: string): Rendering {
+  const documents = documentsIn(installed);
+  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded);
+  // Helm's order of the subcharts' folders crds/ can change from one call to the next.
+  const definitions = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
+  const others = documents.filter((one) => !isFromCrds(one) && eventsOf(one).length === 0);
+  return {
+    objects: [...definitions, ...others],
+    "pre-install": hooksOf("pre-install", documents),
+    "post-install": hooksOf("post-install", documents),
+    "pre-upgrade": hooksOf("pre-upgrade", ofUpgrade),
+    "post-upgrade": hooksOf("post-upgrade", ofUpgrade),
+  };
+}
+
+/** Whether the document is in a folder `crds/`, which is no template, and which Helm installs before it renders the chart. */
+export function isFromCrds({ source }: ChartDocument): boolean {
+  return /^(charts\/[^/]+\/)*crds\//.test(source);
+}
+
+/** The kind and the name of a document's objects, such as `the Secret login`. */
+export function titleOf({ objects }: ChartDocument): string {
+  return objects.map(({ kind, name }) => `the ${kind} ${name}`).join(" and ");
+}
+
+function documentsIn(printed: string): ChartDocument[] {
+  let source = "";
+  return printed.split(/(?<=\n)(?=---)/).flatMap((text) => {
+    // Of a file in crds/, only the first document has this comment.
+    source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
+    const { objects, faults } = readManifest(text);
+    if (objects.length + faults.length === 0) return [];
+    // A hook may have `generateName` instead of a name, which does not matter if the hook never runs.
+    const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
+    if (objects.length === 0 && !/install|upgrade/i.test(events)) return [];
+    return {
+      ...{ source, objects, faults: faults.map(({ message }) => message) },
+      text: text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n"),
+    };
+  });
+}
+
+function eventsOf(document: ChartDocument): string[] {
+  const [first] = document.objects;
+  const events = first === undefined || isFromCrds(document) ? "" : hookOf(first);
+  return events.toLowerCase().match(/[^,\s]+/g) ?? [];
+}
+
+/** As in Helm's pkg/action/hooks.go: by weight, then by name, and then in the order of kinds in which Helm prints them. */
+function hooksOf(event: HookEvent, documents: readonly ChartDocument[]): ChartDocument[] {
+  const nameOf = ({ objects }: ChartDocument): string => objects[0]?.name ?? "";
+  return documents
+    .filter((one) => eventsOf(one).includes(event))
+    .sort((a, b) => weightOf(a) - weightOf(b) || compare(nameOf(a), nameOf(b)));
+}
+
+function weightOf({ objects }: ChartDocument): number {
+  const annotations = valueAt(objects[0]?.value, "metadata.annotations");
+  const weight = isTree(annotations) ? String(annotations["helm.sh/hook-weight"]) : "";
+  return /^[-+]?\d+$/.test(weight) ? Number(weight) : 0;
+}
+
+function compare(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b);
+}

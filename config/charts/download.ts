@@ -1,0 +1,73 @@
+import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { entryFor, hostOf } from "../facts/registries";
+import type { ChartSpec } from "../schema/chart";
+import type { RegistrySpec } from "../schema/registries";
+import { readCaFile } from "../sources/caFile";
+import type { RegistryPasswords } from "../sources/registryPasswords";
+import { ChartFault } from "./fault";
+import type { Helm } from "./helm";
+
+/** Where the CA and the login of a chart's host are. */
+export interface Logins {
+  readonly registries: readonly RegistrySpec[];
+  readonly passwords: RegistryPasswords;
+}
+
+/** The name under which registry clients look for the login of Docker Hub. */
+const dockerHub = "https://index.docker.io/v1/";
+
+/**
+ * Downloads a chart's archive from its repository or its registry.
+ *
+ * @throws ChartFault
+ */
+export function download(helm: Helm, chart: ChartSpec, { registries, passwords }: Logins): Buffer {
+  const { name = "", version = "" } = chart;
+  const repository = (chart.repository ?? "").replace(/\/+$/, "");
+  const url = repository.replace(/^oci:/, "https:");
+  const entry = entryFor(url, registries) ?? registries.find(({ host }) => isAt(url, host));
+  const { host = "", username, caFile } = entry ?? {};
+  const password = Object.hasOwn(passwords, host) ? passwords[host] : undefined;
+  const login =
+    username !== undefined && password !== undefined ? { username, password } : undefined;
+  const auth = login && Buffer.from(`${login.username}:${login.password}`).toString("base64");
+  const ca = caFile === undefined ? [] : ["--ca-file", helm.write("ca", readCaFile(caFile) ?? "")];
+
+  const run = (args: readonly string[], input?: string): void => {
+    const { error } = helm.run(args, input);
+    if (error === undefined) return;
+    // A server's answer may repeat what it was sent.
+    const said = [auth, password].reduce<string>(
+      (text, secret) => (secret === undefined ? text : text.replaceAll(secret, "[secret]")),
+      error,
+    );
+    throw new ChartFault(
+      `${name} ${version} is not in this machine's cache, and cannot be downloaded from ${repository}: ${said}; check the chart's \`repository\`, \`name\` and \`version\`, and the CA and the login of ${hostOf(url)} in \`registries\`; without a network, use \`file\``,
+    );
+  };
+  const folder = mkdtempSync(helm.path("download-"));
+  const pull = ["pull", "--version", version, "--destination", folder];
+  if (repository.startsWith("oci:")) {
+    const server = host === "docker.io" ? dockerHub : (repository.split("/")[2] ?? "");
+    const logins = JSON.stringify({ auths: auth === undefined ? {} : { [server]: { auth } } });
+    run([
+      ...pull,
+      ...ca,
+      "--registry-config",
+      helm.write("logins", logins),
+      `${repository}/${name}`,
+    ]);
+  } else {
+    const user = login ? [`--username=${login.username}`, "--password-stdin"] : [];
+    run(["repo", "add", "--force-update", ...ca, ...user, "source", repository], login?.password);
+    run([...pull, `source/${name}`]);
+  }
+  return readFileSync(join(folder, readdirSync(folder)[0] ?? ""));
+}
+
+/** `oci://docker.io` has the name that Docker Hub has in `registries`, and not that of its server. */
+function isAt(url: string, host: string): boolean {
+  return url.startsWith("https:") && hostOf(url) === host;
+}

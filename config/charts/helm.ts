@@ -1,0 +1,92 @@
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { ChartFault } from "./fault";
+
+/** What a call of Helm has printed. */
+export interface HelmResult {
+  readonly stdout: string;
+  /** Why it has failed; `undefined` if it has succeeded. The text may quote what Helm was given. */
+  readonly error: string | undefined;
+}
+
+const seconds = 300;
+
+const installation =
+  "install Helm 4 (https://helm.sh/docs/intro/install/), and check that `helm version` works";
+
+/** The program `helm`, with a private folder in place of the user's repositories, logins, plugins and kubeconfig. */
+export class Helm {
+  private readonly folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-helm-"));
+
+  /** @throws ChartFault unless this machine has Helm 4 or later. */
+  requireVersion(): void {
+    const { stdout, error } = this.run(["version", "--template", "{{.Version}}"]);
+    if (error !== undefined) {
+      throw new ChartFault(`a chart needs Helm on this machine, but ${error}; ${installation}`);
+    }
+    if (Number(/\d+/.exec(stdout)?.[0]) >= 4) return;
+    throw new ChartFault(
+      `this machine has Helm ${stdout.trim()}, which is too old; ${installation}`,
+    );
+  }
+
+  /** The path of a file or folder in the private folder. */
+  path(name: string): string {
+    return join(this.folder, name);
+  }
+
+  /** Writes a file into the private folder. @returns its path. */
+  write(name: string, content: string | Buffer): string {
+    writeFileSync(this.path(name), content, { mode: 0o600 });
+    return this.path(name);
+  }
+
+  /**
+   * Runs Helm. Other users can read the arguments, so a secret must be in `input` or in a file of {@link write}.
+   *
+   * @param zone the time zone in which a chart sees the present time.
+   */
+  run(args: readonly string[], input = "", zone = "UTC"): HelmResult {
+    // Pulumi's variables have the stack's secrets. Those for a proxy and for the system's CAs stay.
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^(HELM_|KUBE|PULUMI_)/i.test(name),
+    );
+    const env = {
+      ...Object.fromEntries(inherited),
+      HELM_CONFIG_HOME: this.path("config"),
+      HELM_CACHE_HOME: this.path("cache"),
+      HELM_DATA_HOME: this.path("data"),
+      DOCKER_CONFIG: this.path("docker"),
+      KUBECONFIG: this.path("no-kubeconfig"),
+      TZ: zone,
+    };
+    const limits = { timeout: seconds * 1000, maxBuffer: 256 * 1024 ** 2 };
+    const ended = spawnSync("helm", args, { env, input, encoding: "utf8", ...limits });
+    const { code } = (ended.error ?? {}) as NodeJS.ErrnoException;
+    const failure = (error: string): HelmResult => ({ stdout: "", error });
+    if (ended.status === 0) return { stdout: ended.stdout, error: undefined };
+    if (code === "ENOENT") return failure("there is no program helm on the PATH");
+    if (code === "ETIMEDOUT") return failure(`helm did not end within ${seconds} s`);
+    // A Helm that ends before it has read its input has said why.
+    if (code !== undefined && code !== "EPIPE") return failure(`helm cannot run (${code})`);
+    return failure(`helm says: ${errorIn(ended.stderr)}`);
+  }
+
+  /** Deletes the private folder. */
+  remove(): void {
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+/** Helm's error in one line, without the warnings before it. */
+function errorIn(stderr: string): string {
+  return stderr
+    .slice(Math.max(stderr.search(/^Error: /m), 0))
+    .replace(/^Error: |Use --debug flag.*/g, "")
+    .replace(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .slice(0, 1000);
+}

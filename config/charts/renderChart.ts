@@ -1,0 +1,145 @@
+// Renders one chart. A template can put a secret value anywhere, and can encode or hash it, so no search finds all its traces. Everything
+// that is shown therefore comes from a second rendering, in which Helm has got stand-ins for the secrets.
+import { createHash } from "node:crypto";
+
+import { apisDefinedBy, hookEvents, type Addon } from "../sources/addons";
+import { secretNamesIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
+import type { Archive } from "./archive";
+import type { ChartEntry } from "./chartsOf";
+import { differing, unsteadiness } from "./differences";
+import { isFromCrds, titleOf, type ChartDocument, type Rendering } from "./documents";
+import { ChartFault } from "./fault";
+import type { Helm } from "./helm";
+import { template, type Capabilities, type TemplateCall } from "./template";
+
+/** A chart as an add-on. */
+export interface RenderedChart {
+  /** What the hosts get. It may have secrets in any object. */
+  readonly applied: Addon;
+  /** The same with {@link standIn} for each entry of `chartSecrets`. */
+  readonly shown: Addon;
+}
+
+/** It is plain text in YAML, is valid base64, and has the length of a key for AES-256. */
+export const standIn = "SecretOfTheStackThatIsNotShown00";
+
+/** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
+const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
+
+const ownSecret =
+  "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
+
+/**
+ * @param secrets `undefined` if they are not known. Then the hosts' form has stand-ins, too.
+ * @throws ChartFault
+ */
+export function renderChart(
+  helm: Helm,
+  entry: ChartEntry,
+  archive: Archive,
+  cluster: Capabilities,
+  secrets: ChartSecrets | undefined,
+): RenderedChart {
+  const { values } = entry.chart;
+  const names = secretNamesIn(values);
+  const named = names.map((name) => `{{secret.${name}}}`).join(", ");
+  const standIns = valuesWith(values, Object.fromEntries(names.map((name) => [name, standIn])));
+  const real = secrets && names.length > 0 ? valuesWith(values, secrets) : undefined;
+  let call: TemplateCall = { ...cluster, values: standIns, skipsSchema: names.length > 0 };
+  const render = (more: Partial<TemplateCall> = {}): Rendering | string =>
+    template(helm, entry, archive, { ...call, zone: firstZone, ...more });
+  const renderShown = (zone = firstZone): Rendering => {
+    const rendering = render({ zone });
+    if (typeof rendering !== "string") return checked(rendering);
+    if (real === undefined || typeof render({ values: real }) === "string") {
+      throw new ChartFault(`cannot be rendered: ${rendering}`);
+    }
+    const message = `the chart refuses a stand-in for ${named}, so a preview could not hide the secret: ${rendering}; ${ownSecret}`;
+    throw new ChartFault(message, "values");
+  };
+
+  let shown = renderShown();
+  const ownApis = apisDefinedBy(shown.objects.filter(isFromCrds).flatMap((one) => one.objects));
+  if (ownApis.some((api) => !call.apis.includes(api))) {
+    call = { ...call, apis: [...call.apis, ...ownApis] };
+    shown = renderShown();
+  }
+  awaitNextSecond();
+  const unsteady = unsteadiness(shown, renderShown(secondZone), archive);
+  if (unsteady !== undefined) throw new ChartFault(unsteady, "values");
+  if (real === undefined) return { applied: addonOf(entry, shown), shown: addonOf(entry, shown) };
+
+  const renderReal = (zone: string): Rendering => {
+    const rendering = render({ values: real, skipsSchema: false, zone });
+    if (typeof rendering !== "string" && faultsOf(rendering).length === 0) return rendering;
+    const ofStandIns = render({ skipsSchema: false });
+    const hint =
+      typeof ofStandIns === "string" ? `; with ${standIn} as each secret, ${ofStandIns}` : "";
+    const message = `cannot be rendered with ${named}. The error may quote a secret, so it is not shown; check that the chart accepts these values, and that it quotes them${hint}`;
+    throw new ChartFault(message, "values");
+  };
+  const applied = renderReal(firstZone);
+  const [renamed] = differing(shown, applied, identityOf);
+  if (renamed !== undefined) {
+    // Names are in the plan, in logs and in the cluster's record. An object that only the secrets bring about has no name to show.
+    const isShown = Object.values(shown).flat().includes(renamed[0]);
+    const what = isShown ? `${titleOf(renamed[0])} (${renamed[0].source})` : "an object";
+    const message = `the name or the existence of ${what} depends on ${named}, and names cannot be hidden; ${ownSecret}`;
+    throw new ChartFault(message, "values");
+  }
+  const [changing] = differing(applied, renderReal(secondZone), ({ text }) => text);
+  if (changing !== undefined) {
+    const message = `renders differently each time with ${named}, in ${changing[0].source}; ${ownSecret}`;
+    throw new ChartFault(message, "values");
+  }
+  const used = names.flatMap((name) => secrets?.[name] ?? []);
+  return { applied: addonOf(entry, applied, used), shown: addonOf(entry, shown) };
+}
+
+function checked(rendering: Rendering): Rendering {
+  const [fault] = faultsOf(rendering);
+  if (fault !== undefined) throw new ChartFault(`renders what cannot be applied: ${fault}`);
+  if (rendering.objects.length > 0) return rendering;
+  // All the objects of its last rendering would be pruned.
+  throw new ChartFault("renders no objects with these values; to remove a chart, delete its entry");
+}
+
+function faultsOf(rendering: Rendering): string[] {
+  return Object.values(rendering)
+    .flat()
+    .flatMap(({ source, faults }) => faults.map((fault) => `${source}: ${fault}`));
+}
+
+function identityOf({ objects }: ChartDocument): unknown {
+  return objects.map(({ group, kind, namespace, name }) => [group, kind, namespace, name]);
+}
+
+/** Two renderings within one second would agree on a timestamp. */
+function awaitNextSecond(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
+}
+
+function addonOf(
+  { addon, release, namespace }: ChartEntry,
+  rendering: Rendering,
+  secrets: readonly string[] = [],
+): Addon {
+  const textOf = (documents: readonly ChartDocument[]): string =>
+    documents.map(({ text }) => text).join("");
+  const events = hookEvents.filter((event) => rendering[event].length > 0);
+  // Of the objects and not of their text, in which another release of Helm may have other white space.
+  const contents = Object.values(rendering).map((documents) =>
+    documents.flatMap(({ objects }) => objects.map(({ value }) => value)),
+  );
+  return {
+    name: addon ?? release,
+    manifest: textOf(rendering.objects),
+    namespace,
+    release: {
+      name: release,
+      revision: createHash("sha256").update(JSON.stringify(contents)).digest("hex"),
+      hooks: Object.fromEntries(events.map((event) => [event, textOf(rendering[event])])),
+      secrets,
+    },
+  };
+}

@@ -1,0 +1,54 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { chartsOf } from "../charts/chartsOf";
+import { placeholdersIn } from "../facts/staticPods";
+import { objectsOf, type Addon } from "../sources/addons";
+import type { ManifestObject } from "../sources/manifest";
+import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
+import type { Problem } from "./problem";
+import { takesMetricsApi } from "./rules/addons";
+import type { Settings } from "./rules/rule";
+
+/** Checks the files that charts name. It needs neither Helm nor the network, because every command checks the stack file. */
+export function chartFileProblems(settings: Partial<Settings>): Problem[] {
+  return chartsOf(settings).flatMap(({ path, chart: { valuesFile } }) => {
+    if (valuesFile === undefined) return [];
+    const [secret] = placeholdersIn(readLocalFile(valuesFile) ?? "", "secret");
+    const message =
+      secret === undefined
+        ? whyUnreadable(valuesFile)
+        : `${valuesFile} has {{secret.${secret}}}, which is only replaced in \`values\`; move that value there`;
+    return message === undefined ? [] : [{ path: `${path}.valuesFile`, message }];
+  });
+}
+
+/**
+ * Checks the objects of charts against those of the other add-ons, as `addonProblems` does with those of files.
+ *
+ * @param addons all add-ons of the settings, without secret values.
+ */
+export function renderedChartProblems(
+  { metricsServer }: Settings<"metricsServer">,
+  addons: readonly Addon[],
+): Problem[] {
+  const seen = new Map<string, { readonly index: number; readonly object: ManifestObject }>();
+  const problems = addons.flatMap((addon, index) =>
+    objectsOf(addon).flatMap((object): Problem[] => {
+      const key = [object.group, object.kind, object.namespace, object.name].join("/");
+      const first = seen.get(key) ?? { index, object };
+      seen.set(key, first);
+      const path = `addons[${addon.release === undefined ? first.index : index}].chart`;
+      if (addon.release !== undefined && metricsServer && takesMetricsApi(object)) {
+        const message = `this chart and metricsServer both provide the APIService ${object.name}; set metricsServer: false`;
+        return [{ path, message }];
+      }
+      if (isDeepStrictEqual(first.object.value, object.value)) return [];
+      const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
+      const fix = object.kind === "CustomResourceDefinition" ? " or with `skipCrds: true`" : "";
+      const message = `the ${object.kind} ${object.name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
+      return [{ path, message }];
+    }),
+  );
+  // The first object stands for all of a chart.
+  return problems.filter((one, i) => problems.findIndex(({ path }) => path === one.path) === i);
+}

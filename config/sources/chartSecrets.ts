@@ -1,0 +1,61 @@
+import { z } from "zod";
+
+import type { ChartEntry } from "../charts/chartsOf";
+import type { Problem } from "../checks/problem";
+import { placeholdersIn, withSecrets } from "../facts/staticPods";
+import { isTree } from "../schema/fragments/tree";
+
+/** The secret values of charts, by name. */
+export type ChartSecrets = Readonly<Record<string, string>>;
+
+const texts = z.record(z.string(), z.string().min(1));
+
+/** Reads the secret `chartSecrets`. Without it, or if it is invalid, there are no values. */
+export function parseChartSecrets(text: string | undefined): ChartSecrets {
+  return read(text) ?? {};
+}
+
+/** The names of the secrets that a chart's values use, each once. */
+export function secretNamesIn(values: unknown): string[] {
+  return [...new Set(placeholdersIn(JSON.stringify(values ?? {}), "secret"))];
+}
+
+/** A copy of a chart's values with these secrets in place of their names. */
+export function valuesWith(values: unknown, secrets: ChartSecrets): unknown {
+  if (typeof values === "string") return withSecrets(values, secrets);
+  if (Array.isArray(values)) return values.map((one) => valuesWith(one, secrets));
+  if (!isTree(values)) return values;
+  return Object.fromEntries(
+    Object.entries(values).map(([key, one]) => [key, valuesWith(one, secrets)]),
+  );
+}
+
+/** Reports the secrets that charts name and the stack lacks. No message contains a value. */
+export function chartSecretsProblems(
+  charts: readonly ChartEntry[],
+  text: string | undefined,
+): Problem[] {
+  const set = (name: string): string =>
+    `\`pulumi config set --secret --path 'chartSecrets["${name}"]'\``;
+  const secrets = read(text);
+  if (secrets === undefined) {
+    const message = `must have a text for each name; remove it with \`pulumi config rm chartSecrets\`, and add each value with ${set("NAME")}`;
+    return [{ path: "chartSecrets", message }];
+  }
+  return charts.flatMap(({ path, chart }) =>
+    secretNamesIn(chart.values)
+      .filter((name) => !Object.hasOwn(secrets, name))
+      .map((name) => ({
+        path: `${path}.values`,
+        message: `there is no secret for {{secret.${name}}}; add it with ${set(name)}`,
+      })),
+  );
+}
+
+function read(text = "{}"): ChartSecrets | undefined {
+  try {
+    return texts.safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
+}

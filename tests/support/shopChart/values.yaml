@@ -1,0 +1,3 @@
+password: ""
+# Whether it has the ConfigMap `extra`.
+extra: true
