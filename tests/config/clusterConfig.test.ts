@@ -81,6 +81,7 @@ it("resolves a stack file", async () => {
     bastion: undefined,
     aptKey: undefined,
     cniManifest: undefined,
+    charts: { network: undefined, addons: new Map() },
     listsWorkers: true,
     etcdChecksums: {},
     registryCas: new Map(),

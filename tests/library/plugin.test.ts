@@ -22,7 +22,14 @@ it("the schema has every type that it refers to", () => {
 it("the schema marks the secrets, and as plain what a preview must know", () => {
   const keysWith = (properties: any, wanted: (property: any) => boolean) =>
     Object.keys(properties).filter((key) => wanted(properties[key]));
-  const secrets = ["sshPrivateKey", "backupCredentials", "secretFiles", "registryPasswords", "pki"];
+  const secrets = [
+    "sshPrivateKey",
+    "backupCredentials",
+    "secretFiles",
+    "registryPasswords",
+    "chartSecrets",
+    "pki",
+  ];
   expect(keysWith(resource.inputProperties, ({ secret }) => secret)).toEqual(secrets);
   expect(keysWith(resource.properties, ({ secret }) => secret)).toEqual([
     "kubeconfig",

@@ -74,6 +74,7 @@ it("reads the types as they are, intersections too", () => {
   expect(typed.get("addons")).toEqual([
     "HOST_NAME",
     "CNI_MANIFEST",
+    "CNI_CHART",
     "KUBEADM_CONFIG",
     "KUBE_PROXY_CONFIG",
     "DRAIN_RBAC",

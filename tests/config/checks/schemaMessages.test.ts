@@ -123,7 +123,7 @@ describe("an invalid text is reported", () => {
       { ...file, etcd: { topology: "managed" } },
     ],
     [
-      "network.cni.plugin: must be flannel, cilium, manifest (with a file) or none",
+      "network.cni.plugin: must be flannel, cilium, manifest (with a file), chart or none",
       { ...file, network: { cni: { plugin: "calico" } } },
     ],
     [
