@@ -3,6 +3,7 @@ import { addedPackages } from "./recipes/addedPackages";
 import { ciliumImages } from "./recipes/ciliumImages";
 import { conformanceImages } from "./recipes/conformanceImages";
 import { containerdIoPackage } from "./recipes/containerdPackages";
+import { flannelChartImage } from "./recipes/flannelChart";
 import { images } from "./recipes/images";
 import { keepalivedImage } from "./recipes/keepalived";
 import { localPathImages } from "./recipes/localPath";
@@ -18,6 +19,7 @@ const optionalImages = {
   keepalived: keepalivedImage,
   metallb: metallbImages,
   "local-path": localPathImages,
+  "flannel-chart": flannelChartImage,
   conformance: conformanceImages,
 };
 
