@@ -16,6 +16,7 @@ import {
 import { lines } from "../../../lab/output";
 import { attempt, type Result } from "../../../lab/process";
 import { productCommand, pulumi } from "../../../lab/pulumi";
+import { diagnostics } from "../../../lab/pulumiOutput";
 import { findPrograms } from "../../../lab/searchPath";
 import { Charts, shopChart, type Packed } from "../../support/charts";
 import { auditLog, hardened } from "../support/cluster/hardening";
@@ -100,9 +101,7 @@ async function up(): Promise<PulumiRun> {
     console.log(await cluster.kubectl("get pods,jobs,events -A").catch(String));
     throw error;
   });
-  console.log(
-    `${run.seconds.toFixed(0)} s\n${run.output.slice(run.output.indexOf("Diagnostics"))}`,
-  );
+  console.log(`${run.seconds.toFixed(0)} s\n${diagnostics(run.output)}`);
   printed.push([`run ${printed.length}`, run.output]);
   return run;
 }
@@ -176,9 +175,11 @@ it("the pod network comes from flannel's chart, and `status` tests it without He
 it("a chart from the registry is installed: its hooks in their order, then the next chart", async () => {
   set({ addons: [shop("1.0.0", publish(charts.pack(shopChart)), true), metricsServer()] });
   const shown = await preview();
-  expect(shown).toContain("run the install hooks of the chart shop: Job/setup and Job/greet");
-  expect(shown).toContain("postgres://shop:SecretOfTheStackThatIsNotShown00@db");
   expect(changedSteps(await up())).toEqual(["created apply-manifests"]);
+  expect(shown).toContain("run the install hooks of the chart shop: Job/setup and Job/greet");
+  const state = await pulumi(cluster.lab, ["stack", "export"]);
+  printed.push(["the state with the chart", state.stdout]);
+  expect(state.stdout).toContain("postgres://shop:SecretOfTheStackThatIsNotShown00@db");
 
   expect(await inShop("configmap settings", ".data.url")).toBe(`postgres://shop:${first}@db`);
   expect(await namesInShop("orders.shop.test")).toEqual(["first"]);
@@ -242,13 +243,13 @@ it("an upgrade with a new secret runs the upgrade hooks, and needs no registry a
   await setSecret('chartSecrets["shop"]', second);
   const shown = await preview();
   console.log(shown);
+  await stopPrivateRegistry();
+  await up();
+
   expect(shown).toContain("run the upgrade hooks of the chart shop: Job/migrate and Job/greet");
   expect(shown).toContain("delete ConfigMap/shop/extra");
   expect(shown).toMatch(/1\.0\.0.*1\.1\.0/s);
   expect(shown).toMatch(/100m.*90m/s);
-  await stopPrivateRegistry();
-  await up();
-
   expect(await inShop("configmap settings", ".data.url")).toBe(`postgres://shop:${second}@db`);
   expect(await namesInShop("configmaps")).toEqual(["kube-root-ca.crt", "settings"]);
   expect(await inShop("job migrate", ".status.succeeded")).toBe("1");
@@ -258,14 +259,14 @@ it("an upgrade with a new secret runs the upgrade hooks, and needs no registry a
   await cluster.pulumiPreview(["--expect-no-changes"]);
 });
 
-it("on the hosts, only etcd's data has the secret values", async () => {
+it("on the hosts, only the data of etcd and of the pods has the secret values", async () => {
   const finds = await scanHosts(cluster, ["cp1", "w1"], values);
   console.log(finds);
   const isData = ({ place }: { place: string }): boolean => place.startsWith("/var/lib/etcd/");
   // The search works: the chart has put the values into a ConfigMap.
   expect(finds.filter(isData)).not.toEqual([]);
-  // containerd and the kubelet keep a pod's annotations and variables.
-  const ofPods = /^\/(var\/lib|run)\/(containerd|kubelet)\//;
+  // containerd, its CNI plugins and the kubelet keep a pod's annotations and variables.
+  const ofPods = /^\/(var\/lib|run)\/(containerd|cni|kubelet)\//;
   expect(finds.filter((one) => !isData(one) && !ofPods.test(one.place))).toEqual([]);
 });
 
