@@ -12,7 +12,7 @@ metadata: {name: dual}
 spec: {podSelector: {matchLabels: {app: dual}}, policyTypes: [Ingress]}
 `;
 
-dualStackTests(pair, dualStack("cilium"), () => {
+dualStackTests(pair, { edit: dualStack("cilium"), oneAtATime: true }, () => {
   it("a NetworkPolicy also blocks IPv6", async () => {
     const of = (node: string, path: string): Promise<string> =>
       pair.kubectl(

@@ -12,7 +12,7 @@ const edit: Edit = (stack) => {
   kubernetes({ kubeletServingCertificates: true })(stack);
 };
 
-dualStackTests(pair, edit, () => {
+dualStackTests(pair, { edit }, () => {
   it("a kubelet's serving certificate is valid for its IPv6 address", async () => {
     const address = ipv6Of(pair.addressOf("w1"));
     const verified = `-CAfile /etc/kubernetes/pki/ca.crt -verify_ip ${address} -verify_return_error`;

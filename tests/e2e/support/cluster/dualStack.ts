@@ -62,7 +62,7 @@ export async function expectBothFamilies(suite: Suite, nodes: readonly string[])
   ).split(" ");
   expect(ofService.map(isIPv6)).toEqual([false, true]);
   // After a restart the API has the pods' former addresses for a while, so each attempt reads them again.
-  await eventually(180, async () => {
+  await eventually(300, async () => {
     const list = await suite.kubectl(
       `get pods -l app=dual -o jsonpath='{range .items[*]}{.metadata.name} {.status.podIPs[*].ip}{"\\n"}{end}'`,
     );

@@ -15,13 +15,28 @@ import type { Suite } from "./suite";
 
 const nodes = ["cp1", "w1"];
 
+/** What differs between the scenarios. */
+export interface DualStackCluster {
+  readonly edit: Edit;
+  /**
+   * Whether only one node starts at a time: w1 joins in a second run, and only cp1 restarts. Cilium compiles its programs at each start,
+   * and for both families the lab's two cores take too long for that on two nodes at once. Default: false.
+   */
+  readonly oneAtATime?: boolean;
+}
+
 /**
  * Declares the life of a cluster with dual stack, from its creation to its destruction. On cp1 the kernel reads the router's
  * advertisements, and on w1 systemd-networkd does.
  *
  * @param more declares further tests, which run before the nodes restart.
  */
-export function dualStackTests(pair: Suite, edit: Edit, more: () => void): void {
+export function dualStackTests(
+  pair: Suite,
+  { edit, oneAtATime = false }: DualStackCluster,
+  more: () => void,
+): void {
+  const restarted = oneAtATime ? ["cp1"] : nodes;
   let before: Snapshots;
   let sysctlsBefore: string[];
 
@@ -32,8 +47,14 @@ export function dualStackTests(pair: Suite, edit: Edit, more: () => void): void 
     await pair.addHosts();
     sysctlsBefore = await ipv6Sysctls(pair, nodes);
     before = await takeSnapshots(pair, nodes);
-    const { seconds } = await explained(pair, pair.pulumiUp());
-    console.log(`the cluster was created in ${seconds.toFixed(0)} s`);
+    for (const workers of oneAtATime ? [0, 1] : [1]) {
+      pair.writeStackFile((stack) => {
+        edit(stack);
+        stack.config["kubeadm-ha:workers"].splice(workers);
+      });
+      const { seconds } = await explained(pair, pair.pulumiUp());
+      console.log(`the run with ${workers + 1} of 2 nodes took ${seconds.toFixed(0)} s`);
+    }
   });
 
   afterAll(async () => {
@@ -59,8 +80,8 @@ export function dualStackTests(pair: Suite, edit: Edit, more: () => void): void 
 
   more();
 
-  it("the same holds after a restart of both nodes", async () => {
-    await rebooted(pair, nodes);
+  it(`the same holds after a restart of ${restarted.join(" and ")}`, async () => {
+    await rebooted(pair, restarted);
     await expectDualStack();
   });
 
