@@ -39,7 +39,11 @@ it("the schema marks the secrets, and as plain what a preview must know", () => 
     "endpoint",
     ...secrets,
   ]);
-  expect(keysWith(propertiesOf("Worker"), ({ plain }) => !plain)).toEqual(["address", "machineId"]);
+  expect(keysWith(propertiesOf("Worker"), ({ plain }) => !plain)).toEqual([
+    "address",
+    "machineId",
+    "ipv6Address",
+  ]);
 });
 
 it("a cluster has the outputs of the schema", async () => {

@@ -178,7 +178,7 @@ describe("an unknown key is reported", () => {
     [
       "a key that no known key resembles",
       { ...file, network: { mtu: 1400, cni: { plugin: "none" } } },
-      "network.mtu: unknown key; known keys: podSubnet, serviceSubnet, allowConflicts, dnsDomain, cni, hostsEntries",
+      "network.mtu: unknown key; known keys: podSubnet, serviceSubnet, ipv6, allowConflicts, dnsDomain, cni, hostsEntries",
     ],
     [
       "a typo with one kind of load balancer",
