@@ -12,6 +12,7 @@ import { Failure } from "../failure";
 import type { Lab } from "../lab";
 import type { Progress } from "../output";
 import { attached, capture } from "../process";
+import { readStack } from "../stack";
 import { startLab } from "../up";
 import { describeResults, resultsOf, type Results } from "./results";
 import { labelFilter, leftOut } from "./selection";
@@ -65,6 +66,8 @@ export async function runSuite(
       ...[`--output-dir=${folder}`, "--json-report=report.json", own("e2e.test"), "--"],
       ...[`--kubeconfig=${path.join(lab.directory, "kubeconfig")}`, `--kubectl-path=${kubectl}`],
       "--provider=skeleton",
+      // Only Ginkgo's first process counts the nodes itself. The others would skip the tests that need two.
+      `--num-nodes=${readStack(lab).hosts.filter(({ role }) => role === "worker").length}`,
     ],
     // A proxy of this machine could not reach the lab's hosts.
     { env: { NO_PROXY: "*", KUBECACHEDIR: path.join(folder, "kubectl-cache") } },
