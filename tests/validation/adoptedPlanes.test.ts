@@ -247,7 +247,7 @@ it("follows the manifests and the certificates, and not the record", async () =>
   expect(kubernetesOf(description)).toEqual({
     cluster: {
       imageRepository: record.imageRepository,
-      apiServer: { certSANs: ["old.example.com", "2001:db8:0:0:0:0:0:1"] },
+      apiServer: { certSANs: ["old.example.com", "2001:db8::1"] },
       controllerManager: { extraArgs: { "allocate-node-cidrs": "false" } },
       etcd: record.etcd,
     },
