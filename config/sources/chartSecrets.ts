@@ -1,18 +1,15 @@
-import { z } from "zod";
-
 import type { ChartEntry } from "../charts/chartsOf";
 import type { Problem } from "../checks/problem";
 import { placeholdersIn, withSecrets } from "../facts/staticPods";
 import { isTree } from "../schema/fragments/tree";
+import { namedTextsIn } from "./namedTexts";
 
 /** The secret values of charts, by name. */
 export type ChartSecrets = Readonly<Record<string, string>>;
 
-const texts = z.record(z.string(), z.string().min(1));
-
 /** Reads the secret `chartSecrets`. Without it, or if it is invalid, there are no values. */
 export function parseChartSecrets(text: string | undefined): ChartSecrets {
-  return read(text) ?? {};
+  return namedTextsIn(text) ?? {};
 }
 
 /** The names of the secrets that a chart's values use, each once. */
@@ -37,7 +34,7 @@ export function chartSecretsProblems(
 ): Problem[] {
   const set = (name: string): string =>
     `\`pulumi config set --secret --path 'chartSecrets["${name}"]'\``;
-  const secrets = read(text);
+  const secrets = namedTextsIn(text);
   if (secrets === undefined) {
     const message = `must have a text for each name; remove it with \`pulumi config rm chartSecrets\`, and add each value with ${set("NAME")}`;
     return [{ path: "chartSecrets", message }];
@@ -50,12 +47,4 @@ export function chartSecretsProblems(
         message: `there is no secret for {{secret.${name}}}; add it with ${set(name)}`,
       })),
   );
-}
-
-function read(text = "{}"): ChartSecrets | undefined {
-  try {
-    return texts.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,17 +1,14 @@
-import { z } from "zod";
-
 import type { Problem } from "../checks/problem";
 import { shortLivedLogin, useCredentialProvider } from "../facts/registries";
 import type { RegistrySpec } from "../schema/registries";
+import { namedTextsIn } from "./namedTexts";
 
 /** The passwords of `registries`, by host. */
 export type RegistryPasswords = Readonly<Record<string, string>>;
 
-const passwords = z.record(z.string(), z.string().min(1));
-
 /** Reads the secret `registryPasswords`. Without it, or if it is invalid, there are no passwords. */
 export function parseRegistryPasswords(text: string | undefined): RegistryPasswords {
-  return read(text) ?? {};
+  return namedTextsIn(text) ?? {};
 }
 
 /** Reports a user without a password, and a password without a user. No message contains a password. */
@@ -21,7 +18,7 @@ export function registryPasswordsProblems(
 ): Problem[] {
   const set = (host: string): string =>
     `\`pulumi config set --secret --path 'registryPasswords["${host}"]'\``;
-  const secret = read(text);
+  const secret = namedTextsIn(text);
   if (secret === undefined) {
     const message = `must have a password for each host; remove it with \`pulumi config rm registryPasswords\`, and add each password with ${set("HOST")}`;
     return [{ path: "registryPasswords", message }];
@@ -44,12 +41,4 @@ export function registryPasswordsProblems(
       message: `has a password for ${host}, but registries has no entry with this host and a username; add one, or run \`pulumi config rm --path 'registryPasswords["${host}"]'\``,
     }));
   return [...missing, ...unused];
-}
-
-function read(text = "{}"): RegistryPasswords | undefined {
-  try {
-    return passwords.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
 }
