@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync } from "node:fs";
 import path from "node:path";
 
 import { checkout } from "../../../lab/lab";
@@ -12,7 +12,7 @@ import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { unpackForLab } from "../support/suite/earlierCommit";
 import { Project } from "../support/suite/project";
 import { changesIn, succeed } from "../support/suite/pulumiRun";
-import { moved, save } from "../support/suite/stackFile";
+import { committed, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const cluster = suite("pair");
@@ -43,10 +43,9 @@ function copyKeysTo({ folder }: Project): void {
   }
 }
 
-/** The release's own stack file, with one control plane and one worker. */
+/** The release's own stack file, with the hosts and the version of Kubernetes that the next scenarios expect of this cluster. */
 function writeStackFile(): void {
-  const text = readFileSync(path.join(checkout, lastReleaseFolder, "Pulumi.dev.yaml"), "utf8");
-  const file = moved(text, cluster.origin);
+  const file = committed(cluster.origin, path.join(checkout, lastReleaseFolder, "Pulumi.dev.yaml"));
   file.config["kubeadm-ha:controlPlanes"].splice(1);
   file.config["kubeadm-ha:workers"].splice(1);
   save(cluster.lab.stackFile, file);

@@ -63,9 +63,11 @@ export function moved(text: string, { stack, from, network, ports }: Origin): St
 /**
  * The scenario's copy of the committed stack file. So scenarios test the same file that new users start with, but on the version of
  * Kubernetes that `kubeadm-ha init` proposes.
+ *
+ * @param file the committed stack file. Default: today's.
  */
-export function committed(origin: Origin): StackFile {
-  const stack = moved(readFileSync(committedStackFile(origin.from), "utf8"), origin);
+export function committed(origin: Origin, file = committedStackFile(origin.from)): StackFile {
+  const stack = moved(readFileSync(file, "utf8"), origin);
   if (origin.keepsVersion === true) return stack;
   const settings = stack.config["kubeadm-ha:kubernetes"] as Record<string, unknown>;
   settings["version"] = currentVersion;
