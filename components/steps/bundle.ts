@@ -7,7 +7,7 @@ import { networkVariables } from "../network/scriptVariables";
 import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
-import type { InspectionStep, PrepareStep, RegistryStep } from "./steps";
+import type { ConversionStep, InspectionStep, PrepareStep, RegistryStep } from "./steps";
 
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
@@ -81,6 +81,7 @@ export function registryProgram(step: RegistryStep): string {
 export function inspectionProgram(step: InspectionStep): string {
   const shared = [
     "sections",
+    "services",
     "log-files",
     "etcd-service",
     "settings-digest",
@@ -107,6 +108,12 @@ export function routeProgram(role: Role): string {
 export function comparisonProgram(): string {
   const { shared } = scriptsOf(["control-plane"]);
   return `${[...shared, "compare-objects"].map(script).join("")}run_step compare-objects\n`;
+}
+
+/** The program of a step of `kubeadm-ha convert`, for a node that no stack has yet. */
+export function conversionProgram(step: ConversionStep): string {
+  const { shared } = scriptsOf(["control-plane"]);
+  return `${[...shared, "services", "conversion", "layout", step].map(script).join("")}run_step ${step}\n`;
 }
 
 /** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */

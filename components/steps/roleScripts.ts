@@ -1,5 +1,5 @@
 import type { Role } from "../../config/facts/topology";
-import type { InspectionStep, RegistryStep, Step } from "./steps";
+import type { ConversionStep, InspectionStep, RegistryStep, Step } from "./steps";
 
 const everyHost: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
 const allButWorkers: readonly Role[] = ["load-balancer", "etcd", "control-plane"];
@@ -147,6 +147,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 
   // endpoint/
   servers: nodes,
+  "control-plane-servers": controlPlanes,
 
   // backup/
   snapshots: etcdMembers,
@@ -162,6 +163,7 @@ type InstalledStep = Exclude<
   | "hand-over"
   | "read-route"
   | "compare-objects"
+  | ConversionStep
   | RegistryStep
   | InspectionStep
 >;

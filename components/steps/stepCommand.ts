@@ -7,7 +7,7 @@ import type { Step } from "./steps";
  * connection delays; `reconcile-members`, updates and `begin-maintenance` drain nodes, for as long as the stack file allows; backups
  * and databases may be large; each add-on may wait for its webhook; and a person may follow a log.
  */
-const timeLimit = (step: Step): number =>
+export const timeLimit = (step: Step): number =>
   step.startsWith("prepare-") || longSteps.includes(step) ? 3600 : 900;
 const longSteps: readonly Step[] = [
   ...(["begin-maintenance", "verify-host", "leave-endpoint"] as const),
@@ -15,6 +15,7 @@ const longSteps: readonly Step[] = [
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
   ...(["restore-etcd", "restore-control-plane", "stop-etcd", "take-over-etcd"] as const),
   ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
+  ...(["stage-conversion", "drain-node", "convert-node", "convert-records"] as const),
 ];
 
 /**

@@ -1,3 +1,4 @@
+import type { ConversionSteps } from "./conversionSteps";
 import type { EndpointSteps } from "./endpointSteps";
 import type { EtcdSteps } from "./etcdSteps";
 import type { HostSteps } from "./hostSteps";
@@ -20,6 +21,7 @@ export interface StepParameters
     KubernetesSteps,
     KeySteps,
     OperationSteps,
+    ConversionSteps,
     InspectionSteps {}
 
 /** The name of a step: a file in components/scripts/steps; `claim` is in `launch`. */
@@ -33,6 +35,9 @@ export type RegistryStep = "check-registries" | "configure-registries";
 
 /** Steps that only read, and bring their own program. */
 export type InspectionStep = keyof InspectionSteps;
+
+/** Steps of `kubeadm-ha convert`, which bring their own program. */
+export type ConversionStep = keyof ConversionSteps;
 
 /** Steps that install keys and certificates. */
 export type CertificatesStep =

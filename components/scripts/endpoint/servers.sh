@@ -28,3 +28,15 @@ uses_endpoint() {
 trusted_api_answers() {
   PKI=/etc/kubernetes/pki api_answers "$1" /readyz
 }
+
+# move_component NAME HOST:PORT: the note comes first, so that the next run restarts the component if this one is interrupted.
+move_component() {
+  echo "$1" >>"$MOVING"
+  set_server "/etc/kubernetes/$1.conf" "$2"
+}
+
+# has_reported_since TIME: the kubelet writes its lease by this host's clock.
+has_reported_since() {
+  local lease
+  lease=$(ADMIN_CONF=/etc/kubernetes/kubelet.conf lease_of "$HOST_NAME") && [[ ${lease% *} > $1 ]]
+}

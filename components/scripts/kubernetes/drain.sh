@@ -2,6 +2,8 @@
 
 # This file exists while the node is unschedulable because of one of our steps.
 CORDONED=$STATE/cordoned
+# Where the user sets DRAIN_SECONDS.
+DRAIN_SETTING=kubernetes.rollout.drainSeconds
 
 # lease_of NODE: prints when its kubelet last renewed its lease, and for how many seconds that holds. It prints nothing if there is no
 # lease.
@@ -68,7 +70,7 @@ drain() {
   [[ $cordoned == true ]] || run_logged kube uncordon "$name"
   die "$name could not be drained in $DRAIN_SECONDS s:
 ${held:-$(tail -n 3 <<<"$said" | cut -c 1-300 | sed 's/^/    /')}" \
-    "let these pods run elsewhere (more replicas, other nodes), give them more time (kubernetes.rollout.drainSeconds),\
+    "let these pods run elsewhere (more replicas, other nodes), give them more time ($DRAIN_SETTING),\
  or delete their PodDisruptionBudget for now; then $RUN_AGAIN"
 }
 

@@ -18,6 +18,10 @@ add_certificate_names() {
   ((${#missing[@]} > 0)) || return 0
   note "a new certificate for the API server, with ${missing[*]}"
   issue_api_server_certificate "$1"
+  await_api_server_certificate
+}
+
+await_api_server_certificate() {
   wait_until 120 "the API server's new certificate" api_server_shows_certificate ||
     die "the API server does not use its new certificate" "see /var/log/pods/kube-system_kube-apiserver-$HOST_NAME* on this host, then $RUN_AGAIN"
 }

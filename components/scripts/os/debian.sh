@@ -6,6 +6,8 @@
 KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
 # cloud-init may write /etc/hosts from this template.
 HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
+# What a user does whose host cannot reach a repository.
+USE_MIRROR="set mirror.apt"
 # These regular expressions are for error_lines: how an error of the package manager begins, and which of its lines explain nothing.
 PACKAGE_ERROR='E: |dpkg: error'
 PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
@@ -21,6 +23,8 @@ SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCE
 # How apt reports an expired key, with gpgv and with Debian 13's sqv; and what its messages have of the source of Kubernetes.
 APT_EXPIRED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on '
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes'
+# The repositories that add_repositories adds.
+APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
 # These entries of apt's source list are either a mirror, which is used alone, or what is needed beside the host's own entries.
 REPOSITORIES=${APT_SOURCE:-}
 
@@ -84,6 +88,16 @@ package_keys() {
   for file in $(package_sources | grep -oiP 'signed-by(=|: *)\K/[^] ,]+' | sort -u); do
     echo "$file $(base64 -w 0 "$file")"
   done
+}
+
+# is_mirrored NAME: succeeds if one of the host's own sources has the package, and is not the repository of Kubernetes or Docker.
+is_mirrored() {
+  grep -qvE "$APT_UPSTREAM" <(package_origins "$1" 2>/dev/null)
+}
+
+# package_of FILE: prints the name of the package that has brought the file, or nothing. dpkg may know it with or without /usr.
+package_of() {
+  dpkg-query --search "${1#/usr}" "/usr${1#/usr}" 2>/dev/null | sed -nE '/^[^ ]+[:,] /{s/[:,].*//p;q}' || true
 }
 
 # --- Repositories
@@ -155,7 +169,7 @@ apt_add_repository() {
     note "$2 cannot be fetched, the last key is used: $said"
   else
     die "the package repository's key cannot be fetched from $2: $said" \
-      "let this host reach that address (by a proxy: /etc/environment), or set mirror.apt"
+      "let this host reach that address (by a proxy: /etc/environment), or $USE_MIRROR"
   fi
   REPOSITORIES+="deb [signed-by=$keyring] $3"$'\n'
 }
@@ -197,14 +211,14 @@ package_advice() {
 # out, because apt refuses two entries of one repository with different keys. With a mirror all of the host's entries are left out,
 # because it may be unable to reach them.
 apt_write_sources() {
-  local file ours='(pkgs\.k8s\.io|download\.docker\.com)'
+  local file
   rm -rf "$APT_SOURCES"
   mkdir "$APT_SOURCES"
   printf '%s' "$REPOSITORIES" >"$APT_SOURCES/kubeadm-ha.list"
   [[ -z $APT_SOURCE ]] || return 0
   for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
     [[ ! -f $file ]] ||
-      sed -E -e "/^deb.*$ours/d" -e "/^URIs:.*$ours/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
+      sed -E -e "/^deb.*$APT_UPSTREAM/d" -e "/^URIs:.*$APT_UPSTREAM/a Enabled: no" "$file" >"$APT_SOURCES/${file##*/}"
   done
 }
 
@@ -251,7 +265,7 @@ download_packages() {
   note "downloading ${missing[*]}"
   mkdir -p "$1/partial"
   run_or_die "not all of these can be downloaded: ${missing[*]}" "$SEE_SOURCE" \
-    apt_install -o "Dir::Cache::archives=$1" --download-only "${missing[@]}"
+    apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only "${missing[@]}"
 }
 
 # offered_packages SOURCES NAME...: prints `name version` for each version that these entries of apt's source list have, with the version
@@ -301,6 +315,11 @@ download_replacement() {
 # downloaded_names FOLDER: prints the names of its packages, one a line.
 downloaded_names() {
   find "$1" -maxdepth 1 -name '*.deb' -printf '%f\n' | cut -d _ -f 1
+}
+
+# downloaded_version FOLDER NAME: prints the version of the package's program, or nothing if the folder lacks the package.
+downloaded_version() {
+  find "$1" -maxdepth 1 -name "$2_*.deb" -printf '%f\n' | sed -E 's/^[^_]*_([0-9]+%3a)?([^-_]*).*/\2/'
 }
 
 # packages_replaced_by NAME: prints the packages that its installation would remove, one a line.

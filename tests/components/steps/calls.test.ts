@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 
 import {
   comparisonProgram,
+  conversionProgram,
   handOverProgram,
   preflightProgram,
   registryProgram,
@@ -136,6 +137,21 @@ it("the comparison of objects brings every function that it calls, once", () => 
   const { defines, calls } = parse(comparisonProgram());
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
+});
+
+it.each([
+  "read-layout",
+  "stage-conversion",
+  "drain-node",
+  "convert-node",
+  "return-node",
+  "convert-endpoint",
+  "convert-records",
+] as const)("%s brings every function that it calls", (step) => {
+  const program = conversionProgram(step);
+  const brought = names.filter((name) => program.includes(scriptText(name)));
+  expect(brought).toContain(step);
+  expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
 });
 
 it("only the files of Debian in os/ run apt or dpkg", () => {

@@ -49,19 +49,9 @@ facts() {
   if (($(stat -c %Y /etc/containerd/config.toml || echo 0) > $(start_of containerd))); then echo "edited containerd"; fi
 }
 
-# property SERVICE NAME
-property() {
-  TZ=UTC systemctl show --value --property "$2" "$1"
-}
-
 # start_of SERVICE: prints when it has started, in seconds since 1970.
 start_of() {
   date -d "$(property "$1" ExecMainStartTimestamp)" +%s || date +%s
-}
-
-# command_of SERVICE: prints its program and its arguments, a line each.
-command_of() {
-  tr '\0' '\n' <"/proc/$(property "$1" MainPID)/cmdline"
 }
 
 # containerd_dump FILE: prints all settings, whatever the file's version is and whatever it imports.

@@ -1,0 +1,54 @@
+# Finds out where a node differs from one with packages and kubeadm's paths. Nothing here changes the node.
+
+# parts_to_convert: prints `containerd`, `kubernetes` and `keys`, each on a line if the node needs that conversion.
+parts_to_convert() {
+  [[ -z $(loose_programs containerd) ]] || echo containerd
+  [[ -z $(loose_programs kubelet kubeadm kubectl) ]] || echo kubernetes
+  [[ -z $KEYS_FOLDER || (! -L /etc/kubernetes/pki && -z $(files_with_keys_folder)) ]] || echo keys
+}
+
+# programs_named SERVICE [NAME...]: prints the programs with these names that are in PATH, or beside the service's own program.
+programs_named() {
+  local own
+  own=$(command_of "$1" | sed -n 1p)
+  PATH=${own%/*}:$PATH type -aP "$@" | sed -E 's|^/s?bin/|/usr&|' | sort -u || true
+}
+
+# loose_programs SERVICE [NAME...]: prints those of them that no package has brought.
+loose_programs() {
+  programs_named "$@" | without_packaged
+}
+
+# without_packaged < FILES
+without_packaged() {
+  local file
+  while read -r file; do
+    [[ -n $(package_of "$file") ]] || echo "$file"
+  done
+}
+
+# loose_units SERVICE: prints the unit and the drop-ins that would take precedence over the command of the package's unit.
+loose_units() {
+  local file
+  for file in $(property "$1" FragmentPath) $(property "$1" DropInPaths); do
+    if [[ $file == */10-kubeadm.conf ]] || grep -qE '^\s*ExecStart\s*=' "$file"; then echo "$file"; fi
+  done | without_packaged
+}
+
+# arguments_of SERVICE: prints a line for each argument of the running service, with `--name value` as `--name=value`.
+arguments_of() {
+  command_of "$1" | sed 1d | sed -zE 's/\n([^-])/=\1/g'
+}
+
+# kubelet_argument NAME: prints its value.
+kubelet_argument() {
+  arguments_of kubelet | sed -n "s/^--$1=//p" | tail -n 1
+}
+
+# files_with_keys_folder: prints those of the components' files that have a path in KEYS_FOLDER.
+files_with_keys_folder() {
+  local file
+  for file in "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml "$(kubelet_argument config)"; do
+    [[ ! -f $file || $(with_usual_keys <"$file") == "$(<"$file")" ]] || echo "$file"
+  done
+}

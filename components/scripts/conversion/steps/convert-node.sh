@@ -1,0 +1,123 @@
+# Gives a drained node what stage-conversion has prepared, and restarts its services and containers. If the node does not work then, it
+# gets its former programs and files back.
+: "${HOST_NAME:?}"
+
+main() {
+  local pods
+  [[ -d $STAGED ]] || return 0
+  if [[ ! -f $BEGUN ]]; then
+    pods=$(pods_here) || cannot_check "which pods run on this node" "see that the API answers"
+    write_if_changed "$BEGUN" 0600 "$HOST_NAME"$'\n'"$(awk '$2 == "True"' <<<"$pods")"
+  fi
+  # In the background, a failed command ends only the switch. As a condition, the switch would go on after it.
+  switch_node &
+  wait $! || set_node_back
+  cp -aT "$STAGED/former" "$STATE/before-conversion"
+  end_conversion
+}
+
+switch_node() {
+  run_logged systemctl stop kubelet
+  copy_keys
+  # A package may start its service, so the service's files come first.
+  install_tree new
+  if has_downloads "$STAGED/packages"; then (use_proxy && install_downloads "$STAGED/packages") || exit; fi
+  hold_packages "${KUBERNETES_PACKAGES[@]}"
+  stop_services
+  remove_only_in former new
+  start_services || die "$FAULT" "see journalctl -u containerd -u kubelet on this host, correct the cause, and $RUN_AGAIN"
+}
+
+# pods_here: prints a line for each pod that has not ended: its name, whether it is ready, and the ids of its containers.
+pods_here() {
+  local columns='{.metadata.namespace}/{.metadata.name} {.status.conditions[?(@.type=="Ready")].status} {.status.containerStatuses[*].containerID}'
+  kube get pods -A --field-selector "spec.nodeName=$HOST_NAME,status.phase!=Succeeded,status.phase!=Failed" \
+    -o "jsonpath={range .items[*]}$columns{'\n'}{end}"
+}
+
+# copy_keys: the former folder stays, because files of the user's may name it. kubespray's /etc/kubernetes/pki is a link to that folder.
+copy_keys() {
+  local usual=/etc/kubernetes/pki folder
+  [[ -d $STAGED/keys ]] || return 0
+  folder=$(readlink -f "$STAGED/keys")
+  [[ $folder != "$usual" ]] || return 0
+  [[ ! -L $usual ]] || rm "$usual"
+  run_logged cp -aT --no-preserve=ownership "$folder" "$usual"
+}
+
+# files_of_tree new|former: prints the paths that its files have on the host.
+files_of_tree() {
+  find "$STAGED/$1" ! -type d -printf '/%P\n' | sort
+}
+
+# install_tree new|former: a rename also replaces a program that runs. The kubelet ignores a manifest whose name begins with a dot.
+install_tree() {
+  local file
+  while read -r file; do
+    mkdir -p "${file%/*}"
+    run_logged cp -aT --remove-destination "$STAGED/$1$file" "${file%/*}/.kubeadm-ha-new"
+    run_logged mv -fT "${file%/*}/.kubeadm-ha-new" "$file"
+  done < <(files_of_tree "$1")
+}
+
+# remove_only_in TREE OTHER-TREE: a file stays if a package has brought its own to that path meanwhile.
+remove_only_in() {
+  comm -23 <(files_of_tree "$1") <(files_of_tree "$2") | without_packaged | xargs -rd '\n' rm -f
+  hash -r
+}
+
+# stop_services: ends all containers, because each depends on the shim and the runc that have started it. The API server ends before its etcd.
+stop_services() {
+  local tasks signal
+  attempt systemctl stop kubelet
+  if running_tasks >/dev/null; then
+    end_containers kube-apiserver
+    for signal in SIGTERM SIGKILL; do
+      mapfile -t tasks < <(running_tasks)
+      end_tasks "$signal" "${tasks[@]}"
+      if wait_until 30 "the containers to end" has_no_tasks; then break; fi
+    done
+  fi
+  attempt systemctl stop containerd
+}
+
+has_no_tasks() {
+  [[ -z $(ctr -n k8s.io tasks ls -q) ]]
+}
+
+# start_services: succeeds when the node works as before, or fails with a FAULT.
+start_services() {
+  local awaited='the API does not list them'
+  run_logged systemctl daemon-reload
+  attempt systemctl reset-failed containerd kubelet
+  run_logged systemctl reenable containerd kubelet
+  systemctl restart containerd >>"$LOG" 2>&1 || fault "containerd does not start" || return
+  restart_and_report || fault "the kubelet does not report to the API" || return
+  wait_until 300 "the pods" pods_are_back || fault "these pods have not become ready again: $awaited"
+}
+
+# pods_are_back: sets the caller's `awaited`. A pod with its former containers only looks ready, until the kubelet has reported on it.
+pods_are_back() {
+  local now
+  now=$(pods_here) || return 1
+  awaited=$(awk 'NR == FNR { before[$1] = $0; next } $1 in before && ($2 != "True" || $0 == before[$1]) { print $1 }' "$BEGUN" - <<<"$now" | xargs)
+  [[ -z $awaited ]]
+}
+
+# set_node_back: ends the step. The packages stay installed, and the former programs and units take precedence over them.
+set_node_back() {
+  note "setting the node back"
+  stop_services
+  remove_only_in new former
+  install_tree former
+  start_services || die "the node does not work with its former programs and files either: $FAULT" "repair that, then $RUN_AGAIN"
+  end_conversion
+  echo "  $HOST_NAME works with its former programs and files again, and stays cordoned. The next nodes were not changed." >&2
+  exit 1
+}
+
+end_conversion() {
+  sync -f /etc /usr /var/lib/kubelet "$STATE"
+  mv -T "$STAGED" "$STAGED.ended.$$"
+  rm -rf "$STAGED".ended.*
+}

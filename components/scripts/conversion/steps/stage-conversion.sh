@@ -1,0 +1,89 @@
+# Downloads the packages and writes the files that convert-node installs, and copies the files that it replaces. The node's services stay
+# as they are.
+: "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}" "${KUBERNETES_KEY:?}"
+
+main() {
+  local parts
+  [[ ! -f $BEGUN ]] || return 0
+  rm -rf "$STAGED"
+  parts=$(parts_to_convert)
+  [[ -n $parts ]] || return 0
+  install -d -m 0700 "$STATE" "$STAGED"{,/new,/former,/packages}
+  use_proxy
+  if [[ $parts == *containerd* ]]; then stage_containerd; fi
+  if [[ $parts == *kubernetes* ]]; then stage_kubernetes; fi
+  if [[ $parts == *keys* ]]; then stage_keys; fi
+  sync -f "$STAGED"
+}
+
+# stage_removal FILE...: convert-node removes what is in former/ and not in new/.
+stage_removal() {
+  local file
+  for file; do
+    [[ ! -e $file ]] || { mkdir -p "$STAGED/former${file%/*}" && cp -a "$file" "$STAGED/former$file"; } || die "cannot copy $file"
+  done
+}
+
+# stage_file FILE TEXT
+stage_file() {
+  local text=$2
+  stage_removal "$1"
+  [[ -z $KEYS_FOLDER ]] || text=$(with_usual_keys <<<"$text")
+  write_if_changed "$STAGED/new$1" "$(stat -Lc %a "$1" 2>/dev/null || echo 600)" "$text"
+}
+
+# stage_service SERVICE [PROGRAM...]: the package's unit brings the command. The former unit's other settings, such as an HTTP proxy or
+# limits, go into a drop-in.
+stage_service() {
+  local programs units settings
+  mapfile -t programs < <(loose_programs "$@")
+  mapfile -t units < <(loose_units "$1")
+  stage_removal "${programs[@]}" "${units[@]}"
+  ((${#units[@]} > 0)) || return 0
+  settings=$(sed -E '/^\s*[#;]/d' "${units[@]}" | sed -z 's/\\\n/ /g' | awk '
+    /^\[/ { section = $1 }
+    NF && section != "[Install]" && !/^[ \t]*(ExecStart|(Condition|Assert)[A-Za-z]+)[ \t]*=|^Environment="?KUBELET_|\/kubernetes\/kubelet\.env/')
+  stage_file "/etc/systemd/system/$1.service.d/00-former-unit.conf" "# The settings of ${units[*]}, which kubeadm-ha convert has replaced.
+$settings"
+}
+
+stage_containerd() {
+  local present offered settings='version = 2'
+  [[ $CONTAINERD_PACKAGE == containerd ]] || is_mirrored "$CONTAINERD_PACKAGE" || add_repositories "$CONTAINERD_PACKAGE"
+  download_packages "$STAGED/packages" "$CONTAINERD_PACKAGE"
+  present=$(PATH=$(dirname "$(command_of containerd | sed -n 1p)"):$PATH containerd_version)
+  offered=$(installed_version "$CONTAINERD_PACKAGE")$(downloaded_version "$STAGED/packages" "$CONTAINERD_PACKAGE")
+  if older "$offered" "${present%.*}"; then
+    die "the package $CONTAINERD_PACKAGE has version $offered, which may not read the settings and the data of containerd $present" \
+      "use a newer package, such as Docker's with --containerd-package containerd.io; no node was drained"
+  fi
+  stage_service containerd containerd-shim{,-runc-v1,-runc-v2} ctr runc
+  # Without this file, the package would bring its own, which turns CRI off or looks for the CNI plugins elsewhere.
+  [[ ! -f $CONTAINERD_TOML ]] || settings=$(sed -E "s#^(\s*BinaryName\s*=\s*)[\"']/[^\"']*/runc[\"']#\1\"\"#" "$CONTAINERD_TOML")
+  stage_file "$CONTAINERD_TOML" "$settings"
+}
+
+stage_kubernetes() {
+  local argument arguments=() own settings
+  [[ -n $REPOSITORIES ]] || is_mirrored kubelet || add_repositories
+  download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}"
+  stage_service kubelet kubeadm kubectl
+  # kubespray's file with the arguments.
+  stage_removal /etc/kubernetes/kubelet.env
+  own=$(grep -sv '^\s*#' "$KUBELET_ARGUMENTS_FILE" | sed -E "s/^\w+=//; s/[\"' ]/\n/g") || true
+  while read -r argument; do
+    [[ $argument =~ ^--(config|(bootstrap-)?kubeconfig)= ]] || grep -qxF -- "$argument" <<<"$own" || arguments+=("$argument")
+  done < <(arguments_of kubelet)
+  stage_file /var/lib/kubelet/kubeadm-flags.env "KUBELET_KUBEADM_ARGS=\"${arguments[*]}\""
+  settings=$(<"$(kubelet_argument config)")
+  stage_file /var/lib/kubelet/config.yaml "$settings"
+  # The packages stay if the node is set back, and their drop-in would then replace the former unit's command.
+  [[ $(property kubelet DropInPaths) == */10-kubeadm.conf* ]] ||
+    write_if_changed "$STAGED/former/etc/systemd/system/kubelet.service.d/10-kubeadm.conf" 0644 "# Hides the drop-in of the package kubeadm."
+}
+
+stage_keys() {
+  local file
+  ln -s "$KEYS_FOLDER" "$STAGED/keys"
+  for file in $(files_with_keys_folder); do stage_file "$file" "$(<"$file")"; done
+}

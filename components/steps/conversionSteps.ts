@@ -1,0 +1,35 @@
+import type { Role } from "../../config/facts/topology";
+
+/**
+ * The steps of `kubeadm-ha convert`. They bring their own program. `KEYS_FOLDER` is the cluster's `certificatesDir`, and empty if that is
+ * kubeadm's usual folder. `API_SERVERS` has the addresses of the control planes that must serve, separated by spaces.
+ */
+export interface ConversionSteps {
+  "read-layout": { HOST_NAME: string; KEYS_FOLDER: string };
+  "stage-conversion": {
+    HOST_NAME: string;
+    KEYS_FOLDER: string;
+    CONTAINERD_PACKAGE: string;
+    /** That of the node's kubelet. */
+    KUBERNETES_VERSION: string;
+    KUBERNETES_REPOSITORY: string;
+    KUBERNETES_KEY: string;
+  };
+  "drain-node": { HOST_NAME: string; NODE: string; API_SERVERS: string; DRAIN_SECONDS: string };
+  "convert-node": { HOST_NAME: string };
+  "return-node": { HOST_NAME: string; NODE: string; API_SERVERS: string };
+  "convert-endpoint": {
+    HOST_NAME: string;
+    ROLE: Role;
+    ADDRESS: string;
+    /** `host:port`. */
+    ENDPOINT: string;
+    STAGE: "check" | "certify" | "use";
+  };
+  "convert-records": {
+    HOST_NAME: string;
+    KEYS_FOLDER: string;
+    /** `host:port`; empty if the endpoint stays. */
+    ENDPOINT: string;
+  };
+}
