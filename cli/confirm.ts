@@ -1,6 +1,8 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
+import { Failure } from "./failure";
+
 /** Where the user reads and types. */
 export interface Terminal {
   readonly input: Readable & { readonly isTTY?: boolean };
@@ -16,4 +18,13 @@ export async function isConfirmed(question: string, { input, output }: Terminal)
   });
   lines.close();
   return /^y(es)?$/i.test(answer.trim());
+}
+
+/** Asks on this terminal before anything is changed. @throws Failure unless the answer is yes. */
+export async function requireConfirmation(question: string): Promise<void> {
+  const { stdin: input, stderr: output } = process;
+  if (!input.isTTY)
+    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
+  if (!(await isConfirmed(question, { input, output })))
+    throw new Failure("not confirmed; nothing was changed");
 }

@@ -9,6 +9,7 @@ import { packageFolder, packageVersion } from "./packageFolder";
 export const commandNames: readonly string[] = [
   "init",
   "adopt",
+  "convert",
   "validate",
   "plan",
   "upgrade",

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 
 import { documentedCommand } from "../commandLine";
-import { proposedStack, repeated, withSetupOptions } from "../setup/options";
+import { proposedStack, withSetupOptions } from "../setup/options";
 import { adopt } from "./adopt";
-import type { AdoptOptions } from "./options";
+import { controlPlaneHelp, sshOption, type AdoptOptions } from "./options";
 
 /** `kubeadm-ha adopt`. */
 export function createCommand(): Command {
@@ -22,17 +22,10 @@ export function createCommand(): Command {
     exitStatus:
       "0 if the files are written; 1 after an error, an obstacle, or a loss that is not accepted.",
   })
-    .argument(
-      "[host]",
-      "a control plane, as [USER@]ADDRESS[:PORT]; ADDRESS may be a DNS name or an alias from ~/.ssh/config",
-    )
+    .argument("[host]", controlPlaneHelp)
     .option("-s, --stack <name>", `the stack (proposed: ${proposedStack})`)
     .option("--config-file <file>", "without a host: the stack file (default: Pulumi.<stack>.yaml)")
-    .option(
-      "--ssh <name=host>",
-      "log in to the host with this Node's name or cluster address at [USER@]ADDRESS[:PORT] (default: at its cluster address, as the first host's user); can be repeated",
-      repeated,
-    );
+    .addOption(sshOption());
   return withSetupOptions(command)
     .option(
       "--etcd-ca-key <file>",

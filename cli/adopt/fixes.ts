@@ -1,9 +1,13 @@
 // The commands that the fixes of several obstacles share. NODE stands for each host that a finding names, so that equal findings are joined.
 
-/** The page with the conversions that the user makes before the adoption. */
-export function converting(section: string, part?: string): string {
-  return `follow "${section}"${part === undefined ? "" : ` with "${part}"`} in kubeadm-ha/docs/converting.md`;
+/** The conversion before an adoption. @param section the part of the manual's page that explains it. */
+export function converting(section: string, ...options: readonly string[]): string {
+  const command = ["kubeadm-ha convert USER@CONTROL-PLANE", ...options].join(" ");
+  return `read ${JSON.stringify(section)} in kubeadm-ha/docs/converting.md, and run \`${command}\``;
 }
+
+/** The option with which a conversion gives the cluster an endpoint. */
+export const withEndpoint = "--endpoint LOAD-BALANCER:PORT";
 
 /** The way for a cluster that cannot be taken over in place. */
 export const moveWorkloads =

@@ -1,14 +1,9 @@
-import { assignments } from "../../components/steps/assignments";
 import { inspectionProgram } from "../../components/steps/bundle";
 import type { InspectionSteps } from "../../components/steps/inspectionSteps";
-import { asRoot } from "../../components/steps/stepCommand";
 import type { SshLogin } from "../../config/facts/logins";
-import { Failure } from "../failure";
+import { runAsRoot } from "../setup/rootProgram";
 import type { SshResult } from "../sshClient";
 import type { FoundHost } from "./foundCluster";
-
-/** What root's shell prints first. Before it stands what the login shell has printed; without it, sudo has refused. */
-const beginning = "kubeadm-ha:root";
 
 type File = readonly [path: string, text: string];
 
@@ -47,27 +42,9 @@ export class HostReader {
     return new Map(files.flat());
   }
 
-  private async inspect(
-    name: string,
-    step: keyof InspectionSteps,
-    parameters: object,
-  ): Promise<string> {
+  private inspect(name: string, step: keyof InspectionSteps, parameters: object): Promise<string> {
     const { user } = this.login;
-    // The login user's bash reads the first line, and root's the rest.
-    const { code, stdout, stderr } = await this.run(
-      `exec ${asRoot(step, user)} bash -s\necho ${beginning}\n` +
-        assignments({ HOST_NAME: name, ...parameters }) +
-        inspectionProgram(step),
-    );
-    const start = stdout.indexOf(`${beginning}\n`);
-    if (start < 0) {
-      throw new Failure(
-        `${name}: user ${user} cannot use sudo without a password: ${stderr.trim()}\n  fix: allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root`,
-      );
-    }
-    if (code === 0) return stdout.slice(start + beginning.length + 1);
-    const message = stderr.trim() || `${step} ended with ${code}`;
-    throw new Failure(message.includes(`${name}: `) ? message : `${name}: ${message}`);
+    return runAsRoot({ name, user, run: this.run }, step, parameters, inspectionProgram(step));
   }
 }
 

@@ -59,6 +59,11 @@ export class Logins {
     return new Logins(hosts[0] as SurveyedHost, access, targets, context);
   }
 
+  /** How the first host was reached. */
+  get firstLogin(): SshLogin {
+    return this.entry.login;
+  }
+
   /** The addresses that the first host has. */
   get firstAddresses(): readonly string[] {
     return this.entry.facts.addresses.map(({ address }) => address);

@@ -3,7 +3,7 @@ import { Failure } from "../failure";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";
-import { converting, moveWorkloads } from "./fixes";
+import { converting, moveWorkloads, withEndpoint } from "./fixes";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 import type { Logins } from "./logins";
 import { nodesIn } from "./nodeObjects";
@@ -109,8 +109,8 @@ async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
   if (ofKubespray.every((file) => files.has(file))) {
     return obstacle(
       [host.name],
-      "kubespray has built this cluster: its keys, programs and proxies on localhost are not where kubeadm-ha manages them, and kubeadm-ha does not convert them for you",
-      `${converting("A cluster of kubespray")}; or ${moveWorkloads}`,
+      "kubespray has built this cluster: its keys, programs and proxies on localhost are not where kubeadm-ha manages them",
+      `${converting("A cluster of kubespray", withEndpoint)}; or ${moveWorkloads}`,
     );
   }
   const missing = needed.filter((file) => !files.has(file));
@@ -122,8 +122,8 @@ async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
   );
 }
 
-/** Asks for each path once. */
-function apiOf(host: FoundHost): FoundCluster["get"] {
+/** The API as a control plane sees it. It is asked for each path once. */
+export function apiOf(host: FoundHost): FoundCluster["get"] {
   const answers = new Map<string, Promise<Tree | undefined>>();
   const ask = async (path: string): Promise<Tree | undefined> => {
     const printed = await host.inspect("read-object", { API_PATH: path });

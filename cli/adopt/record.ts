@@ -65,3 +65,12 @@ export function isWithoutLoadBalancer(
 export function isStacked(configuration: Tree): boolean {
   return !isTree(valueAt(configuration, "etcd.external"));
 }
+
+/** Where kubeadm keeps the cluster's keys, unless it is told otherwise. */
+export const usualKeysFolder = "/etc/kubernetes/pki";
+
+/** The folder of the cluster's keys; empty if it is the usual one. */
+export function otherKeysFolder(configuration: Tree): string {
+  const folder = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
+  return folder === usualKeysFolder ? "" : folder;
+}

@@ -14,13 +14,14 @@ import {
   removeNode,
   setKubeletArgument,
   whileDrained,
+  withEndpoint,
 } from "./fixes";
 import type { NodeFacts } from "./nodeObjects";
-import { endpointIn, isStacked, isWithoutLoadBalancer, textAt, versionIn } from "./record";
+import { endpointIn, isStacked, isWithoutLoadBalancer, otherKeysFolder, versionIn } from "./record";
 
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
-  const folder = textAt(configuration, "certificatesDir").replace(/\/+$/, "");
+  const folder = otherKeysFolder(configuration);
   const isDirect = isWithoutLoadBalancer(
     configuration,
     nodes.filter(({ role }) => role === "control-plane"),
@@ -29,13 +30,13 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
     ...versionRefusals(versionIn(configuration)),
     ...(isDirect ? [] : endpointRefusals(endpointIn(configuration).host, nodes)),
     ...familyRefusals(configuration, nodes),
-    ...(["", "/etc/kubernetes/pki"].includes(folder)
+    ...(folder === ""
       ? []
       : [
           obstacle(
             [],
             `the cluster's keys are in ${folder} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
-            converting("Convert one node after the other", "Keys in another folder"),
+            converting("Keys in another folder"),
           ),
         ]),
   ];
@@ -57,7 +58,7 @@ function versionRefusals(version: string): Finding[] {
 }
 
 function endpointRefusals(host: string, nodes: readonly NodeFacts[]): Finding[] {
-  const fix = `put a load balancer or a DNS name in front of the API servers, add it to their certificates, and use it in all kubeconfigs and in the ConfigMaps kubeadm-config, kube-proxy and cluster-info; or ${moveWorkloads}`;
+  const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
   const refusal = (why: string): Finding[] => [
     obstacle([], `the cluster has no stable endpoint: ${why}`, fix),
   ];
@@ -81,7 +82,7 @@ function endpointRefusals(host: string, nodes: readonly NodeFacts[]): Finding[] 
 }
 
 /** The fix for nodes that reach the API through themselves. */
-export const replaceProxy = `set up a load balancer, and ${converting("A proxy on localhost")}`;
+export const replaceProxy = `set up a load balancer, ${converting("A proxy on localhost", withEndpoint)}`;
 
 /** Whether a name or an address always means the host that uses it. */
 export function isLoopback(host: string): boolean {

@@ -1,8 +1,7 @@
 import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
-import { isConfirmed } from "../confirm";
-import { Failure } from "../failure";
+import { requireConfirmation } from "../confirm";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -45,7 +44,7 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   print(releasePlan(spec));
   await check();
   if (options.yes !== true) {
-    await confirm();
+    await requireConfirmation("Release this cluster?");
     // The answer may have taken long.
     await check();
   }
@@ -55,12 +54,4 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   await withProgress("releasing the cluster", release.run());
   process.off("exit", warn);
   process.stdout.write(`\n${stackAdvice(spec, stack.name, state.component)}`);
-}
-
-async function confirm(): Promise<void> {
-  const { stdin: input, stderr: output } = process;
-  if (!input.isTTY)
-    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
-  if (!(await isConfirmed("Release this cluster?", { input, output })))
-    throw new Failure("not confirmed; nothing was changed");
 }

@@ -16,7 +16,7 @@ export interface Access {
   readonly bastion: SshLogin | undefined;
 }
 
-/** Milliseconds for one connection. Nothing that runs on a host before the first `pulumi up` takes long. */
+/** Milliseconds for one connection. Nothing that only reads a host takes long. */
 const timeLimit = 120_000;
 
 /** SSH connections to hosts that are in no stack yet. */
@@ -33,11 +33,16 @@ export class Connections {
   }
 
   /** Runs a script in bash, as the login user. */
-  run(access: Access, login: SshLogin, script: string): Promise<SshResult> {
+  run(
+    access: Access,
+    login: SshLogin,
+    script: string,
+    milliseconds = timeLimit,
+  ): Promise<SshResult> {
     // Without a key file ssh would also try the default ones, which Pulumi does not.
     const onlyAgent = access.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
     const args = [...onlyAgent, ...this.arguments(access, login), "bash -s"];
-    return runSsh(args, script, AbortSignal.timeout(timeLimit));
+    return runSsh(args, script, AbortSignal.timeout(milliseconds));
   }
 
   /**

@@ -2,12 +2,16 @@ import { Option, type Command } from "commander";
 
 import { Overrides } from "./overrides";
 
-/** The options of the commands that write a stack file. Their help describes them. */
-export interface SetupOptions {
-  readonly stack?: string;
+/** The options of the commands that log in to hosts without a stack file. Their help describes them. */
+export interface LoginOptions {
   readonly sshKey?: string;
   readonly sshAgent?: boolean;
   readonly jump?: string;
+}
+
+/** The options of the commands that write a stack file. */
+export interface SetupOptions extends LoginOptions {
+  readonly stack?: string;
   readonly settings?: readonly string[];
   readonly set?: readonly string[];
   readonly secretsProvider: string;
@@ -17,15 +21,20 @@ export interface SetupOptions {
 /** The name of a new stack. */
 export const proposedStack = "prod";
 
-/** Adds the options for the login, for further settings and for the stack's secrets. */
-export function withSetupOptions(command: Command): Command {
+/** Adds the options for the login. */
+export function withLoginOptions(command: Command): Command {
   return command
     .option(
       "--ssh-key <file>",
       "the private key (default: the first that ssh finds and that works)",
     )
     .addOption(new Option("--ssh-agent", "use the keys of the SSH agent").conflicts("sshKey"))
-    .option("--jump <host>", "the jump host, as [USER@]ADDRESS[:PORT] (default: ssh's ProxyJump)")
+    .option("--jump <host>", "the jump host, as [USER@]ADDRESS[:PORT] (default: ssh's ProxyJump)");
+}
+
+/** Adds the options for the login, for further settings and for the stack's secrets. */
+export function withSetupOptions(command: Command): Command {
+  return withLoginOptions(command)
     .option("--settings <file>", "add the settings of a YAML file; can be repeated", repeated)
     .option(
       "--set <path=value>",
@@ -41,7 +50,7 @@ export function repeated(value: string, earlier: readonly string[] = []): string
 }
 
 /** The settings that the options stand for. @throws Failure */
-export function overridesOf({ settings, set, sshKey, sshAgent }: SetupOptions): Overrides {
+export function overridesOf({ settings, set, sshKey, sshAgent }: Partial<SetupOptions>): Overrides {
   const overrides = new Overrides(settings, set);
   if (sshKey !== undefined) overrides.set("ssh", { privateKeyFile: sshKey, agent: false });
   if (sshAgent === true) overrides.set("ssh.agent", true);

@@ -39,7 +39,7 @@ function remarksOf(node: Inventory): Remark[] {
     ...naming(foreign, (list) =>
       obstacle(
         `these programs are not from a package, so no upgrade could replace them: ${list}`,
-        converting("Convert one node after the other", "Programs from archives"),
+        converting("Programs from archives"),
       ),
     ),
     ...naming(missing, (list) => note(`the takeover installs ${list}`)),

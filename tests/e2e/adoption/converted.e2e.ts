@@ -1,5 +1,5 @@
 import { Adoption } from "../support/adoption/adoption";
-import { runOn } from "../support/adoption/byHand";
+import { expectPackagedPrograms } from "../support/adoption/archives";
 import {
   buildInKubespraysLayout,
   localName,
@@ -7,8 +7,8 @@ import {
   podSubnet,
 } from "../support/adoption/kubesprayLayout";
 import { eventually } from "../support/eventually";
-import { reboot } from "../support/faults/machines";
-import { conversions } from "../support/manual/conversions";
+import { powerOff, powerOn, reboot } from "../support/faults/machines";
+import { conversions, flagsOf } from "../support/manual/conversions";
 import { deploy, expectAvailable } from "../support/restore/workload";
 import { suite } from "../support/suite/suites";
 
@@ -17,8 +17,6 @@ const adoption = new Adoption(cluster);
 const { stack } = adoption;
 
 const hosts = ["w1", "cp1"];
-const asAdministrator = (...commands: string[]): Promise<string> =>
-  runOn(cluster, "cp1", [conversions.begin().kubeconfig, ...commands].join("\n"));
 
 async function refusal(): Promise<string> {
   const { code, stdout, stderr } = await adoption.adopt();
@@ -27,23 +25,10 @@ async function refusal(): Promise<string> {
   return stdout.slice(stdout.indexOf("Obstacles:"));
 }
 
-async function convert(host: string): Promise<void> {
-  const { drain, wait, uncordon } = conversions.node();
-  const node = `node=${nodeName(host)}`;
-  await asAdministrator(node, drain);
-  const { containerd, kubernetes, kubelet, keys } = conversions;
-  const commands = [containerd(), kubernetes(), kubelet(), keys()].flatMap(Object.values<string>);
-  await runOn(cluster, host, commands.join("\n"));
-  await reboot(cluster, [host]);
-  await eventually(120, async () => {
-    await cluster.outputOf(host, "curl -fsS http://127.0.0.1:10248/healthz");
-    await cluster.kubectl("get --raw /readyz");
-  });
-  await asAdministrator(node, wait, uncordon);
-}
-
 const workloads = (): Promise<string> =>
-  cluster.kubectl("get pods -l app=web -o 'jsonpath={..containerID}'");
+  cluster.kubectl(
+    "get pods -l app=web -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'",
+  );
 
 let before: string;
 
@@ -64,16 +49,44 @@ describe("a cluster in kubespray's layout, with the commands of converting.md,",
     expect(await refusal()).toContain('"A cluster of kubespray" in kubeadm-ha/docs/converting.md');
   });
 
-  it("gets packages and kubeadm's files, one node after the other", async () => {
-    for (const host of hosts) await convert(host);
-    await asAdministrator(conversions.record().folder);
-    await expectAvailable(cluster, "web");
-    before = await workloads();
-    for (const host of hosts) {
-      const programs = await cluster.outputOf(host, "pgrep -a 'kubelet|containerd'");
-      expect(programs).toContain("/usr/bin/containerd-shim");
-      expect(programs).not.toContain("/usr/local/");
+  it("is not converted with an endpoint that does not answer, or that leads to localhost", async () => {
+    for (const [endpoint, why] of [
+      [`${cluster.addressOf("lb")}:6444`, "the cluster does not answer this host"],
+      [localName, "leads to this node itself"],
+    ] as const) {
+      expect(await adoption.convert("--endpoint", endpoint)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining(why),
+      });
     }
+  });
+
+  it("gets packages and kubeadm's files, although its control plane loses power meanwhile", async () => {
+    const interrupted = adoption.convert();
+    const unpacking = "until [ -e /usr/bin/containerd ]; do sleep 0.05; done";
+    await Promise.race([cluster.onHost("cp1", unpacking, { timeout: 600 }), interrupted]);
+    await powerOff(cluster, "cp1");
+    await powerOn(cluster, "cp1");
+    expect(await interrupted).toMatchObject({ code: 1 });
+    expect(await adoption.convert()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`${nodeName("cp1")} was interrupted`),
+    });
+    await expectPackagedPrograms(cluster, hosts);
+    expect(await cluster.kubectl("get configmaps -A -o yaml")).not.toContain("/etc/kubernetes/ssl");
+  });
+
+  it("boots without the keys' former folder", async () => {
+    await expectAvailable(cluster, "web");
+    const former = await workloads();
+    for (const host of hosts) await cluster.outputOf(host, "rm -r /etc/kubernetes/ssl");
+    await reboot(cluster, hosts);
+    await eventually(180, async () => {
+      before = await workloads();
+      expect(before.split(" ").filter((id) => former.includes(id))).toEqual([]);
+    });
+    await expectAvailable(cluster, "web");
+    await expectPackagedPrograms(cluster, hosts);
   });
 
   it("is still refused, because its endpoint's name leads to localhost", async () => {
@@ -83,21 +96,14 @@ describe("a cluster in kubespray's layout, with the commands of converting.md,",
   });
 
   it("moves to a load balancer", async () => {
-    const part = conversions.proxy();
-    const endpoint = `endpoint=${cluster.addressOf("lb")}:6443`;
-    await asAdministrator(endpoint, part.folder, part.names, part.sign, part.loaded);
-    // The guide's HAProxy may not have noticed yet that the control plane is back.
-    await eventually(30, () => runOn(cluster, "w1", `${endpoint}\n${part.check}`));
-    for (const host of hosts)
-      await runOn(cluster, host, [endpoint, part.check, part.kubeconfigs, part.restart].join("\n"));
-    const { edit, clusterInfo, records, restartProxy, awaitProxy } = part;
-    await asAdministrator(endpoint, edit, clusterInfo, records, restartProxy, awaitProxy);
+    const command = conversions.kubespray().convert.replace("192.168.1.9", cluster.addressOf("lb"));
+    expect(await adoption.convert(...flagsOf(command))).toMatchObject({ code: 0 });
     await cluster.outputOf("w1", "systemctl disable --now haproxy");
     expect(await cluster.kubectl("get configmaps -A -o yaml")).not.toContain(localName);
   });
 
   it("is adopted with its names and its networks", async () => {
-    const [, , , , ...flags] = conversions.kubespray().adopt.split(" ");
+    const flags = flagsOf(conversions.kubespray().adopt);
     // A loss must not keep the next tests from running.
     const { code, stdout, stderr } = await adoption.adopt(...flags, "--accept-losses");
     console.log(`${stdout}${stderr}`);

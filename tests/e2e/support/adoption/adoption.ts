@@ -18,11 +18,20 @@ export class Adoption {
 
   /** Runs `kubeadm-ha adopt` for the first control plane, and accepts any exit status. */
   adopt(...flags: string[]): Promise<Result> {
-    const { lab } = this.suite;
-    const { user, privateKeyFile, hosts } = readStack(lab);
+    return this.kubeadmHa("adopt", ...this.login(), "--stack", this.suite.lab.stack, ...flags);
+  }
+
+  /** The same for `kubeadm-ha convert`, whose output it logs. */
+  async convert(...flags: string[]): Promise<Result> {
+    const result = await this.kubeadmHa("convert", ...this.login(), ...flags);
+    console.log(`${result.stdout}${result.stderr}`);
+    return result;
+  }
+
+  private login(): string[] {
+    const { user, privateKeyFile, hosts } = readStack(this.suite.lab);
     const first = hosts.find(({ role }) => role === "controlPlane")?.address ?? "";
-    const own = ["--stack", lab.stack, "--ssh-key", privateKeyFile, "--yes"];
-    return this.kubeadmHa("adopt", `${user}@${first}`, ...own, ...flags);
+    return [`${user}@${first}`, "--ssh-key", privateKeyFile, "--yes"];
   }
 
   /** Runs a command of the installed package, and accepts any exit status. */

@@ -5,6 +5,7 @@ import { versions } from "../../../../lab/build/versions";
 import { readStack } from "../../../../lab/stack";
 import { issue } from "../../../support/companyPki";
 import type { Suite } from "../suite/suite";
+import { asArchives } from "./archives";
 import { configuration, haproxy, ignored, node, runOn } from "./byHand";
 import { downloadEtcd, file, unit } from "./etcdByHand";
 
@@ -38,7 +39,7 @@ export async function buildInKubespraysLayout(suite: Suite): Promise<void> {
       runOn(
         suite,
         host,
-        [node(version), asArchives, podNetwork(suite, host), own[host]].join("\n"),
+        [node(version), asArchives, foldersAndName, podNetwork(suite, host), own[host]].join("\n"),
       ),
     ),
   ]);
@@ -67,25 +68,9 @@ ${kubeletOfKubespray(suite, "cp1")}`,
   await suite.kubectl("wait --for=condition=Ready nodes --all --timeout=100s");
 }
 
-/** The lab has no archives, so the programs are taken out of the packages, which are then removed. */
-const asArchives = `mkdir -p /root/kept
-cp -a /opt/cni/bin /etc/containerd/config.toml /root/kept
-cp /usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf /lib/systemd/system/{containerd,kubelet}.service /root/kept
-for name in kubeadm kubelet kubectl containerd containerd-shim-runc-v2 ctr runc; do cp -L "$(command -v $name)" /usr/local/bin; done
-apt-get -qq -y --allow-change-held-packages purge kubeadm kubelet kubectl kubernetes-cni containerd runc
-hash -r
-rm /etc/apt/sources.list.d/kubernetes.list /etc/apt/keyrings/kubernetes-apt-keyring.asc
-mkdir -p /opt/cni /etc/containerd /etc/kubernetes/{ssl,manifests} /etc/systemd/system/kubelet.service.d
-cp -aT /root/kept/bin /opt/cni/bin
-sed 's|BinaryName = ""|BinaryName = "/usr/local/bin/runc"|' /root/kept/config.toml >/etc/containerd/config.toml
-for name in containerd.service kubelet.service kubelet.service.d/10-kubeadm.conf; do
-  sed -E 's|/usr/bin/(containerd\\b)|/usr/local/bin/\\1|; s|/usr/bin/kubelet|/usr/local/bin/kubelet|' /root/kept/\${name#*/} >/etc/systemd/system/$name
-done
+const foldersAndName = `mkdir /etc/kubernetes/ssl
 ln -s /etc/kubernetes/ssl /etc/kubernetes/pki
-echo '127.0.0.1 ${localName}' >>/etc/hosts
-systemctl daemon-reload
-systemctl enable containerd kubelet
-systemctl restart containerd`;
+echo '127.0.0.1 ${localName}' >>/etc/hosts`;
 
 /** A bridge, and a route to the other node's pods. Like Calico, it does not use the Nodes' podCIDR. */
 function podNetwork(suite: Suite, host: Host): string {

@@ -1,0 +1,89 @@
+import { conversionProgram } from "../../components/steps/bundle";
+import type { ConversionSteps } from "../../components/steps/conversionSteps";
+import { timeLimit } from "../../components/steps/stepCommand";
+import type { ConversionStep } from "../../components/steps/steps";
+import type { Tree } from "../../components/text/merge";
+import type { SshLogin } from "../../config/facts/logins";
+import { leadsToItself } from "../adopt/localProxy";
+import { Logins, parseTargets } from "../adopt/logins";
+import { nodesIn, type NodeFacts } from "../adopt/nodeObjects";
+import { apiOf } from "../adopt/readCluster";
+import { endpointIn, isWithoutLoadBalancer, readRecord } from "../adopt/record";
+import { Failure } from "../failure";
+import { cannotConnect, Connections } from "../setup/connections";
+import { overridesOf } from "../setup/options";
+import { Questions } from "../setup/questions";
+import { runAsRoot } from "../setup/rootProgram";
+import { parseTarget } from "../setup/target";
+import type { SshResult } from "../sshClient";
+import type { ConvertOptions } from "./options";
+
+/** Runs a step on one host. @returns what it has printed. @throws Failure */
+export type RunStep = <S extends ConversionStep>(
+  step: S,
+  parameters: Omit<ConversionSteps[S], "HOST_NAME">,
+) => Promise<string>;
+
+/** A node with a login. */
+export interface ReachedNode extends NodeFacts {
+  readonly run: RunStep;
+  /** Whether a name or an address leads this node to itself. */
+  readonly isItself: (name: string) => Promise<boolean>;
+}
+
+/** A running cluster that no stack has yet. */
+export interface Cluster {
+  /** Runs steps on the host that the user has named, also while the API is down. @param name that of its Node, if it is known. */
+  onFirst(name?: string): RunStep;
+  /** Asks the API for kubeadm's ClusterConfiguration and the Nodes. @throws Failure */
+  read(): Promise<{ readonly configuration: Tree; readonly nodes: readonly NodeFacts[] }>;
+  /** Logs in to all nodes. @throws Failure */
+  reach(nodes: readonly NodeFacts[], configuration: Tree): Promise<readonly ReachedNode[]>;
+}
+
+/** Logs in to the control plane at this address. @throws Failure */
+export async function openCluster(address: string, options: ConvertOptions): Promise<Cluster> {
+  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const overrides = overridesOf(options);
+  const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
+
+  const runner =
+    (name: string, login: SshLogin): RunStep =>
+    (step, parameters) => {
+      const run = async (script: string): Promise<SshResult> => {
+        // The host ends the step first, with a better message.
+        const milliseconds = (timeLimit(step) + 60) * 1000;
+        const result = await connections.run(logins.access, login, script, milliseconds);
+        if (result.code === 255) throw cannotConnect(logins.access, login, result.stderr);
+        return result;
+      };
+      return runAsRoot({ name, user: login.user, run }, step, parameters, conversionProgram(step));
+    };
+
+  return {
+    onFirst: (name = logins.first.name) => runner(name, logins.firstLogin),
+    async read() {
+      const get = apiOf(logins.first);
+      return { configuration: await readRecord(get), nodes: nodesIn(await get("/api/v1/nodes")) };
+    },
+    async reach(nodes, configuration) {
+      const planes = nodes.filter(({ role }) => role === "control-plane");
+      const first = planes.find((node) => logins.firstAddresses.includes(node.address));
+      const isDirect = isWithoutLoadBalancer(configuration, planes);
+      if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
+      const hosts = await logins.reach(nodes);
+      if (logins.unusedNames.length > 0) {
+        throw new Failure(
+          `--ssh names ${logins.unusedNames.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
+        );
+      }
+      return hosts.map((host, i) => ({
+        ...(nodes[i] as NodeFacts),
+        run: runner(host.name, logins.loginOf(host)),
+        isItself: (name) => leadsToItself(host, name),
+      }));
+    },
+  };
+}

@@ -1,0 +1,96 @@
+import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { withProgress } from "../progress";
+import { forAll } from "../setup/forAll";
+import type { Cluster, ReachedNode } from "./cluster";
+import type { ConvertOptions } from "./options";
+import { endpointStage, layoutOf, planConversion, type Plan } from "./plan";
+import { nextLines, nothingToConvert, planLines } from "./texts";
+
+/** Whom a conversion tells and asks. */
+export interface User {
+  readonly say: (...lines: string[]) => void;
+  /** @throws Failure unless the user agrees. */
+  readonly confirm: (question: string) => Promise<void>;
+}
+
+/** Converts a cluster so that it can be adopted. It continues where an earlier run has ended. @throws Failure */
+export async function convert(
+  cluster: Cluster,
+  options: ConvertOptions,
+  { say, confirm }: User,
+): Promise<void> {
+  // The API, which the plan needs, may be down until this host is finished.
+  const { begun } = await layoutOf(cluster.onFirst(), "");
+  if (begun !== undefined) {
+    say(`The conversion of ${begun} was interrupted, and must be finished first.`);
+    if (options.dryRun === true) return;
+    await confirm(`Finish ${begun}?`);
+    await withProgress(`${begun}: converting`, cluster.onFirst(begun)("convert-node", {}));
+  }
+
+  const plan = await planConversion(cluster, options);
+  const lines = planLines(plan);
+  if (lines.length === 0) return say(nothingToConvert);
+  say(...lines);
+  if (options.dryRun === true) return;
+  await confirm("Convert this cluster?");
+
+  // No node is drained unless all have their packages.
+  await withProgress(
+    "downloading the packages",
+    forAll(plan.turns, (node) => stage(plan, node)),
+  );
+  for (const node of plan.turns) {
+    await convertNode(plan, node, options.drainSeconds);
+    say(`${node.name} is converted.`);
+  }
+  if (plan.endpoint !== "") await moveToEndpoint(plan);
+  if (plan.endpoint !== "" || plan.keysFolder !== "") {
+    const records = { KEYS_FOLDER: plan.keysFolder, ENDPOINT: plan.endpoint };
+    await withProgress(
+      "changing the ConfigMaps",
+      plan.controlPlanes[0].run("convert-records", records),
+    );
+  }
+  say(...nextLines(plan));
+}
+
+function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
+  return run("stage-conversion", {
+    KEYS_FOLDER: plan.keysFolder,
+    CONTAINERD_PACKAGE: plan.containerdPackage,
+    KUBERNETES_VERSION: version,
+    KUBERNETES_REPOSITORY: kubernetesRepository(version),
+    KUBERNETES_KEY: kubernetesKey,
+  });
+}
+
+async function convertNode(
+  { controlPlanes }: Plan,
+  node: ReachedNode,
+  drainSeconds: number,
+): Promise<void> {
+  const { name: NODE } = node;
+  const others = controlPlanes.filter(({ name }) => name !== NODE);
+  const addresses = (nodes: readonly ReachedNode[]): string =>
+    nodes.map(({ address }) => address).join(" ");
+  // After an interruption, the node's own API server may be down.
+  const { run } = others[0] ?? node;
+  const drain = { NODE, API_SERVERS: addresses(others), DRAIN_SECONDS: String(drainSeconds) };
+  await withProgress(`${NODE}: draining`, run("drain-node", drain));
+  await withProgress(`${NODE}: converting`, node.run("convert-node", {}));
+  await withProgress(
+    `${NODE}: returning`,
+    run("return-node", { NODE, API_SERVERS: addresses(controlPlanes) }),
+  );
+}
+
+async function moveToEndpoint(plan: Plan): Promise<void> {
+  for (const node of plan.controlPlanes)
+    await withProgress(
+      `${node.name}: adding the endpoint to its certificate`,
+      endpointStage(plan, node, "certify"),
+    );
+  for (const node of plan.nodes)
+    await withProgress(`${node.name}: moving to the endpoint`, endpointStage(plan, node, "use"));
+}

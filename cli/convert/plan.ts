@@ -1,0 +1,131 @@
+import type { Tree } from "../../components/text/merge";
+import type { NodeFacts } from "../adopt/nodeObjects";
+import {
+  endpointIn,
+  isWithoutLoadBalancer,
+  otherKeysFolder,
+  textAt,
+  usualKeysFolder,
+} from "../adopt/record";
+import { unfitNode } from "../adopt/refusals";
+import { Failure } from "../failure";
+import { forAll } from "../setup/forAll";
+import type { Cluster, ReachedNode, RunStep } from "./cluster";
+import type { ConvertOptions } from "./options";
+
+/** What the step `read-layout` says of a node. */
+export interface Layout {
+  /** Of `containerd`, `kubernetes` and `keys`, those that must be converted. */
+  readonly parts: readonly string[];
+  /** The installed packages of containerd. */
+  readonly packages: readonly string[];
+  /** The Node's name, if its conversion has begun and not ended. */
+  readonly begun: string | undefined;
+}
+
+/** What a conversion will do. */
+export interface Plan {
+  readonly nodes: readonly ReachedNode[];
+  readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
+  /** The nodes that are drained, in their order. */
+  readonly turns: readonly (ReachedNode & Layout)[];
+  readonly containerdPackage: string;
+  /** Empty if the keys are in the usual folder. */
+  readonly keysFolder: string;
+  /** `host:port`; empty if the endpoint stays. */
+  readonly endpoint: string;
+}
+
+/** Asks a node what it needs. @throws Failure if it cannot be converted. */
+export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout> {
+  const printed = await run("read-layout", { KEYS_FOLDER: keysFolder });
+  const values = (kind: string): string[] =>
+    printed.match(new RegExp(`(?<=^${kind} ).+`, "gm")) ?? [];
+  return { parts: values("part"), packages: values("package"), begun: values("begun")[0] };
+}
+
+/** Reads and checks all nodes, and changes nothing. @throws Failure */
+export async function planConversion(cluster: Cluster, options: ConvertOptions): Promise<Plan> {
+  const { configuration, nodes: listed } = await cluster.read();
+  refuseUnfitNodes(listed);
+  const keysFolder = keysFolderIn(configuration);
+  const reached = await cluster.reach(listed, configuration);
+  const nodes = await forAll(reached, async (node) => ({
+    ...node,
+    ...(await layoutOf(node.run, keysFolder)),
+  }));
+  const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
+  if (first === undefined) {
+    throw new Failure(
+      "no Node has the label of a control plane\n  fix: kubectl label node NODE node-role.kubernetes.io/control-plane=",
+    );
+  }
+  // A fault shows on a worker before it can harm the API.
+  const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
+  const plan: Plan = {
+    ...{ nodes, keysFolder, endpoint: options.endpoint ?? "" },
+    controlPlanes: [first, ...others],
+    turns: nodes
+      .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))
+      .sort((one, other) => rank(one) - rank(other)),
+    containerdPackage:
+      options.containerdPackage ?? nodes.flatMap(({ packages }) => packages)[0] ?? "containerd",
+  };
+  if (plan.endpoint !== "") await checkEndpoint(plan);
+  return plan;
+}
+
+/** Runs a stage of the move to the plan's endpoint on a node. @throws Failure */
+export function endpointStage(
+  { endpoint }: Plan,
+  { run, role, address }: ReachedNode,
+  stage: "check" | "certify" | "use",
+): Promise<string> {
+  return run("convert-endpoint", {
+    ROLE: role,
+    ADDRESS: address,
+    ENDPOINT: endpoint,
+    STAGE: stage,
+  });
+}
+
+/** Whether an earlier run has begun to drain the node, and has not returned it. */
+function isUnderWay({ node }: NodeFacts): boolean {
+  return textAt(node, "metadata.annotations.kubeadm-ha/converting") !== "";
+}
+
+/** A node under way may be without its kubelet or containerd. */
+function refuseUnfitNodes(nodes: readonly NodeFacts[]): void {
+  const lines = nodes
+    .filter((node) => !isUnderWay(node))
+    .flatMap(unfitNode)
+    .map(({ hosts, what, fix = "" }) => `${hosts.join()}: ${what}\n  fix: ${fix}`);
+  if (lines.length > 0) throw new Failure(lines.join("\n"));
+}
+
+function keysFolderIn(configuration: Tree): string {
+  const folder = otherKeysFolder(configuration);
+  const isNested =
+    usualKeysFolder.startsWith(`${folder}/`) || folder.startsWith(`${usualKeysFolder}/`);
+  if (folder === "" || (/^(\/\w[\w.-]*)+$/.test(folder) && !isNested)) return folder;
+  throw new Failure(
+    `the cluster's keys are in ${folder} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole\n` +
+      "  fix: copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config",
+  );
+}
+
+async function checkEndpoint(plan: Plan): Promise<void> {
+  const record = { controlPlaneEndpoint: plan.endpoint };
+  const { host } = endpointIn(record);
+  const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
+  await forAll(plan.nodes, async (node) => {
+    const isOwn = [node.name, ...node.addresses].includes(host);
+    if (isOwn ? !isDirect : await node.isItself(host)) {
+      throw new Failure(
+        `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use\n` +
+          "  fix: name a load balancer in front of the API servers (kubeadm-ha/docs/converting.md)",
+      );
+    }
+    await endpointStage(plan, node, "check");
+  });
+}

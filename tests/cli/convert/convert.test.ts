@@ -1,0 +1,150 @@
+import type { NodeFacts } from "../../../cli/adopt/nodeObjects";
+import type { Cluster, RunStep } from "../../../cli/convert/cluster";
+import { convert } from "../../../cli/convert/convert";
+import {
+  parseDrainSeconds,
+  parseEndpoint,
+  type ConvertOptions,
+} from "../../../cli/convert/options";
+import { Failure } from "../../../cli/failure";
+
+let nodes: NodeFacts[];
+let layouts: Record<string, string>;
+let configuration: Record<string, string>;
+let failing: string;
+let calls: Map<string, object>;
+let said: string;
+
+beforeEach(() => {
+  nodes = ["cp1", "cp2", "cp3", "w1"].map((name, i) => ({
+    ...{ name, address: `10.0.0.${i + 1}`, addresses: [`10.0.0.${i + 1}`], node: {} },
+    ...{ isReady: true, pressures: [], system: "linux", runtime: "containerd://2.1.4" },
+    version: `1.34.${i}`,
+    role: name === "w1" ? "worker" : "control-plane",
+  }));
+  layouts = { cp1: "part containerd\n", cp2: "package containerd.io\n", w1: "part kubernetes\n" };
+  [configuration, failing, calls, said] = [{}, "", new Map(), ""];
+});
+
+function record(call: string, parameters: object = {}): Promise<void> {
+  calls.set(call, parameters);
+  return call === failing ? Promise.reject(new Failure("it failed")) : Promise.resolve();
+}
+
+const on =
+  (name = "cp1"): RunStep =>
+  async (step, parameters) => {
+    if (step === "read-layout") return layouts[name] ?? "";
+    const { NODE, STAGE } = parameters as Record<string, string>;
+    await record([name, STAGE ?? step, NODE].join(" ").trim(), parameters);
+    return "";
+  };
+
+const cluster: Cluster = {
+  onFirst: on,
+  read: () => record("read").then(() => ({ configuration, nodes })),
+  reach: (all) => {
+    const isItself = (name: string) => Promise.resolve(name === "local.test");
+    return Promise.resolve(all.map((node) => ({ ...node, run: on(node.name), isItself })));
+  },
+};
+
+const run = (options: Partial<ConvertOptions> = {}) =>
+  convert(
+    cluster,
+    { drainSeconds: 60, ...options },
+    { say: (...lines) => (said += lines.join("\n")), confirm: () => record("confirm") },
+  );
+const order = () => [...calls.keys()];
+const change = (name: string, facts: Partial<NodeFacts>) =>
+  (nodes = nodes.map((node) => (node.name === name ? { ...node, ...facts } : node)));
+
+it("converts the nodes that need it, workers first, and drains each from another control plane", async () => {
+  await run();
+  expect(order()).toEqual([
+    ...["read", "confirm", "w1 stage-conversion", "cp1 stage-conversion"],
+    ...["cp1 drain-node w1", "w1 convert-node", "cp1 return-node w1"],
+    ...["cp2 drain-node cp1", "cp1 convert-node", "cp2 return-node cp1"],
+  ]);
+  expect(Object.fromEntries(calls)).toMatchObject({
+    "w1 stage-conversion": { KUBERNETES_VERSION: "1.34.3", CONTAINERD_PACKAGE: "containerd.io" },
+    "cp2 drain-node cp1": { API_SERVERS: "10.0.0.2 10.0.0.3", DRAIN_SECONDS: "60" },
+    "cp2 return-node cp1": { API_SERVERS: "10.0.0.1 10.0.0.2 10.0.0.3" },
+  });
+  expect(said).not.toContain("API to be down");
+});
+
+it.each(["confirm", "cp1 stage-conversion", "cp1 drain-node w1", "w1 convert-node"])(
+  "does nothing more after %s has failed",
+  async (call) => {
+    failing = call;
+    await expect(run()).rejects.toThrow("it failed");
+    expect(order().at(-1)).toBe(call);
+  },
+);
+
+it("a dry run only checks, and warns of the outage of a single control plane", async () => {
+  nodes.splice(1, 2);
+  await run({ dryRun: true, endpoint: "10.0.0.1:6443" });
+  expect(order()).toEqual(["read", "cp1 check", "w1 check"]);
+  expect(said).toContain("API to be down");
+});
+
+it("moves no node before all certificates have the endpoint, and drains none for it", async () => {
+  layouts = {};
+  await run({ endpoint: "api.test:443" });
+  expect(order().slice(5)).toEqual([
+    ...["confirm", "cp1 certify", "cp2 certify", "cp3 certify"],
+    ...["cp1 use", "cp2 use", "cp3 use", "w1 use", "cp1 convert-records"],
+  ]);
+});
+
+it.each(["local.test", "10.0.0.2", "cp3"])("refuses the endpoint %s", async (host) => {
+  await expect(run({ endpoint: `${host}:6443` })).rejects.toThrow("leads to this node itself");
+  expect(order()).not.toContain("confirm");
+});
+
+it("refuses a node that is not Ready, unless its conversion is under way; then that node is first", async () => {
+  change("cp3", { isReady: false });
+  await expect(run()).rejects.toThrow("cp3: the Node is not Ready");
+  change("cp3", {
+    node: { metadata: { annotations: { "kubeadm-ha/converting": "schedulable" } } },
+  });
+  await run();
+  expect(order().find((call) => call.includes("drain"))).toBe("cp1 drain-node cp3");
+});
+
+it("finishes the first host before it asks the API, but not in a dry run", async () => {
+  layouts["cp1"] = "begun cp1\n";
+  await run({ dryRun: true });
+  expect(order()).toEqual([]);
+  await run();
+  expect(order().slice(0, 3)).toEqual(["confirm", "cp1 convert-node", "read"]);
+});
+
+it("records the keys' folder if an earlier run has only converted the nodes", async () => {
+  [layouts, configuration] = [{}, { certificatesDir: "/etc/kubernetes/ssl/" }];
+  await run();
+  expect(calls.get("cp1 convert-records")).toEqual({
+    KEYS_FOLDER: "/etc/kubernetes/ssl",
+    ENDPOINT: "",
+  });
+});
+
+it.each(["/etc/kubernetes", "/etc/kubernetes/pki/own", "/a#b", "/a/..", "keys"])(
+  "refuses keys in %s",
+  async (certificatesDir) => {
+    configuration = { certificatesDir };
+    await expect(run()).rejects.toThrow("cannot be copied");
+  },
+);
+
+it("checks the values of its options", () => {
+  expect(["API.test", "10.0.0.9:443"].map(parseEndpoint)).toEqual([
+    "api.test:6443",
+    "10.0.0.9:443",
+  ]);
+  for (const text of ["https://api.test", "api.test:0", "a|b", ""])
+    expect(() => parseEndpoint(text)).toThrow(`--endpoint ${text}: `);
+  expect(() => parseDrainSeconds("5m")).toThrow("--drain-seconds 5m: ");
+});
