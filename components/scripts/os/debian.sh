@@ -294,7 +294,7 @@ has_downloads() {
 
 # install_downloads FOLDER: also replaces packages that are on hold.
 install_downloads() {
-  if dpkg_interrupted; then dpkg_finish; fi
+  dpkg_resume_from "$1"
   run_logged "${APT[@]}" install --no-install-recommends --no-remove --allow-downgrades --allow-change-held-packages "$1"/*.deb
 }
 
@@ -329,7 +329,7 @@ packages_replaced_by() {
 
 # replace_with_downloads FOLDER: installs its packages, and removes those that conflict with them.
 replace_with_downloads() {
-  if dpkg_interrupted; then dpkg_finish; fi
+  dpkg_resume_from "$1"
   "${APT[@]}" -o "Dir::Cache::archives=$1" install --no-install-recommends --allow-downgrades "$1"/*.deb
 }
 
@@ -534,11 +534,24 @@ dpkg_configure() {
   [[ $said != *"locked by "*" process"* ]]
 }
 
+dpkg_half_unpacked() {
+  dpkg_packages_in '[ih](H.|.R)'
+}
+
+# dpkg_resume_from FOLDER: after an interruption, unpacks those of its packages again that are half unpacked. apt would take them for
+# installed, because they have the wanted version.
+dpkg_resume_from() {
+  local name
+  dpkg_interrupted || return 0
+  dpkg_finish
+  for name in $(dpkg_half_unpacked); do attempt apt_retry dpkg --unpack "$1/$name"_*.deb; done
+}
+
 # dpkg_reinstall_half_unpacked COMMAND...: installs half-unpacked packages again, with a command that installs packages. apt reinstalls
 # nothing while dependencies of other packages are missing. So a first call installs those, although it then fails at the half-unpacked ones.
 dpkg_reinstall_half_unpacked() {
   local half
-  mapfile -t half < <(dpkg_packages_in '[ih](H.|.R)')
+  mapfile -t half < <(dpkg_half_unpacked)
   ((${#half[@]} > 0)) || return 0
   attempt "$@" --fix-broken
   run_or_die "these packages were half unpacked, and cannot be installed again: ${half[*]}" \
