@@ -56,8 +56,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
         // The host ends the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;
         const result = await connections.run(logins.access, login, script, milliseconds);
-        if (result.code === 255) throw cannotConnect(logins.access, login, result.stderr);
-        return result;
+        if (result.code !== 255) return result;
+        const { message } = cannotConnect(logins.access, login, result.stderr);
+        throw new Failure(`${message}; then run the same \`kubeadm-ha convert\` again`);
       };
       return runAsRoot({ name, user: login.user, run }, step, parameters, conversionProgram(step));
     };
