@@ -8,6 +8,7 @@ import { stackFileOf } from "../../config/sources/stackFile";
 import { resolveSettings } from "../../config/sources/stackSettings";
 import { shortName } from "../../lab/resourceNames";
 import {
+  eighthReleaseFolder,
   firstFormatFolder,
   lastReleaseFolder,
   secondFormatFolder,
@@ -22,6 +23,9 @@ import seventhExternal from "./lastRelease/30f07f47/external.json";
 import seventhStacked from "./lastRelease/30f07f47/stacked.json";
 import formerExternal from "./lastRelease/bec3011/external.json";
 import formerStacked from "./lastRelease/bec3011/stacked.json";
+import eighthExternal from "./lastRelease/bfdd16c6/external.json";
+import eighthStacked from "./lastRelease/bfdd16c6/stacked.json";
+import dual from "./lastRelease/dual.json";
 import external from "./lastRelease/external.json";
 import stacked from "./lastRelease/stacked.json";
 
@@ -34,6 +38,7 @@ const leftOut = "[left out]";
 
 const stackFiles = [
   lastReleaseFolder,
+  eighthReleaseFolder,
   seventhFormatFolder,
   secondFormatFolder,
   firstFormatFolder,
@@ -62,6 +67,9 @@ function loosened(value: unknown, isFree: (single: unknown) => boolean): unknown
 describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
+  ["the last release, dual stack, pools", "stacked", "", dual as KeptState],
+  ["bfdd16c6", "stacked", "bfdd16c6", eighthStacked],
+  ["bfdd16c6", "external", "bfdd16c6", eighthExternal],
   ["30f07f47", "stacked", "30f07f47", seventhStacked],
   ["30f07f47", "external", "30f07f47", seventhExternal],
   ["bec3011", "stacked", "bec3011", formerStacked],

@@ -7,11 +7,14 @@ import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
-/** The commit of the last release, 0.8.0. */
-export const lastRelease = "bfdd16c6";
+/** The commit of the last release, 0.9.0. */
+export const lastRelease = "0a5f26a9";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The folder with the stack files and states of version 0.8.0. */
+export const eighthReleaseFolder = join(lastReleaseFolder, "bfdd16c6");
 
 /** The folder with the stack files and states of version 0.7.0, whose state and hosts have format 7. */
 export const seventhFormatFolder = join(lastReleaseFolder, "30f07f47");
