@@ -23,6 +23,7 @@ export const commandNames: readonly string[] = [
   "images",
   "backup",
   "maintenance",
+  "restart-pods",
   "drill",
   "monitoring",
   "release",

@@ -47,7 +47,7 @@ function options({ knownHosts, key }: SshAccess, { user, port, hostKey }: SshLog
 }
 
 /**
- * Runs `ssh` with a standard input.
+ * Runs `ssh` with a standard input. What a step says that it is waiting for goes to this process's standard error at once.
  *
  * @param timeLimit ends it, with the status 255.
  * @throws Failure if it cannot be started.
@@ -68,7 +68,12 @@ export function runSsh(
       resolve({ code: 255, stdout: printed.stdout, stderr: `no answer within ${seconds} s` });
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (printed.stderr += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      printed.stderr = (printed.stderr + text).replaceAll(/^waiting for .*\n/gm, (line) => {
+        process.stderr.write(line);
+        return "";
+      });
+    });
     // A host that refuses the login does not read its input.
     child.stdin.on("error", () => undefined).end(input);
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));

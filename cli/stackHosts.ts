@@ -2,16 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import {
-  comparisonProgram,
-  handOverProgram,
-  inspectionProgram,
-  routeProgram,
-} from "../components/steps/bundle";
+import { broughtProgram, inspectionProgram, type BroughtStep } from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
 import type { InspectionStep, Step, StepParameters } from "../components/steps/steps";
+import type { TurnSteps } from "../components/steps/turnSteps";
 import { assignments } from "../components/steps/assignments";
 import { knownHostsName } from "../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
@@ -97,29 +93,24 @@ export class StackHosts {
     return attachSsh([...this.arguments(host), command], input);
   }
 
-  /** Runs the step of a release, which brings its own program, too. */
+  /** Runs the step of a release. */
   handOver(parameters: StepParameters["hand-over"]): Promise<string> {
-    const { HOST_NAME: host, ROLE: role } = parameters;
-    const command = `${asRoot("hand-over", this.loginOf(host).user)} bash -s`;
-    const input = inputOf(parameters) + handOverProgram(role);
-    return this.capture(host, "hand-over", command, input, undefined);
+    return this.bring("hand-over", parameters.ROLE, parameters);
   }
 
-  /** Runs the step that answers the questions of an upgrade, which brings its own program, too. */
+  /** Runs the step that answers the questions of an upgrade. */
   readRoute(role: Role, parameters: StepParameters["read-route"]): Promise<string> {
-    const { HOST_NAME: host } = parameters;
-    const command = `${asRoot("read-route", this.loginOf(host).user)} bash -s`;
-    const input = inputOf(parameters) + routeProgram(role);
-    return this.capture(host, "read-route", command, input, undefined);
+    return this.bring("read-route", role, parameters);
   }
 
-  /** Runs the step that compares the cluster's objects, which brings its own program, too. What it prints may have secrets. */
+  /** Runs the step that compares the cluster's objects. What it prints may have secrets. */
   compareObjects(parameters: StepParameters["compare-objects"]): Promise<string> {
-    const { HOST_NAME: host } = parameters;
-    const command = `${asRoot("compare-objects", this.loginOf(host).user)} bash -s`;
-    // In other locales, bash is slow with long texts.
-    const input = `LC_ALL=C\n${inputOf(parameters)}${comparisonProgram()}`;
-    return this.capture(host, "compare-objects", command, input, undefined);
+    return this.bring("compare-objects", "control-plane", parameters);
+  }
+
+  /** Runs a step of a node's turn on a control plane. */
+  runTurnStep<S extends keyof TurnSteps>(step: S, parameters: TurnSteps[S]): Promise<string> {
+    return this.bring(step, "control-plane", parameters);
   }
 
   /**
@@ -130,6 +121,15 @@ export class StackHosts {
   logIn(host: string, command: string): Promise<number> {
     const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
     return attachSsh([terminal, ...this.arguments(host), ...(command === "" ? [] : [command])]);
+  }
+
+  /** Runs a step with the scripts of this release, whichever the host has. */
+  private bring(step: BroughtStep, role: Role, parameters: { HOST_NAME: string }): Promise<string> {
+    const { HOST_NAME: host } = parameters;
+    const command = `${asRoot(step, this.loginOf(host).user)} bash -s`;
+    // In other locales, bash is slow with long texts.
+    const input = `LC_ALL=C\n${inputOf(parameters)}${broughtProgram(step, role)}`;
+    return this.capture(host, step, command, input, undefined);
   }
 
   private inspection(

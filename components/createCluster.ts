@@ -45,6 +45,7 @@ import { announcePlan } from "./plan/announce";
 import { RunMark } from "./plan/runRecords";
 import { stackState } from "./plan/state";
 import { Settings } from "./settings";
+import { Turns } from "./turns/turns";
 
 /** The options of a cluster's component: the caller's, and those that all its resources inherit. */
 export function clusterOptions(
@@ -125,10 +126,11 @@ export async function createCluster(
           opts,
         )
       : undefined;
-  let cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd }, opts);
+  const turns = new Turns(name, spec, run.rollout, () => controlPlanes.first, opts);
+  let cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd, turns }, opts);
 
   // The cluster is created, taken over or restored, and its control planes get the version and the settings of the stack file.
-  const controlPlanes = new ControlPlanes(cluster, backupSettings, opts);
+  const controlPlanes: ControlPlanes = new ControlPlanes(cluster, backupSettings, opts);
   const staticPods = installStaticPods(cluster, controlPlanes.all);
   cluster = { ...cluster, endpointReady: [...cluster.endpointReady, ...staticPods] };
   cluster = withMovedNodes(cluster, move);

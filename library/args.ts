@@ -183,8 +183,8 @@ export interface KubernetesArgs {
    */
   readonly allowUnknownKeys?: readonly string[];
   /**
-   * kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and
-   * `PodDisruptionBudgets`; before `profile: hardened` is switched on, `PodSecurity`.
+   * kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs`; before
+   * `profile: hardened` is switched on, `PodSecurity`.
    */
   readonly ignorePreflightErrors?: readonly string[];
   /** The certificates of the control planes. */
@@ -212,10 +212,66 @@ export interface KubernetesRolloutArgs {
    */
   readonly workersAtOnce?: number;
   /**
-   * How long draining a node may take before it is removed or upgraded, in seconds. It must be longer than the
-   * `terminationGracePeriodSeconds` of your pods. Default: `300`.
+   * How long draining a node may take, in seconds. It must be longer than the `terminationGracePeriodSeconds` of your
+   * pods. Default: `300`.
    */
   readonly drainSeconds?: number;
+  /** How long the next node waits until the applications of a node are as Ready as before, in seconds. Default: 600. */
+  readonly readySeconds?: number;
+  /**
+   * Commands that must pass before a node's kubelet restarts, and before a node is drained. Editing them restarts
+   * nothing.
+   */
+  readonly beforeNode?: readonly KubernetesRolloutBeforeNode[]Args[];
+  /**
+   * Commands that must pass after a node's applications are Ready again, before the next node is disturbed. Editing
+   * them restarts nothing.
+   */
+  readonly afterNode?: readonly KubernetesRolloutAfterNode[]Args[];
+  /**
+   * Applications that may lose their last Ready pod, and that no node waits for. Each is the namespace and the name of
+   * a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.
+   */
+  readonly mayInterrupt?: readonly string[];
+  /**
+   * PersistentVolumeClaims whose data you give up, so that the only node with their volume can be removed. Each is a
+   * namespace and a name.
+   */
+  readonly mayLoseVolumes?: readonly string[];
+  /**
+   * Lets a run go on whatever becomes of the applications, for example to replace keys that have leaked. Nothing is
+   * awaited, `beforeNode` and `afterNode` do not run, and a drain that does not end in time only warns. Volumes stay
+   * protected. Default: false.
+   */
+  readonly emergency?: boolean;
+}
+
+/**  */
+export interface KubernetesRolloutBeforeNode[]Args {
+  /** What messages call the command. */
+  readonly name: string;
+  /**
+   * A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's
+   * rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. The
+   * script is not secret, and its last lines of output appear in messages.
+   */
+  readonly run: string;
+  /** For how long the script is repeated before the run stops, in seconds. Default: `300`. */
+  readonly timeoutSeconds?: number;
+}
+
+/**  */
+export interface KubernetesRolloutAfterNode[]Args {
+  /** What messages call the command. */
+  readonly name: string;
+  /**
+   * A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's
+   * rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. The
+   * script is not secret, and its last lines of output appear in messages.
+   */
+  readonly run: string;
+  /** For how long the script is repeated before the run stops, in seconds. Default: `300`. */
+  readonly timeoutSeconds?: number;
 }
 
 /** The container runtime of the nodes. */

@@ -6,6 +6,7 @@ import { documentedCommand } from "../commandLine";
 import { requireConfirmation } from "../confirm";
 import { withLoginOptions } from "../setup/options";
 import { say } from "../setup/say";
+import { withTurnOptions } from "../turns/options";
 import { openCluster } from "./cluster";
 import { convert } from "./convert";
 import {
@@ -45,7 +46,7 @@ export function createCommand(): Command {
       usualDrainSeconds,
     )
     .addOption(sshOption());
-  return withLoginOptions(command)
+  return withLoginOptions(withTurnOptions(command))
     .option("--dry-run", "check the nodes and show the plan, and change nothing")
     .option("-y, --yes", "do not ask, and accept host keys that known_hosts does not have")
     .action(async (host: string, options: ConvertOptions) => {

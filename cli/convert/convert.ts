@@ -5,6 +5,7 @@ import type { Cluster, ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
 import { endpointStage, layoutOf, planConversion, type Plan } from "./plan";
 import { nextLines, nothingToConvert, planLines } from "./texts";
+import { turnsOf, type InTurn } from "./turns";
 
 /** Whom a conversion tells and asks. */
 export interface User {
@@ -35,16 +36,17 @@ export async function convert(
   if (options.dryRun === true) return;
   await confirm("Convert this cluster?");
 
+  const inTurn = turnsOf(plan, options, say);
   // No node is drained unless all have their packages.
   await withProgress(
     "downloading the packages",
     forAll(plan.turns, (node) => stage(plan, node)),
   );
   for (const node of plan.turns) {
-    await convertNode(plan, node, options.drainSeconds);
+    await inTurn(node, "drain", "converting", () => node.run("convert-node", {}));
     say(`${node.name} is converted.`);
   }
-  if (plan.endpoint !== "") await moveToEndpoint(plan);
+  if (plan.endpoint !== "") await moveToEndpoint(plan, inTurn);
   if (plan.endpoint !== "" || plan.keysFolder !== "") {
     const records = { KEYS_FOLDER: plan.keysFolder, ENDPOINT: plan.endpoint };
     await withProgress(
@@ -65,32 +67,12 @@ function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
   });
 }
 
-async function convertNode(
-  { controlPlanes }: Plan,
-  node: ReachedNode,
-  drainSeconds: number,
-): Promise<void> {
-  const { name: NODE } = node;
-  const others = controlPlanes.filter(({ name }) => name !== NODE);
-  const addresses = (nodes: readonly ReachedNode[]): string =>
-    nodes.map(({ address }) => address).join(" ");
-  // After an interruption, the node's own API server may be down.
-  const { run } = others[0] ?? node;
-  const drain = { NODE, API_SERVERS: addresses(others), DRAIN_SECONDS: String(drainSeconds) };
-  await withProgress(`${NODE}: draining`, run("drain-node", drain));
-  await withProgress(`${NODE}: converting`, node.run("convert-node", {}));
-  await withProgress(
-    `${NODE}: returning`,
-    run("return-node", { NODE, API_SERVERS: addresses(controlPlanes) }),
-  );
-}
-
-async function moveToEndpoint(plan: Plan): Promise<void> {
+async function moveToEndpoint(plan: Plan, inTurn: InTurn): Promise<void> {
   for (const node of plan.controlPlanes)
     await withProgress(
       `${node.name}: adding the endpoint to its certificate`,
       endpointStage(plan, node, "certify"),
     );
   for (const node of plan.nodes)
-    await withProgress(`${node.name}: moving to the endpoint`, endpointStage(plan, node, "use"));
+    await inTurn(node, "restart", "moving to the endpoint", () => endpointStage(plan, node, "use"));
 }

@@ -1,13 +1,14 @@
 import type { z } from "zod";
 
-import { kubernetes } from "../../config/schema/kubernetes";
+import { rollout } from "../../config/schema/rollout";
 import { hostOrAddress, port } from "../../config/schema/values";
 import { endpointIn } from "../adopt/record";
 import { Failure } from "../failure";
 import type { LoginOptions } from "../setup/options";
+import type { TurnOptions } from "../turns/options";
 
 /** The options of `kubeadm-ha convert`. Its help describes them. */
-export interface ConvertOptions extends LoginOptions {
+export interface ConvertOptions extends LoginOptions, TurnOptions {
   readonly ssh?: readonly string[];
   /** `host:port`. */
   readonly endpoint?: string;
@@ -17,7 +18,7 @@ export interface ConvertOptions extends LoginOptions {
   readonly yes?: boolean;
 }
 
-const { drainSeconds } = kubernetes.shape.rollout.unwrap().shape;
+const { drainSeconds } = rollout.unwrap().shape;
 
 /** The default of `--drain-seconds`, which is that of a stack file. */
 export const usualDrainSeconds: number = drainSeconds.parse(undefined);

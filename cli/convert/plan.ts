@@ -89,9 +89,14 @@ export function endpointStage(
   });
 }
 
-/** Whether an earlier run has begun to drain the node, and has not returned it. */
+/** Whether an earlier run has begun to drain the node, and has not ended its turn. */
 function isUnderWay({ node }: NodeFacts): boolean {
-  return textAt(node, "metadata.annotations.kubeadm-ha/converting") !== "";
+  const annotation = (name: string): string =>
+    textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
+  // Earlier releases had an annotation of their own.
+  return (
+    annotation("turn").includes('"by":"kubeadm-ha convert"') || annotation("converting") !== ""
+  );
 }
 
 /** A node under way may be without its kubelet or containerd. */

@@ -1,25 +1,37 @@
 import { Option, type Command } from "commander";
 
+import { rulesOf } from "../../components/turns/rules";
 import { stackCommand } from "../commandLine";
 import { StackHosts } from "../stackHosts";
+import { printLines } from "../setup/say";
+import { NodeTurns } from "../turns/nodeTurns";
+import { withOverrides, withTurnOptions, type TurnOptions } from "../turns/options";
+import { isBlocked } from "../turns/preview";
+import { maintenanceLines, previewMaintenance } from "./dryRun";
 import { maintain } from "./maintain";
 import { readStack, type StackOptions } from "../stack";
 
-interface Options extends StackOptions {
+interface Options extends StackOptions, TurnOptions {
+  readonly dryRun?: true;
+  readonly json?: true;
   readonly packages?: true;
   readonly reboot: "needed" | "always";
 }
 
 /** `kubeadm-ha maintenance`. */
 export function createCommand(): Command {
-  return stackCommand("maintenance", {
+  const command = stackCommand("maintenance", {
     summary: "update and reboot the hosts, one at a time",
-    description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
+    description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy and its applications are as Ready as before. It stops before a drain that would leave an application with several replicas without a Ready one. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
 
 If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
     examples: [
       ["maintenance --stack prod", "apply what `status` shows as waiting"],
       ["maintenance --stack prod --packages", "install all updates, and reboot where they need it"],
+      [
+        "maintenance --packages --dry-run",
+        "see what would reboot, and which applications would move",
+      ],
       ["maintenance --reboot always worker1 worker2", "reboot two hosts"],
     ],
   })
@@ -33,7 +45,12 @@ If a host does not become healthy again, it stops. Run the same command again to
         .choices(["needed", "always"])
         .default("needed"),
     )
-    .action(run);
+    .option(
+      "--dry-run",
+      "say what the hosts need and what becomes of the applications, and change nothing; the exit status is 1 if an application blocks",
+    )
+    .addOption(new Option("--json", "print the dry run as JSON").implies({ dryRun: true }));
+  return withTurnOptions(command).action(run);
 }
 
 async function run(names: string[], options: Options): Promise<void> {
@@ -47,7 +64,12 @@ async function run(names: string[], options: Options): Promise<void> {
     packages: options.packages === true,
     always: options.reboot === "always",
   };
-  await maintain(stack.settings.spec, wanted, hosts, (line) => {
-    process.stdout.write(`${line}\n`);
-  });
+  const { spec } = stack.settings;
+  const rules = withOverrides(rulesOf(spec), options);
+  const turns = new NodeTurns(spec, hosts, "kubeadm-ha maintenance", rules, printLines);
+  if (options.dryRun !== true) return maintain(spec, wanted, hosts, turns, printLines);
+  const preview = await previewMaintenance(spec, wanted, hosts, turns);
+  if (options.json) printLines(JSON.stringify({ version: 1, ...preview }, undefined, 2));
+  else printLines(...maintenanceLines(preview));
+  if (isBlocked(preview)) process.exitCode = 1;
 }

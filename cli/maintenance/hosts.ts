@@ -80,3 +80,8 @@ export function availableLoadBalancersOf(spec: Spec): readonly string[] {
     .filter(isAvailable)
     .map(({ name }) => name);
 }
+
+/** Whether a host runs pods. */
+export function isNode({ role }: MaintainedHost): boolean {
+  return role === "worker" || role === "control-plane";
+}

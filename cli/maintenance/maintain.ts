@@ -1,22 +1,24 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { loadBalancerVerification } from "../../components/loadBalancer/render/parameters";
-import type { StepParameters } from "../../components/steps/steps";
 import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { Spec } from "../../config/schema/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import { Failure, Unreachable } from "../failure";
 import { withProgress } from "../progress";
-import { groupsOf, type StackHosts } from "../stackHosts";
+import type { StackHosts } from "../stackHosts";
 import { requireProof } from "../status/probe";
+import type { NodeTurns } from "../turns/nodeTurns";
 import {
   availableLoadBalancersOf,
   chosenHosts,
+  isNode,
   outageOf,
   parametersOf,
   maintainedHostsOf,
   type MaintainedHost,
 } from "./hosts";
+import { askNeeds, inGroups, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */
 export interface MaintenanceOptions {
@@ -28,18 +30,6 @@ export interface MaintenanceOptions {
   readonly always: boolean;
 }
 
-/** What the step `plan-maintenance` reports. */
-interface Plan {
-  /** An earlier call was interrupted while the host was out of service. */
-  readonly begun: boolean;
-  /** The host belongs to a round of reboots that was interrupted. */
-  readonly asked: boolean;
-  readonly reboot: boolean;
-  readonly updates: number;
-  /** The services that run with replaced files. Older scripts do not report them. */
-  readonly restarts?: readonly string[];
-}
-
 /** How long to wait for a host that reboots, and between two attempts to connect to it, in milliseconds. */
 export interface RebootWait {
   readonly limit: number;
@@ -48,7 +38,7 @@ export interface RebootWait {
 const defaultRebootWait: RebootWait = { limit: 20 * 60_000, pause: 2000 };
 
 /**
- * Maintains the hosts of a stack, one at a time. All that must outlive an interruption is on the hosts, so the next call continues.
+ * Maintains the hosts of a stack, one at a time. All that must outlive an interruption is on the hosts and the Nodes, so the next call continues.
  *
  * @param print gets a line for each thing that happens.
  * @throws Failure at the first host that cannot be maintained, and if the cluster does not work in the end.
@@ -57,17 +47,24 @@ export async function maintain(
   spec: Spec,
   options: MaintenanceOptions,
   hosts: Pick<StackHosts, "run">,
+  turns: Pick<NodeTurns, "begin" | "end" | "unfinished">,
   print: (line: string) => void,
   wait: RebootWait = defaultRebootWait,
 ): Promise<void> {
   const all = maintainedHostsOf(spec);
   const wanted = chosenHosts(all, options.names);
   const { plans, failures } = await withProgress("asking the hosts what they need", planAll());
+  // The API may be down until an interrupted host is back.
+  const inTurn = await turns.unfinished().catch((error: unknown): string[] => {
+    if (error instanceof Failure) return [];
+    throw error;
+  });
   // Also hosts that are not wanted now.
   for (const host of all) {
-    if (plans.get(host.name)?.begun !== true) continue;
+    const begun = plans.get(host.name)?.begun;
+    if (begun === undefined || !(begun || inTurn.includes(host.name))) continue;
     print(`${host.name}: an earlier call was interrupted here`);
-    await finish(host);
+    await finish(host, begun);
     print(`${host.name}: back in service`);
   }
   if (failures.length > 0) {
@@ -96,26 +93,18 @@ export async function maintain(
   });
 
   /** The plans of all hosts that answer, and why wanted ones do not: this is noticed before another host is out of service. */
-  async function planAll(): Promise<{ plans: ReadonlyMap<string, Plan>; failures: string[] }> {
-    const plans = new Map<string, Plan>();
+  async function planAll(): Promise<{ plans: ReadonlyMap<string, Needs>; failures: string[] }> {
+    const plans = new Map<string, Needs>();
     const failures: string[] = [];
     await inGroups(all, async (host) => {
       try {
-        plans.set(host.name, await planOf(host, { PACKAGES: "no", REBOOT: "needed" }));
+        plans.set(host.name, await askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "needed" }));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         if (wanted.includes(host)) failures.push(error.message);
       }
     });
     return { plans, failures };
-  }
-
-  async function planOf(
-    { name }: MaintainedHost,
-    parameters: Omit<StepParameters["plan-maintenance"], "HOST_NAME">,
-  ): Promise<Plan> {
-    const printed = await hosts.run(name, "plan-maintenance", { HOST_NAME: name, ...parameters });
-    return JSON.parse(printed) as Plan;
   }
 
   /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
@@ -127,14 +116,14 @@ export async function maintain(
       );
     }
     for (const group of [wanted.slice(0, -1), last]) {
-      await inGroups(group, (host) => planOf(host, { PACKAGES: "no", REBOOT: "ask" }));
+      await inGroups(group, (host) => askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "ask" }));
     }
   }
 
   async function maintainHost(host: MaintainedHost): Promise<void> {
-    const { name, role } = host;
+    const { name } = host;
     const packages = options.packages ? "yes" : "held";
-    const planning = planOf(host, {
+    const planning = askNeeds(hosts, host, {
       PACKAGES: packages,
       REBOOT: options.always ? "always" : "needed",
     });
@@ -143,16 +132,17 @@ export async function maintain(
       planning,
     );
     const { restarts = [] } = plan;
-    if (!plan.reboot && plan.updates === 0 && restarts.length === 0)
-      return print(`${name}: nothing to do`);
+    if (!needsWork(plan)) return print(`${name}: nothing to do`);
     const begin = Date.now();
     const outage = outageOf(spec, host);
     if (outage !== undefined) {
       print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
     }
     await verifyLoadBalancers(host);
-    const isNode = role === "worker" || role === "control-plane";
-    if (isNode) print(`${name}: draining`);
+    if (isNode(host)) {
+      print(`${name}: draining`);
+      await turns.begin(name, "drain");
+    }
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
     try {
@@ -177,18 +167,25 @@ export async function maintain(
   /** After a failure, which is reported, whatever becomes of this. */
   async function returnToService(host: MaintainedHost): Promise<void> {
     try {
-      const { begun } = await planOf(host, { PACKAGES: "no", REBOOT: "needed" });
-      if (begun) await finish(host);
+      const { begun } = await askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "needed" });
+      await finish(host, begun);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
     }
   }
 
-  /** Waits until a host has rebooted, if it does, and works. Then it returns to service. */
-  async function finish(host: MaintainedHost): Promise<void> {
+  /**
+   * Waits until a host has rebooted, if it does, and works. Then it returns to service, and its applications are awaited.
+   *
+   * @param hasLeft whether the host itself has left service, and not only its pods.
+   */
+  async function finish(host: MaintainedHost, hasLeft = true): Promise<void> {
     const { name, role } = host;
-    await withProgress(`${name}: waiting until it works`, waitFor(host));
-    await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
+    if (hasLeft) {
+      await withProgress(`${name}: waiting until it works`, waitFor(host));
+      await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
+    }
+    if (isNode(host)) await turns.end(name, "drain");
   }
 
   async function waitFor(host: MaintainedHost): Promise<void> {
@@ -227,8 +224,4 @@ export async function maintain(
 function reasonOf(error: unknown): string {
   if (error instanceof Unreachable) return error.message;
   throw error;
-}
-
-async function inGroups<T>(items: readonly T[], run: (item: T) => Promise<unknown>): Promise<void> {
-  for (const group of groupsOf(items)) await Promise.all(group.map(run));
 }

@@ -4,21 +4,38 @@ import { join } from "node:path";
 
 import { Option, type Command } from "commander";
 
-import { planFileVariable, type Plan } from "../../components/plan/plan";
-import { objectionText, planMarkdown, planText, refusalText } from "../../components/plan/text";
+import { planFileVariable, type Plan, type WrittenPlan } from "../../components/plan/plan";
+import {
+  markdownList,
+  objectionText,
+  planMarkdown,
+  planText,
+  refusalText,
+} from "../../components/plan/text";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import { runPulumi } from "../pulumi";
 import type { StackOptions } from "../stack";
+import { isBlocked, type TurnPreview } from "../turns/preview";
+import { askCluster, liveLines } from "./live";
 
 interface Options {
   readonly stack?: string;
   readonly configFile?: string;
   readonly json?: true;
   readonly markdown?: true;
+  readonly live?: true;
 }
+
+/** A plan as it is printed. */
+interface ShownPlan extends Plan {
+  /** Only with `--live`, and unless the plan is refused. */
+  readonly live?: TurnPreview;
+}
+
+const liveHeading = "In the running cluster";
 
 const exitStatus = { accepted: 0, refused: 1, failed: 2 } as const;
 
@@ -30,32 +47,47 @@ export function createCommand(): Command {
   return documentedCommand("plan", {
     summary: "say what the next `pulumi up` will restart, erase or refuse",
     description:
-      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state. It contacts no host, and changes nothing.",
+      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake.",
     examples: [
       ["plan --stack prod", "see what an edit will do"],
+      ["plan --stack prod --live", "also see what becomes of the applications"],
       ["plan --markdown > plan.md", "for a comment on a pull request"],
     ],
-    exitStatus: "0 the run can begin, 1 the change is refused, 2 the command has failed",
+    exitStatus:
+      "0 the run can begin, 1 the change is refused or with --live blocked, 2 the command has failed",
   })
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
     .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
+    .option("--live", "add what the running cluster says about applications and volumes")
     .option("--json", "print the plan as JSON")
     .addOption(new Option("--markdown", "print the plan as Markdown").conflicts("json"))
     .action(run);
 }
 
 async function run(options: Options): Promise<void> {
-  const plans = await withProgress("running the preview", plansOf(options));
-  const asText = (plan: Plan): string =>
+  const plans: ShownPlan[] = [];
+  for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
+    const asks = options.live === true && !isRefused(plan);
+    const live = asks && (await withProgress("asking the cluster", askCluster(run, options)));
+    plans.push({ ...plan, ...(live && { live }) });
+  }
+  const asText = (plan: ShownPlan): string =>
     [
-      plan.refusals.length > 0 ? refusalText(plan) : planText(plan, plans.length > 1),
+      isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),
+      ...(plan.live ? [liveHeading, ...liveLines(plan.live).map((line) => `  ${line}`)] : []),
       ...plan.warnings.map((warning) => `warning: ${objectionText(warning)}`),
     ].join("\n");
+  const asMarkdown = (plan: ShownPlan): string =>
+    [
+      planMarkdown(plan),
+      ...(plan.live ? [`${liveHeading}:`, markdownList(liveLines(plan.live))] : []),
+    ].join("\n\n");
   const text = options.json
     ? JSON.stringify({ version: 1, plans }, undefined, 2)
-    : plans.map(options.markdown ? planMarkdown : asText).join("\n\n");
+    : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
   process.stdout.write(`${text}\n`);
-  process.exitCode = exitStatus[plans.some(isRefused) ? "refused" : "accepted"];
+  const stops = plans.some((plan) => isRefused(plan) || (plan.live && isBlocked(plan.live)));
+  process.exitCode = exitStatus[stops ? "refused" : "accepted"];
 }
 
 function isRefused({ refusals }: Plan): boolean {
@@ -63,11 +95,11 @@ function isRefused({ refusals }: Plan): boolean {
 }
 
 /** The plan of each cluster in a stack. Only the program knows its arguments, so the plans come from a preview. */
-export async function plansOf({ stack, configFile }: StackOptions): Promise<Plan[]> {
+export async function plansOf({ stack, configFile }: StackOptions): Promise<WrittenPlan[]> {
   const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
   const file = join(folder, "plans");
-  const written = (): Plan[] =>
-    (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as Plan);
+  const written = (): WrittenPlan[] =>
+    (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
   const args = [
     ...["preview", "--color", "never", "--suppress-outputs", "--suppress-progress"],
     ...(stack === undefined ? [] : ["--stack", stack]),

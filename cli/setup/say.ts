@@ -3,6 +3,11 @@ export function say(...lines: readonly string[]): void {
   process.stdout.write(`${lines.join("\n")}\n\n`);
 }
 
+/** Prints lines without an empty one after them. */
+export function printLines(...lines: readonly string[]): void {
+  process.stdout.write(`${lines.join("\n")}\n`);
+}
+
 /** Indented lines whose columns are aligned. */
 export function table(rows: readonly (readonly string[])[]): string[] {
   const width = (column: number): number =>

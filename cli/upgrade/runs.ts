@@ -2,24 +2,20 @@
 import { spawn } from "node:child_process";
 
 import { Failure } from "../failure";
-import { withProgress } from "../progress";
-import type { Survey } from "./survey";
 import type { VersionInFile } from "./versionInFile";
 
 /** What the runs of a route work with. */
 export interface Runs {
   readonly versions: readonly string[];
   readonly file: Pick<VersionInFile, "set">;
-  readonly survey: Pick<Survey, "waitForBudgets">;
   /** Runs `pulumi up`. @returns whether it has succeeded, and was not interrupted. */
   readonly up: () => Promise<boolean>;
   readonly print: (text: string) => void;
 }
 
 /** @throws Failure at the first run that fails. The stack file keeps the version of that run. */
-export async function runInTurn({ versions, file, survey, up, print }: Runs): Promise<void> {
+export async function runInTurn({ versions, file, up, print }: Runs): Promise<void> {
   for (const [i, version] of versions.entries()) {
-    if (i > 0) await withProgress("waiting for evicted pods", survey.waitForBudgets());
     file.set(version);
     print(`\nRun ${i + 1} of ${versions.length}: Kubernetes ${version}\n`);
     if (await up()) continue;

@@ -1,6 +1,4 @@
 // Asks the hosts what they can download, and the cluster what stands against an upgrade.
-import { setTimeout } from "node:timers/promises";
-
 import { minor, valid } from "semver";
 
 import { proxyExceptions } from "../../components/hosts/preparation";
@@ -10,7 +8,6 @@ import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { Architecture } from "../../config/facts/etcdReleases";
 import { etcdMembersOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
-import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
 import { releaseDownloads, type Download } from "../images/downloads";
 import type { StackHosts } from "../stackHosts";
@@ -98,22 +95,6 @@ export class Survey {
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
     return this.ask("apis", [target]);
-  }
-
-  /**
-   * Waits until the pods that a run has evicted are back, as far as a PodDisruptionBudget needs them. After the time of a drain it gives
-   * up, and the next run names those budgets.
-   */
-  async waitForBudgets(): Promise<void> {
-    if (this.ignores("PodDisruptionBudgets")) return;
-    const end = Date.now() + this.spec.kubernetes.rollout.drainSeconds * 1000;
-    // Without an answer the next run begins too, and explains what is wrong.
-    const blocking = (): Promise<string[]> =>
-      this.ask("budgets", []).catch((error: unknown) => {
-        if (error instanceof Failure) return [];
-        throw error;
-      });
-    while (Date.now() < end && (await blocking()).length > 0) await setTimeout(5000);
   }
 
   private ignores(check: string): boolean {

@@ -78,7 +78,7 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
 
   const { configFile } = options;
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
-  await runInTurn({ versions, file, survey, print, up: () => pulumiUp(flags) });
+  await runInTurn({ versions, file, print, up: () => pulumiUp(flags) });
   print(`\n${arrived}`);
 }
 

@@ -7,7 +7,6 @@ import {
   managedFormerOf,
   specOfSeparateFormer,
 } from "../../config/facts/formerLoadBalancer";
-import { turnsInPools } from "../../config/facts/pools";
 import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
@@ -16,6 +15,7 @@ import type { Cluster } from "../kubernetes/cluster";
 import { membershipOf, type Members } from "../kubernetes/members";
 import { initConfiguration } from "../kubernetes/render/kubeadm";
 import { apiServerNames } from "../kubernetes/render/kubeadmCluster";
+import { rolloutOrder } from "../turns/order";
 import { mentionPattern, type EndpointMove } from "./move";
 
 type After = readonly (pulumi.Resource | undefined)[];
@@ -70,9 +70,9 @@ export function moveWaitingWorkers(
   return move ? moveNodes(cluster, move, cluster.hosts.of(cluster.spec.workers), [after]) : [];
 }
 
-/** Every node must reach the endpoint before the first one uses it. Control planes take turns; workers do as in an update. */
+/** Every node must reach the endpoint before the first one uses it. */
 function moveNodes(
-  { spec, kubeadm, pki, beforeJoins: parent }: Cluster,
+  { spec, kubeadm, pki, turns, beforeJoins: parent }: Cluster,
   { count }: EndpointMove,
   nodes: readonly Host[],
   after: After,
@@ -91,18 +91,20 @@ function moveNodes(
       { parent, dependsOn, runsAgainFor: { MOVE: String(count) } },
     );
   const reached = nodes.map((host) => run("reach-endpoint", host, [host.prepared, ...after]));
-  const { workersAtOnce } = spec.kubernetes.rollout;
-  const turns = turnsInPools(spec, nodes);
-  const moved: remote.Command[] = [];
-  // The first node always goes alone, so only its step needs an edge to every proof.
-  let alone = 0;
-  for (const [i, host] of nodes.entries()) {
-    if (host.role !== "worker") alone = i;
-    const previous = moved[host.role === "worker" ? Math.max(alone, i - workersAtOnce) : i - 1];
-    const inPool = moved[nodes.findIndex(({ name }) => name === turns.get(host.name))];
-    moved.push(run("use-endpoint", host, i === 0 ? reached : [previous, inPool]));
+  const order = rolloutOrder(spec, nodes);
+  const moved = new Map<string, remote.Command>();
+  for (const host of nodes) {
+    const earlier = order.get(host.name)?.map((name) => moved.get(name)) ?? [];
+    // Only the nodes that go first need an edge to every proof.
+    const last = turns.take(
+      host,
+      "use-endpoint",
+      earlier.length > 0 ? earlier : reached,
+      (dependsOn) => run("use-endpoint", host, dependsOn),
+    );
+    moved.set(host.name, last);
   }
-  return moved.slice(-workersAtOnce);
+  return [...moved.values()].slice(-spec.kubernetes.rollout.workersAtOnce);
 }
 
 /**

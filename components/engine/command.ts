@@ -52,6 +52,8 @@ export interface StepOptions {
    * What the step prints is not secret and may be an input of other resources; warnings in it are shown. Default: false.
    */
   readonly publicOutput?: boolean;
+  /** Pulumi shows what the step writes to standard error while it runs. Those lines must be short, and have no secrets. Default: false. */
+  readonly showsProgress?: boolean;
   /** Further resource options. */
   readonly options?: pulumi.CustomResourceOptions;
 }
@@ -87,7 +89,7 @@ export function command(
   name: string,
   step: Step | "host-key",
   target: StepTarget,
-  { secret, publicOutput, options, ...order }: StepOptions,
+  { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
   rememberForMessages(name, { host: target.host, step });
@@ -111,7 +113,7 @@ export function command(
       connection: target.connection,
       stdin: secret === true ? pulumi.secret(stdin) : stdin,
       // Live status lines would show what a script prints, and a long line makes the plugin hang.
-      logging: remote.Logging.None,
+      logging: showsProgress === true ? remote.Logging.Stderr : remote.Logging.None,
       // The plugin would send it as environment variables, which sshd refuses with a warning at every update.
       addPreviousOutputInEnv: false,
     },

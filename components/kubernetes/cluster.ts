@@ -8,6 +8,7 @@ import type { EtcdCluster } from "../etcd/etcdCluster";
 import { lastRestoreId } from "../etcd/restoreProgress";
 import type { Hosts } from "../hosts/hosts";
 import type { ClusterPki } from "../pki/clusterPki";
+import type { Turns } from "../turns/turns";
 import { kubeadmCluster, type KubeadmCluster } from "./render/kubeadmCluster";
 
 /** What Kubernetes is built on. */
@@ -19,6 +20,8 @@ export interface Foundation {
   readonly endpointReady: readonly pulumi.Resource[];
   /** An external etcd. With stacked etcd each control plane brings its member, and an existing one has no resources. */
   readonly etcd: EtcdCluster | undefined;
+  /** Every step that may restart a member's kubelet is registered through this. */
+  readonly turns: Turns;
 }
 
 /** What all steps of one Kubernetes cluster share. */

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { hasEntries, specOfHost } from "../../config/facts/ownSettings";
 import type { ControlPlaneSpec } from "../../config/schema/spec";
-import { runStep, type StepInputs } from "../engine/command";
+import { runStep, type StepInputs, type StepOptions } from "../engine/command";
 import { outputOf } from "../engine/printed";
 import { digestOf } from "../engine/standIns";
 import type { Host } from "../hosts/host";
@@ -64,6 +64,13 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
    * the node serves again. On a host that is not a member yet it does nothing.
    */
   update(after: readonly remote.Command[]): remote.Command {
+    const { etcd, turns } = this.cluster;
+    return turns.take(this.host, "update", [...after, ...(etcd?.joined ?? [])], (dependsOn) =>
+      this.runUpdate(dependsOn),
+    );
+  }
+
+  private runUpdate(dependsOn: StepOptions["dependsOn"]): remote.Command {
     const { host, cluster, settings } = this;
     const { spec, kubeadm, etcd } = cluster;
     const etcdCas = cluster.config.etcdAccess?.authorities;
@@ -86,7 +93,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
           ...(cluster.restoreId !== "" && { RESTORED: cluster.restoreId }),
           ...(etcdCas && { ETCD_CAS: pulumi.unsecret(etcdCas.apply((text) => digestOf(text))) }),
         },
-        dependsOn: [...after, ...(etcd?.joined ?? [])],
+        dependsOn,
         ...(kubeadm.verifiesKubelets && { publicOutput: true }),
       },
     );
@@ -120,16 +127,18 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
    */
   verifyKubelets(after: remote.Command): remote.Command {
     const { host, cluster, updated } = this;
-    return runStep(
-      `${host.resourceName}-verify-kubelets`,
-      "update-control-plane",
-      host.target,
-      { ...this.updateParameters(), VERIFY_KUBELETS: "now" },
-      {
-        parent: cluster.afterJoins,
-        runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
-        dependsOn: [after],
-      },
+    return cluster.turns.take(host, "verify-kubelets", [after], (dependsOn) =>
+      runStep(
+        `${host.resourceName}-verify-kubelets`,
+        "update-control-plane",
+        host.target,
+        { ...this.updateParameters(), VERIFY_KUBELETS: "now" },
+        {
+          parent: cluster.afterJoins,
+          runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
+          dependsOn,
+        },
+      ),
     );
   }
 

@@ -34,16 +34,18 @@ export function encryptsSecrets(name: string, spec: Spec, hasKey = false): boole
 
 /** Lets a control plane's API server write with the key. All others must be able to read with it, which their updates achieve. */
 export function beginEncryption(
-  { spec, beforeJoins }: Cluster,
+  { spec, turns, beforeJoins }: Cluster,
   host: Host,
   after: remote.Command,
 ): remote.Command {
-  return runStep(
-    `${host.resourceName}-encrypt`,
-    "encrypt",
-    host.target,
-    { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
-    { parent: beforeJoins, dependsOn: [after] },
+  return turns.take(host, "encrypt", [after], (dependsOn) =>
+    runStep(
+      `${host.resourceName}-encrypt`,
+      "encrypt",
+      host.target,
+      { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
+      { parent: beforeJoins, dependsOn },
+    ),
   );
 }
 

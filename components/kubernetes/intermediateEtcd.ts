@@ -31,19 +31,21 @@ export function installIntermediateEtcd(
   const { release } = intermediate;
   return intermediate.hosts.reduce((previous, name) => {
     const host = cluster.hosts.get({ name });
-    return runStep(
-      `${host.resourceName}-intermediate-etcd`,
-      "intermediate-etcd",
-      host.target,
-      {
-        ADDRESS: host.address,
-        ETCD_TOPOLOGY: "stacked",
-        INTERMEDIATE_ETCD: release,
-        IMAGE: etcdImageOf(release, spec.kubernetes.version, spec.kubernetes.cluster),
-        REGISTRY_MIRROR: defaultMirror(spec),
-        PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
-      },
-      { parent: cluster.beforeJoins, dependsOn: [previous, ...prepared] },
+    return cluster.turns.take(host, "intermediate-etcd", [previous, ...prepared], (dependsOn) =>
+      runStep(
+        `${host.resourceName}-intermediate-etcd`,
+        "intermediate-etcd",
+        host.target,
+        {
+          ADDRESS: host.address,
+          ETCD_TOPOLOGY: "stacked",
+          INTERMEDIATE_ETCD: release,
+          IMAGE: etcdImageOf(release, spec.kubernetes.version, spec.kubernetes.cluster),
+          REGISTRY_MIRROR: defaultMirror(spec),
+          PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
+        },
+        { parent: cluster.beforeJoins, dependsOn },
+      ),
     );
   }, checked);
 }

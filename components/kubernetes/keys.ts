@@ -42,23 +42,25 @@ export function publishKeys(
  * @returns the last Command.
  */
 export function endKeyChange(
-  { name, pki: { keys }, restoreId, afterJoins: parent }: Cluster,
+  { name, pki: { keys }, restoreId, turns, afterJoins: parent }: Cluster,
   { first, controlPlanes }: { readonly first: Host; readonly controlPlanes: readonly JoinedNode[] },
   reconciled: remote.Command,
 ): remote.Command {
   if (keys.stage === 0) return reconciled;
   const kubelets = controlPlanes.reduce(
     (previous, { host, uid }) =>
-      runStep(
-        `${host.resourceName}-kubelet-keys`,
-        "kubelet-keys",
-        host.target,
-        tokenParameters(keys),
-        {
-          parent,
-          runsAgainFor: { ...keysParameters(keys), JOINED_AS: uid },
-          dependsOn: [previous],
-        },
+      turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
+        runStep(
+          `${host.resourceName}-kubelet-keys`,
+          "kubelet-keys",
+          host.target,
+          tokenParameters(keys),
+          {
+            parent,
+            runsAgainFor: { ...keysParameters(keys), JOINED_AS: uid },
+            dependsOn,
+          },
+        ),
       ),
     reconciled,
   );

@@ -7,6 +7,7 @@ import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import { memberLines, nodeMetadataLines, poolLines, schedulingLines } from "../steps/records";
+import { afterParameter, beforeParameter, rulesOf, rulesParameter } from "../turns/rules";
 import type { Cluster } from "./cluster";
 import { stackedIntermediate } from "./intermediateEtcd";
 import type { JoinedNode } from "./join";
@@ -124,7 +125,9 @@ export function reconcileMembers(
 ): remote.Command {
   const { name, spec } = cluster;
   const { first, nodes } = members;
-  const { drainSeconds, workersAtOnce } = spec.kubernetes.rollout;
+  const { rollout } = spec.kubernetes;
+  const { drainSeconds, workersAtOnce } = rollout;
+  const lost = cluster.config.lostHosts.map(({ host }) => host.name);
   const away = nodes.flatMap(({ host }) => (host.mode === "maintenance" ? [host.name] : []));
   const pools = (spec.pools ?? []).map((pool) => ({
     name: pool.name,
@@ -141,6 +144,10 @@ export function reconcileMembers(
       ...(workersAtOnce > 1 && { WORKERS_AT_ONCE: String(workersAtOnce) }),
       ...(pools.length > 0 && { POOLS: poolLines(pools) }),
       ...(away.length > 0 && { NODES_IN_MAINTENANCE: away.join(" ") }),
+      ...(lost.length > 0 && { LOST_HOSTS: lost.join(" ") }),
+      ...rulesParameter(rulesOf(spec, true)),
+      ...beforeParameter(rollout),
+      ...afterParameter(rollout),
       NODES: pulumi
         .output(
           nodes.map(({ spec: node, uid }) => ({
@@ -162,6 +169,8 @@ export function reconcileMembers(
       parent: cluster.afterJoins,
       dependsOn: [...nodes.map(({ joined }) => joined), ...after],
       runsAgainFor: membershipOf(cluster, members),
+      publicOutput: true,
+      showsProgress: true,
     },
   );
 }

@@ -36,8 +36,15 @@ export function installStaticPods(
       ENDPOINT: kubeadm.endpoint,
       PODS: config.secretFiles.apply((secrets) => podLines(spec, node.host, secrets)),
     };
-    const options = { parent, dependsOn: [...prepared, steps.at(-1)], secret: true };
-    steps.push(runStep(nameOf(node), "update-static-pods", node.host.target, parameters, options));
+    const { host } = node;
+    const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
+      runStep(nameOf(node), "update-static-pods", host.target, parameters, {
+        parent,
+        dependsOn,
+        secret: true,
+      }),
+    );
+    steps.push(last);
   }
   return steps;
 }

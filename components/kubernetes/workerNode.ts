@@ -2,12 +2,12 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { specOfHost } from "../../config/facts/ownSettings";
-import { turnsInPools } from "../../config/facts/pools";
 import type { NodeSpec } from "../../config/schema/spec";
 import { inBatches } from "../engine/batches";
-import { runStep } from "../engine/command";
+import { runStep, type StepOptions } from "../engine/command";
 import type { Host } from "../hosts/host";
 import { yamlDocument } from "../text/yaml";
+import { rolloutOrder } from "../turns/order";
 import { afterMaintenance } from "./afterMaintenance";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
@@ -27,7 +27,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
   readonly host: Host;
   readonly joined: remote.Command;
   readonly uid: pulumi.Output<string>;
-  /** Its kubelet and containerd have the version and the settings of the stack file. */
+  /** Its kubelet and containerd have the version and the settings of the stack file, and its turn has ended. */
   readonly updated: remote.Command;
 
   constructor(
@@ -54,14 +54,13 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     );
     this.joined = joined;
     this.uid = uid;
-    this.updated = this.update(cluster, [joined, ...updatesAfter]);
+    this.updated = cluster.turns.take(host, "update", [joined, ...updatesAfter], (after) =>
+      this.update(cluster, after),
+    );
     this.registerOutputs();
   }
 
-  private update(
-    { spec, kubeadm, pki }: Cluster,
-    after: readonly remote.Command[],
-  ): remote.Command {
+  private update({ spec, kubeadm, pki }: Cluster, after: StepOptions["dependsOn"]): remote.Command {
     const { kubernetes, containerd } = specOfHost(spec, this.spec);
     return runStep(
       `${this.host.resourceName}-update`,
@@ -93,25 +92,23 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
   }
 }
 
-/**
- * Registers the workers of the stack file. All join at the same time. `rollout.workersAtOnce` of them are updated at a time, and of a pool
- * no more than the pool allows.
- */
+/** Registers the workers of the stack file. All join at the same time, and are updated in the order of a rollout. */
 export function addWorkers(
   cluster: Cluster,
   { joinsAfter, updatesAfter }: WorkerOrder,
   opts: pulumi.ComponentResourceOptions,
 ): Promise<WorkerNode[]> {
-  const { workers, kubernetes } = cluster.spec;
-  const turns = turnsInPools(cluster.spec, workers);
+  const { workers } = cluster.spec;
+  const order = rolloutOrder(cluster.spec, workers);
+  const updated = new Map<string, remote.Command>();
   return inBatches(
     workers,
-    (node, earlier: readonly WorkerNode[]) => {
-      const previous = earlier.at(-kubernetes.rollout.workersAtOnce);
-      const turn = turns.get(node.name);
-      const inPool = turn === undefined ? turn : earlier.findLast(({ spec }) => spec.name === turn);
-      const after = [...updatesAfter, ...[previous, inPool].flatMap((one) => one?.updated ?? [])];
-      return new WorkerNode(cluster, node, { joinsAfter, updatesAfter: after }, opts);
+    (node) => {
+      const earlier = order.get(node.name)?.flatMap((name) => updated.get(name) ?? []) ?? [];
+      const after = { joinsAfter, updatesAfter: [...updatesAfter, ...earlier] };
+      const worker = new WorkerNode(cluster, node, after, opts);
+      updated.set(node.name, worker.updated);
+      return worker;
     },
     (worker) => worker.updated,
   );

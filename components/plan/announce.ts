@@ -14,8 +14,9 @@ import { hasStandIn, withStandInsNamed } from "../engine/standIns";
 import type { KeyChange } from "../pki/keyChange";
 import { hasOwnCa } from "../pki/keyState";
 import { addonsPart, clusterPart } from "../steps/repeats";
-import { planFileVariable, type Plan } from "./plan";
+import { planFileVariable, type Plan, type WrittenPlan } from "./plan";
 import { planOf } from "./planOf";
+import type { Rollout } from "./rollout";
 import { formerRuns } from "./runRecords";
 import { stackState } from "./state";
 import { objectionText, planText, refusalText } from "./text";
@@ -27,7 +28,7 @@ import { wantedOf } from "./wanted";
  *
  * @param name that of the cluster's component.
  * @param encryptsSecrets see the function of that name.
- * @returns what this run records of itself.
+ * @returns what this run records of itself, and the turns of its nodes.
  * @throws RunError if the plan refuses the run.
  */
 export async function announcePlan(
@@ -35,7 +36,7 @@ export async function announcePlan(
   config: ClusterConfig,
   encryptsSecrets: boolean,
   keys: KeyChange,
-): Promise<Unfinished["next"]> {
+): Promise<Unfinished["next"] & { readonly rollout: Rollout }> {
   const wanted = wantedOf({
     ...config,
     secretFiles: (await settle(config.secretFiles)).known?.value,
@@ -48,15 +49,20 @@ export async function announcePlan(
   });
   const [runs, asked] = [formerRuns(name), askedOf(wanted)];
   const unfinished = unfinishedOf(runs, asked);
-  const planned = planOf(stackState(name, resourcesInState()), wanted, unfinished);
+  const { plan: planned, rollout } = planOf(
+    stackState(name, resourcesInState()),
+    wanted,
+    unfinished,
+  );
   const plan = JSON.parse(withStandInsNamed(JSON.stringify(planned))) as Plan;
 
   const file = process.env[planFileVariable];
-  if (file) appendFileSync(file, `${JSON.stringify(plan)}\n`);
+  const written: WrittenPlan = { ...plan, run: { component: name, rollout } };
+  if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  return unfinishedOf(runs, asked, await unreachable(config, unfinished)).next;
+  return { ...unfinishedOf(runs, asked, await unreachable(config, unfinished)).next, rollout };
 }
 
 /**

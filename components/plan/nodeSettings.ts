@@ -27,13 +27,8 @@ const sections = {
 
 /** The settings of each service. A service restarts when one of them changes. */
 export function nodeSettings(parameters: Parameters): Readonly<Record<NodeService, Flat>> {
-  const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
-  const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) => loadAll(text ?? ""));
-  const ofKind = (kind: string): Tree =>
-    treeOf(documents.find((one) => treeOf(one)["kind"] === kind));
-  const cluster = ofKind("ClusterConfiguration");
-  const patches = treeOf(JSON.parse(parameters["PATCHES"] ?? "{}"));
-  const { "kubeletconfiguration+merge.json": ownKubelet } = patches;
+  const { KUBEADM_CONFIG } = parameters;
+  const { cluster, kubelet, patches } = documentsIn(parameters);
   const files = treeOf(load(parameters["FILES"] ?? ""));
   const pod = (name: keyof typeof sections): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
@@ -47,7 +42,7 @@ export function nodeSettings(parameters: Parameters): Readonly<Record<NodeServic
     "kube-scheduler": pod("kube-scheduler"),
     etcd: valueAt(cluster, "etcd.local") === undefined ? {} : pod("etcd"),
     kubelet: {
-      ...flattened(merge(ofKind("KubeletConfiguration"), treeOf(ownKubelet))),
+      ...flattened(kubelet),
       ...argumentsIn(parameters["KUBELET_ARGUMENTS"] ?? ""),
     },
     containerd: {
@@ -56,6 +51,22 @@ export function nodeSettings(parameters: Parameters): Readonly<Record<NodeServic
       ...flattened(cluster["imageRepository"], "imageRepository"),
     },
   };
+}
+
+/** The KubeletConfiguration of a node, with its own settings. */
+export function kubeletSettings(parameters: Parameters): Tree {
+  return documentsIn(parameters).kubelet;
+}
+
+function documentsIn(parameters: Parameters): Record<"cluster" | "kubelet" | "patches", Tree> {
+  const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
+  const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) => loadAll(text ?? ""));
+  const ofKind = (kind: string): Tree =>
+    treeOf(documents.find((one) => treeOf(one)["kind"] === kind));
+  const patches = treeOf(JSON.parse(parameters["PATCHES"] ?? "{}"));
+  const ownKubelet = treeOf(patches["kubeletconfiguration+merge.json"]);
+  const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
+  return { cluster: ofKind("ClusterConfiguration"), kubelet, patches };
 }
 
 function staticPodSettings(

@@ -1,4 +1,5 @@
 // What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
+import type { Rollout } from "./rollout";
 
 /** What can restart on a host. */
 export type Service =
@@ -63,7 +64,12 @@ export interface Plan {
   readonly refusals: readonly Objection[];
 }
 
-/** If this environment variable names a file, the program appends each cluster's plan to it, as a line of JSON. */
+/** A plan with what `kubeadm-ha plan --live` needs to ask its cluster. That part is not printed. */
+export interface WrittenPlan extends Plan {
+  readonly run: { readonly component: string; readonly rollout: Rollout };
+}
+
+/** If this environment variable names a file, the program appends each cluster's {@link WrittenPlan} to it, as a line of JSON. */
 export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
 /** An action. Without `effects` it restarts nothing. */

@@ -16,29 +16,44 @@ import { keyRefusals } from "./refusals/keys";
 import { memberRefusals } from "./refusals/members";
 import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
+import { rolloutOf, type DisturbingActions, type Rollout } from "./rollout";
 import { situationOf, type Situation } from "./situation";
 import type { StackState } from "./state";
 import type { Unfinished } from "./unfinished";
 import type { Wanted } from "./wanted";
-import { finishedSections, removedInMaintenance } from "./warnings";
+import { emergencyWarnings, finishedSections, removedInMaintenance } from "./warnings";
 import { listed } from "./words";
 
 /** Compares what the stack has with what the stack file asks for. It reads nothing but its arguments. */
-export function planOf(state: StackState, wanted: Wanted, unfinished: Unfinished): Plan {
+export function planOf(
+  state: StackState,
+  wanted: Wanted,
+  unfinished: Unfinished,
+): { readonly plan: Plan; readonly rollout: Rollout } {
   const situation = situationOf(state, wanted);
+  const [ofHosts, ofNodes] = [hostActions(situation), nodeActions(situation)];
+  const repeated = repetition(situation, unfinished);
+  const disturbing: DisturbingActions = {
+    keys: keyActions(situation),
+    "intermediate-etcd": intermediateEtcdActions(situation),
+    update: [...ofHosts.filter(({ kind }) => kind === "adopt"), ...ofNodes, ...repeated],
+    "use-endpoint": endpointActions(situation),
+    "static-pods": staticPodActions(situation),
+    encrypt: inClusterActions(situation),
+  };
   const actions = [
     ...restoreActions(situation),
-    ...hostActions(situation),
-    ...keyActions(situation),
-    ...intermediateEtcdActions(situation),
-    ...nodeActions(situation),
-    ...endpointActions(situation),
-    ...staticPodActions(situation),
+    ...ofHosts,
+    ...disturbing.keys,
+    ...disturbing["intermediate-etcd"],
+    ...ofNodes,
+    ...disturbing["use-endpoint"],
+    ...disturbing["static-pods"],
     ...foundationActions(situation),
-    ...inClusterActions(situation),
+    ...disturbing.encrypt,
     ...addonActions(situation),
     ...hookActions(situation),
-    ...repetition(situation, unfinished),
+    ...repeated,
   ];
   const judges = [
     fixedSettingRefusals,
@@ -49,7 +64,7 @@ export function planOf(state: StackState, wanted: Wanted, unfinished: Unfinished
     keyRefusals,
   ];
   const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
-  return {
+  const plan = {
     cluster: wanted.spec.name,
     actions: actions
       .map((one) => inDoubt(one, unfinished))
@@ -59,12 +74,14 @@ export function planOf(state: StackState, wanted: Wanted, unfinished: Unfinished
       endpointWarnings,
       removedInMaintenance,
       finishedSections,
+      emergencyWarnings,
     ].flatMap((warn) => warn(situation)),
     refusals: [
       ...wanted.keys.refusals,
       ...(situation.exists ? judges.flatMap((judge) => judge(situation)) : []),
     ],
   };
+  return { plan, rollout: rolloutOf(situation, disturbing, unfinished) };
 }
 
 /** The step that has failed may have restarted its service already. */

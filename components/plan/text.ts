@@ -32,12 +32,19 @@ export function refusalText({ cluster, refusals }: Plan): string {
   ].join("\n");
 }
 
+function escaped(text: string): string {
+  return text.replaceAll(/`[^`]*`|[\\*_<>[\]|~#&]/g, (found) =>
+    found.length > 1 ? found : `\\${found}`,
+  );
+}
+
+/** Lines as a list in Markdown. An indented line is an item below the one before. */
+export function markdownList(lines: readonly string[]): string {
+  return lines.map((line) => escaped(line).replace(/^ */, "$&- ")).join("\n");
+}
+
 /** The whole plan, for a pull request. */
 export function planMarkdown(plan: Plan): string {
-  const escaped = (text: string): string =>
-    text.replaceAll(/`[^`]*`|[\\*_<>[\]|~#&]/g, (found) =>
-      found.length > 1 ? found : `\\${found}`,
-    );
   const objections = (heading: string, all: readonly Objection[]): string[] =>
     all.length === 0
       ? []
@@ -47,12 +54,7 @@ export function planMarkdown(plan: Plan): string {
             .map(({ problem, fix }) => `- ${escaped(problem)}\n  - Fix: ${escaped(fix)}`)
             .join("\n"),
         ];
-  const actions = [
-    "This run will:",
-    linesOf(plan)
-      .map((line) => `- ${escaped(line)}`)
-      .join("\n"),
-  ];
+  const actions = ["This run will:", markdownList(linesOf(plan))];
   return [
     `### The plan for the cluster ${plan.cluster}`,
     ...(plan.refusals.length > 0

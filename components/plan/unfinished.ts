@@ -29,6 +29,8 @@ export interface Unfinished {
   readonly parts: ReadonlySet<string>;
   /** Those whose steps run once more, because that run has asked for something else than this one. */
   readonly repeated: ReadonlySet<string>;
+  /** The repeated parts of which this run asks what the last successful run has asked. */
+  readonly setBack: ReadonlySet<string>;
   /** What this run records. */
   readonly next: { readonly begun: RunRecord; readonly ended: RunRecord };
 }
@@ -62,16 +64,23 @@ export function unfinishedOf(
     repeats,
     count,
   });
+  const repeated = [...again, ...parts.filter(isPending)];
   return {
     parts: new Set(parts),
-    repeated: new Set([...again, ...parts.filter(isPending)]),
+    repeated: new Set(repeated),
+    setBack: new Set(repeated.filter((part) => asked[part] === ended?.asked[part])),
     next: { begun: marked("postponed"), ended: marked("unknown") },
   };
 }
 
 /** The digests of what a stack file asks of each part. A setting counts for every part, unless it is known not to concern it. */
-export function askedOf({ spec, cniManifest, addons, secretFiles }: Wanted): RunRecord["asked"] {
+export function askedOf(wanted: Wanted): RunRecord["asked"] {
+  const { cniManifest, addons, secretFiles } = wanted;
   const none = undefined;
+  // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop.
+  const { workersAtOnce, drainSeconds } = wanted.spec.kubernetes.rollout;
+  const kubernetes = { ...wanted.spec.kubernetes, rollout: { workersAtOnce, drainSeconds } };
+  const spec = { ...wanted.spec, kubernetes };
   const ofCluster = {
     ...spec,
     addons: none,

@@ -38,3 +38,11 @@ export function removedInMaintenance({ state, erased }: Situation): Objection[] 
       fix: `if ${name} stays down, put its entry back with \`gone: true\` in place of \`maintenance: true\``,
     }));
 }
+
+/** Warns for as long as the override for an emergency is in the stack file. */
+export function emergencyWarnings({ wanted }: Situation): Objection[] {
+  const problem = "this run does not wait for applications, and may leave them without a Ready pod";
+  const fix =
+    "remove `kubernetes.rollout.emergency` from the stack file when the emergency is over";
+  return wanted.spec.kubernetes.rollout.emergency === true ? [{ problem, fix }] : [];
+}

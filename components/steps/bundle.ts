@@ -8,6 +8,7 @@ import { compact } from "./compact";
 import { preflightText } from "./preflightText";
 import { scriptsOf } from "./roleScripts";
 import type { ConversionStep, InspectionStep, PrepareStep, RegistryStep } from "./steps";
+import type { TurnSteps } from "./turnSteps";
 
 /** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
 export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
@@ -93,21 +94,13 @@ export function inspectionProgram(step: InspectionStep): string {
   return `${[...shared, step].map(script).join("")}main; exit\n`;
 }
 
-/** The program of a release. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */
-export function handOverProgram(role: Role): string {
-  const own = ["hand-over-files", "hand-over-records", "hand-over"];
-  return `${[...scriptsOf([role]).shared, ...own].map(script).join("")}run_step hand-over\n`;
-}
+/** The steps that a command can bring with the shared scripts of a role. */
+export type BroughtStep = "hand-over" | "read-route" | "compare-objects" | keyof TurnSteps;
 
-/** The program that answers the questions of `kubeadm-ha upgrade`. It needs nothing that is installed either. */
-export function routeProgram(role: Role): string {
-  return `${[...scriptsOf([role]).shared, "read-route"].map(script).join("")}run_step read-route\n`;
-}
-
-/** The program with which `kubeadm-ha drift` compares the cluster's objects on a control plane. It needs no installed script either. */
-export function comparisonProgram(): string {
-  const { shared } = scriptsOf(["control-plane"]);
-  return `${[...shared, "compare-objects"].map(script).join("")}run_step compare-objects\n`;
+/** The program of such a step. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */
+export function broughtProgram(step: BroughtStep, role: Role): string {
+  const own = step === "hand-over" ? ["hand-over-files", "hand-over-records", step] : [step];
+  return `${[...scriptsOf([role]).shared, ...own].map(script).join("")}run_step ${step}\n`;
 }
 
 /** The program of a step of `kubeadm-ha convert`, for a node that no stack has yet. */

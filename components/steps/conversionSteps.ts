@@ -1,4 +1,13 @@
 import type { Role } from "../../config/facts/topology";
+import type { RulesParameter } from "./turnSteps";
+
+/** What the two steps of a node's turn get. They run on a control plane. */
+interface ConversionTurn extends RulesParameter {
+  HOST_NAME: string;
+  NODE: string;
+  KIND: "drain" | "restart";
+  API_SERVERS: string;
+}
 
 /**
  * The steps of `kubeadm-ha convert`. They bring their own program. `KEYS_FOLDER` is the cluster's `certificatesDir`, and empty if that is
@@ -15,9 +24,9 @@ export interface ConversionSteps {
     KUBERNETES_REPOSITORY: string;
     KUBERNETES_KEY: string;
   };
-  "drain-node": { HOST_NAME: string; NODE: string; API_SERVERS: string; DRAIN_SECONDS: string };
+  "drain-node": ConversionTurn & { DRAIN_SECONDS: string };
   "convert-node": { HOST_NAME: string };
-  "return-node": { HOST_NAME: string; NODE: string; API_SERVERS: string };
+  "return-node": ConversionTurn;
   "convert-endpoint": {
     HOST_NAME: string;
     ROLE: Role;

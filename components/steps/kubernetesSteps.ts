@@ -6,6 +6,7 @@ import type {
   KeysParameters,
   TokenParameters,
 } from "./keySteps";
+import type { RulesParameter } from "./turnSteps";
 
 /** Only given with an existing etcd. */
 export interface ExistingEtcdParameters {
@@ -208,7 +209,7 @@ export interface KubernetesSteps {
     };
   "renew-certificates": { HOST_NAME: string };
   "approve-kubelets": { HOST_NAME: string };
-  "reconcile-members": {
+  "reconcile-members": RulesParameter & {
     HOST_NAME: string;
     ETCD_TOPOLOGY: EtcdTopology;
     /** By `nodeMetadataLines`. */
@@ -223,6 +224,12 @@ export interface KubernetesSteps {
     POOLS?: string;
     /** The names of the nodes in maintenance, separated by spaces. */
     NODES_IN_MAINTENANCE?: string;
+    /** The names of the hosts with `gone: true`, separated by spaces. */
+    LOST_HOSTS?: string;
+    /** As in `begin-turn`. */
+    BEFORE_NODE?: string;
+    /** As in `end-turn`. */
+    AFTER_NODE?: string;
   };
   verify: {
     HOST_NAME: string;

@@ -151,7 +151,7 @@ export interface OperationSteps {
   };
   "read-route": {
     HOST_NAME: string;
-    QUESTION: "packages" | "images" | "archives" | "apis" | "budgets";
+    QUESTION: "packages" | "images" | "archives" | "apis";
     /** What is asked about, one a line. */
     ITEMS: string;
     /** As in `prepare-node`. */

@@ -20,6 +20,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   lib: everyHost,
   commands: everyHost,
   wait: everyHost,
+  words: nodes,
   lock: everyHost,
   baseline: everyHost,
   files: everyHost,
@@ -95,11 +96,12 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "network-firewall": nodes,
   kubelet: nodes,
   patches: nodes,
-  drain: nodes,
+  leases: nodes,
   "serving-requests": nodes,
   "serving-approval": controlPlanes,
   "test-objects": nodes,
   "node-proof": nodes,
+  "restart-kubelet": nodes,
   "node-rollback": nodes,
   "node-baseline": nodes,
   "update-node": nodes,
@@ -137,6 +139,17 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "teardown-node": nodes,
   "teardown-control-plane": controlPlanes,
 
+  // turns/
+  selectors: nodes,
+  "turn-record": nodes,
+  drain: nodes,
+  survey: controlPlanes,
+  placement: controlPlanes,
+  judgement: controlPlanes,
+  "user-commands": controlPlanes,
+  turn: controlPlanes,
+  "leaving-volumes": controlPlanes,
+
   // keys/
   "key-digests": allButWorkers,
   "key-files": nodes,
@@ -162,6 +175,7 @@ type InstalledStep = Exclude<
   | "claim"
   | "hand-over"
   | "read-route"
+  | "preview-turns"
   | "compare-objects"
   | ConversionStep
   | RegistryStep
@@ -231,6 +245,10 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "renew-certificates": controlPlanes,
   "approve-kubelets": controlPlanes,
   "issue-kubeconfig": controlPlanes,
+
+  // turns/steps/
+  "begin-turn": controlPlanes,
+  "end-turn": controlPlanes,
 
   // keys/steps/
   "publish-keys": controlPlanes,

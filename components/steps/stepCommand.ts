@@ -16,6 +16,7 @@ const longSteps: readonly Step[] = [
   ...(["restore-etcd", "restore-control-plane", "stop-etcd", "take-over-etcd"] as const),
   ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
   ...(["stage-conversion", "drain-node", "convert-node", "convert-records"] as const),
+  ...(["begin-turn", "end-turn", "return-node"] as const),
 ];
 
 /**

@@ -7,6 +7,7 @@ import type { KeySteps } from "./keySteps";
 import type { KubernetesSteps } from "./kubernetesSteps";
 import type { LoadBalancerSteps } from "./loadBalancerSteps";
 import type { OperationSteps } from "./operationSteps";
+import type { TurnSteps } from "./turnSteps";
 
 /**
  * The parameters of every step: the `: "${NAME:?}"` contract of `components/scripts/steps/<step>.sh` in TypeScript. A test
@@ -20,6 +21,7 @@ export interface StepParameters
     EtcdSteps,
     KubernetesSteps,
     KeySteps,
+    TurnSteps,
     OperationSteps,
     ConversionSteps,
     InspectionSteps {}

@@ -195,3 +195,10 @@ export function hostEntriesOf(spec: Spec): readonly HostEntry[] {
 export function hostsOf(spec: Spec): readonly HostSpec[] {
   return hostEntriesOf(spec).map(({ host }) => host);
 }
+
+/** The nodes that take pods without tolerations. */
+export function nodesForPods({ controlPlanes, workers }: Spec): readonly NodeSpec[] {
+  return [...controlPlanes.filter(({ schedulable }) => schedulable), ...workers].filter(
+    ({ taints }) => taints.every(({ effect }) => effect === "PreferNoSchedule"),
+  );
+}

@@ -1,6 +1,7 @@
 import { z } from "zod";
 
 import { kubeadmValidityHours, supportedMinors } from "../facts/versions";
+import { rollout } from "./rollout";
 import { exactVersion, fileTexts, fragment } from "./values";
 
 const { lowest, highest } = supportedMinors;
@@ -115,7 +116,7 @@ export const kubernetes = z.strictObject({
     )
     .default([])
     .describe(
-      "kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs` and `PodDisruptionBudgets`; before `profile: hardened` is switched on, `PodSecurity`.",
+      "kubeadm preflight checks whose errors are shown as warnings. Before an upgrade, also `RemovedAPIs`; before `profile: hardened` is switched on, `PodSecurity`.",
     )
     .meta({ examples: [["SystemVerification"]] }),
   certificates: z
@@ -138,27 +139,7 @@ export const kubernetes = z.strictObject({
     })
     .prefault({})
     .describe("The certificates of the control planes."),
-  rollout: z
-    .strictObject({
-      workersAtOnce: z
-        .int()
-        .min(1)
-        .max(100)
-        .default(1)
-        .describe(
-          "How many workers are updated or removed at the same time. For a new minor version of Kubernetes, and before its removal, each of them is drained. A pool can have a lower limit for its own workers.",
-        ),
-      drainSeconds: z
-        .int()
-        .min(30)
-        .max(3000)
-        .default(300)
-        .describe(
-          "How long draining a node may take before it is removed or upgraded, in seconds. It must be longer than the `terminationGracePeriodSeconds` of your pods.",
-        ),
-    })
-    .prefault({})
-    .describe("How changes are applied to nodes that run pods."),
+  rollout,
 });
 
 /** The container runtime of the nodes. */

@@ -4,8 +4,7 @@ const rbac = "rbac.authorization.k8s.io";
 const name = "kubeadm-ha:drain";
 
 /**
- * What a kubelet must read to drain its own node for an upgrade, beside what Kubernetes allows it: which pods belong to DaemonSets, and
- * which PodDisruptionBudget prevents an eviction.
+ * What a kubelet must read to drain its own node, beside what Kubernetes allows it: which PodDisruptionBudget prevents an eviction.
  */
 export function drainRbac(): string {
   return yamlDocuments([
@@ -13,10 +12,7 @@ export function drainRbac(): string {
       apiVersion: `${rbac}/v1`,
       kind: "ClusterRole",
       metadata: { name },
-      rules: [
-        { apiGroups: ["apps"], resources: ["daemonsets"], verbs: ["get"] },
-        { apiGroups: ["policy"], resources: ["poddisruptionbudgets"], verbs: ["list"] },
-      ],
+      rules: [{ apiGroups: ["policy"], resources: ["poddisruptionbudgets"], verbs: ["list"] }],
     },
     {
       apiVersion: `${rbac}/v1`,

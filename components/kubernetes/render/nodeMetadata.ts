@@ -1,10 +1,17 @@
 import { zoneLabel } from "../../../config/facts/pools";
 import type { NodeSpec } from "../../../config/schema/spec";
 
+/** The labels that a node's entry gives its Node. */
+export function nodeLabels({
+  zone,
+  labels,
+}: Pick<NodeSpec, "zone" | "labels">): Record<string, string> {
+  return { ...(zone !== undefined && { [zoneLabel]: zone }), ...labels };
+}
+
 /** A Node's labels as `key=value,…`, sorted; `-` if it has none. */
-export function labelsOf({ zone, labels }: Pick<NodeSpec, "zone" | "labels">): string {
-  const all = { ...(zone !== undefined && { [zoneLabel]: zone }), ...labels };
-  return list(Object.entries(all).map(([key, value]) => `${key}=${value}`));
+export function labelsOf(node: Pick<NodeSpec, "zone" | "labels">): string {
+  return list(Object.entries(nodeLabels(node)).map(([key, value]) => `${key}=${value}`));
 }
 
 /** A Node's taints as `key=value:effect,…`, sorted; `-` if it has none. */

@@ -3,6 +3,7 @@ import {
   etcdMembersOf,
   hostEntriesOf,
   loadBalancerOfRole,
+  nodesForPods,
   type HostEntry,
   type Role,
 } from "../../../config/facts/topology";
@@ -46,13 +47,6 @@ export function hostActions(situation: Situation): Action[] {
   return [...removals(situation), ...replacements(situation), ...creations(situation)];
 }
 
-/** Whether any node takes pods without tolerations. */
-export function takesPods({ controlPlanes, workers }: Spec): boolean {
-  return [...controlPlanes.filter(({ schedulable }) => schedulable), ...workers].some(
-    ({ taints }) => taints.every(({ effect }) => effect === "PreferNoSchedule"),
-  );
-}
-
 function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   const isNode = ({ role, isMember }: (typeof erased)[number]): boolean =>
     isMember && (role === "worker" || role === "control-plane");
@@ -60,7 +54,8 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   const others = erased.filter((host) => !isNode(host)).map(({ name }) => name);
   const gone = lost.map(({ name }) => name);
   const hadWorkers = [...erased, ...lost].some((host) => isNode(host) && host.role === "worker");
-  const left = hadWorkers && !takesPods(spec) ? "; no node is left for your pods" : "";
+  const left =
+    hadWorkers && nodesForPods(spec).length === 0 ? "; no node is left for your pods" : "";
   const give = `give up ${listed(gone)} as lost, and remove what the cluster has of ${gone.length > 1 ? "them" : "it"}`;
   return [
     action("erase", `drain and erase ${listed(nodes)}${left}`, nodes),

@@ -1,7 +1,7 @@
 // The lines of a plan about what is in the cluster itself: kube-proxy, the pod network, Secrets, and the Nodes' labels and taints.
 import { load } from "js-yaml";
 
-import { nodesOf } from "../../../config/facts/topology";
+import { nodesForPods, nodesOf } from "../../../config/facts/topology";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import { kubeProxyConfiguration } from "../../kubernetes/render/kubeadm";
 import { labelsOf, taintsOf } from "../../kubernetes/render/nodeMetadata";
@@ -10,7 +10,6 @@ import { namesOf } from "../members";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { because, differences, flattened, listed, ofHosts } from "../words";
-import { takesPods } from "./hosts";
 
 /** Changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
@@ -79,7 +78,7 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
     )
       changed.push(node.name);
   }
-  const left = takesPods(spec) ? "" : "; no node takes pods without tolerations";
+  const left = nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
   return [
     action(
       "delete",

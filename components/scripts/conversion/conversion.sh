@@ -5,6 +5,7 @@ RUN_AGAIN="run the same \`kubeadm-ha convert\` again"
 SEE_SOURCE="check that the host reaches its package sources, and that they have this version, then $RUN_AGAIN"
 USE_MIRROR="add a mirror of the repository to the host's package sources, and update their lists"
 DRAIN_SETTING=--drain-seconds
+CALLER='kubeadm-ha convert'
 APT_SOURCE=''
 PROXY_EXCEPTIONS=localhost
 # The packages take the place of the user's programs, so no teardown removes them.
@@ -16,8 +17,6 @@ ADMIN_CONF=/etc/kubernetes/kubelet.conf
 STAGED=$STATE/conversion
 # This file exists from the first change of a node until the node works. It has the Node's name, and then the pods that were ready.
 BEGUN=$STAGED/begun
-# A Node has this annotation from its drain until it has returned. The value says whether the user had cordoned it.
-CONVERTING=kubeadm-ha/converting
 
 # with_usual_keys < TEXT: replaces KEYS_FOLDER by kubeadm's folder in all paths.
 with_usual_keys() {
@@ -31,10 +30,4 @@ await_api_servers() {
     wait_until 120 "the API server at $address" kube --server "https://$address:6443" get --raw /readyz ||
       die "the API server at $address is not ready, so no further node is converted" "repair that control plane, then $RUN_AGAIN"
   done
-}
-
-# restart_and_report: restarts the kubelet, and succeeds when it has reached the API.
-restart_and_report() {
-  systemctl restart kubelet >>"$LOG" 2>&1 &&
-    wait_until 240 "the kubelet to report" has_reported_since "$(date -u +%FT%T.%6NZ)"
 }

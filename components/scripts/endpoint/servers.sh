@@ -35,8 +35,24 @@ move_component() {
   set_server "/etc/kubernetes/$1.conf" "$2"
 }
 
-# has_reported_since TIME: the kubelet writes its lease by this host's clock.
-has_reported_since() {
-  local lease
-  lease=$(ADMIN_CONF=/etc/kubernetes/kubelet.conf lease_of "$HOST_NAME") && [[ ${lease% *} > $1 ]]
+# move_node MOVE-CONTROL-PLANE: points the kubeconfigs at the endpoint, and restarts the components whose kubeconfig has changed. Only a
+# control plane has the function that it names.
+move_node() {
+  remember_access
+  if [[ $ROLE != worker ]]; then
+    "$1"
+  elif [[ $(server_in "$KUBELET_CONF") != "$ENDPOINT" ]]; then
+    move_component kubelet "$ENDPOINT"
+  fi
+  if grep -qsx kubelet "$MOVING"; then restart_moved_kubelet; fi
+  rm -f "$MOVING"
+}
+
+restart_moved_kubelet() {
+  # Such a kubelet did not work before either. A restore, the node's update or its join repairs it.
+  if kubelet_certificate_expired || { [[ $ROLE == control-plane ]] && ! trusted_api_answers "$ADDRESS:6443"; }; then
+    start_kubelet restart
+  else
+    restart_with_new_access "the API at $(server_in "$KUBELET_CONF")" "see journalctl -u kubelet on this host, or return to the former endpoint"
+  fi
 }

@@ -5,9 +5,9 @@ KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
 AWAITS_SERVING_CERTIFICATE=$STATE/awaits-serving-certificate
 
-# follow_kubelet_keys NEW-TOKENS: restarts the kubelet if anything has changed, or if its pods need new tokens. Containers keep running.
+# follow_kubelet_keys NEW-TOKENS: restarts the kubelet if anything has changed, or if its pods need new tokens.
 follow_kubelet_keys() {
-  local lease
+  remember_access
   if [[ -n $1 ]] || ! cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt"; then : >"$KUBELET_RESTART"; fi
   DRAFT='' write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
   trust_in_kubeconfigs
@@ -15,16 +15,10 @@ follow_kubelet_keys() {
     : >"$KUBELET_RESTART"
     request_client_certificate
   fi
-  [[ -f $KUBELET_RESTART ]] || return 0
   use_rotated_certificate
   forget_serving_certificate
-  note "restarting the kubelet with the cluster's new keys"
-  lease=$(own_lease)
-  run_logged systemctl restart kubelet
-  wait_for_own_lease 120 "$lease" || die "the kubelet does not reach the API with the new keys: $(kubelet_error)" \
-    "see journalctl -u kubelet on this host, then $RUN_AGAIN; the next nodes were not changed"
+  [[ ! -f $KUBELET_RESTART ]] || restart_with_new_access "the cluster's new keys" "see journalctl -u kubelet on this host"
   await_serving_certificate
-  rm -f "$KUBELET_RESTART"
 }
 
 # request_client_certificate: does what the kubelet does before its certificate expires, with the kubelet's own credential. The controller
@@ -57,6 +51,8 @@ read_issued_certificate() {
 use_rotated_certificate() {
   local text
   text=$(sed -E "s,^( *client-(certificate|key))-data: .*,\1: $KUBELET_CERTIFICATE," "$KUBELET_CONF")
+  ! contains "$KUBELET_CONF" "$text" || return 0
+  : >"$KUBELET_RESTART"
   DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$text"
 }
 
@@ -65,6 +61,7 @@ forget_serving_certificate() {
   [[ -f $KUBELET_SERVING_CERTIFICATE ]] && grep -qs '^serverTLSBootstrap: true' "$KUBELET_CONFIG_FILE" || return 0
   if is_signed_by "$PKI/ca.crt" <"$KUBELET_SERVING_CERTIFICATE"; then return; fi
   : >"$AWAITS_SERVING_CERTIFICATE"
+  : >"$KUBELET_RESTART"
   rm "$KUBELET_SERVING_CERTIFICATE"
 }
 

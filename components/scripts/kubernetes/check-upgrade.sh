@@ -31,7 +31,6 @@ check_upgrade() {
     if (($(minor_of "$lowest") < minor)); then
       control_planes_left_behind
       ignored RemovedAPIs || removed_apis
-      ignored PodDisruptionBudgets || blocking_budgets
     fi
   )
   [[ -z $problems ]] || die "these prevent the upgrade from Kubernetes $lowest to $KUBERNETES_VERSION:
@@ -182,13 +181,4 @@ removed_apis() {
       problem "clients have used $resource in $version since the API servers' last start, and 1.$minor has removed it\
  (when they are updated: kubernetes.ignorePreflightErrors: [RemovedAPIs])"
   done
-}
-
-# blocking_budgets: reports PodDisruptionBudgets that allow no eviction now. Nodes with their pods could not be drained.
-blocking_budgets() {
-  kube get poddisruptionbudgets -A -o json | jq -r '.items[]
-    | select(.status.expectedPods > 0 and .status.disruptionsAllowed == 0) | "\(.metadata.namespace)/\(.metadata.name)"' |
-    while read -r budget; do
-      problem "the PodDisruptionBudget $budget allows no eviction now (to ignore this: kubernetes.ignorePreflightErrors: [PodDisruptionBudgets])"
-    done
 }

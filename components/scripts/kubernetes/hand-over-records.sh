@@ -18,7 +18,7 @@ remove_cluster_records() {
   check_own_cluster
   remove_our_roles
   run_logged kube -n kube-system delete daemonsets,services,networkpolicies -l "app=$PROBE" --wait=false
-  run_logged kube annotate nodes --all kubeadm-ha/{labels,taints,control-plane,leaving,pool}-
+  run_logged kube annotate nodes --all kubeadm-ha/{labels,taints,control-plane,leaving,pool,turn}-
   record=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o json)
   jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found

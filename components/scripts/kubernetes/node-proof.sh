@@ -26,22 +26,29 @@ remember_pods() {
   if room=$(room_for_pods) && is_full "$PODS_BEFORE" "$room"; then WAS_FULL=yes; fi
 }
 
-# prove_node: is called after a start of the kubelet or containerd.
-prove_node() {
-  local lease pods refused pressure room
+# prove_kubelet SECONDS: is called after a start of the kubelet or containerd, which must stay up for so long.
+prove_kubelet() {
+  local lease ended
   lease=$(own_lease)
-  services_stay_up || return 1
+  services_stay_up "$1" || return 1
   # A new kubelet may restart all containers, as that of 1.31 does, and on a control plane these include its API server.
   wait_for_own_lease 180 "$lease" || fault "the kubelet does not reach the API: $(kubelet_error)" || return 1
+  PODS_NOW=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
+  # Only a pod that the kubelet has ended has a reason. That may also be the pod's own deadline.
+  ended=$(among own-pod uid "$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")" <<<"$PODS_NOW" |
+    pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
+  [[ -z $ended ]] || fault "the kubelet has ended a pod that ran before: $ended"
+}
+
+# prove_node: follows prove_kubelet, where the node has got other settings or programs.
+prove_node() {
+  local pressure room
   pressure=$(bad_conditions 2>>"$LOG") || fault "not checked: the node's conditions, because the API does not answer" || return 1
   pressure=$(grep Pressure <<<"$pressure") || true
   [[ -z $pressure ]] || fault "the node takes no new pods: $pressure" || return 1
-  pods=$(own_pods 2>>"$LOG") || fault "the API does not list the node's pods" || return 1
-  refused=$(grep -E '^Failed \S+ (OutOf|\S*Admission)' <<<"$pods" | grep -vxF "$PODS_BEFORE" | head -n 1) || true
-  [[ -z $refused ]] || fault "the kubelet has ended a pod that ran before: ${refused#* }" || return 1
   # The kubelet would end one of the user's pods to make room for a static one.
   room=$(room_for_pods) || fault "not checked: the node's room for a test pod, because the API does not answer" || return 1
-  if ! is_full "$pods" "$room"; then
+  if ! is_full "$PODS_NOW" "$room"; then
     prove_new_pod
   elif [[ $WAS_FULL == yes ]]; then
     note "no room for a test pod, as before the change: only the kubelet and containerd were verified"
@@ -50,7 +57,7 @@ prove_node() {
   fi
 }
 
-# services_stay_up: asks systemd, because a kubelet renews its lease and its Node stays Ready even while it exits a second after each start.
+# services_stay_up SECONDS: asks systemd, because a kubelet renews its lease and its Node stays Ready even while it exits a second after each start.
 services_stay_up() {
   local begin=$SECONDS service
   local -A first=()
@@ -60,7 +67,7 @@ services_stay_up() {
       [[ $(life_of "$service") == "${first[$service]}" && ${first[$service]} == *ActiveState=active* ]] ||
         fault "$service does not stay up: $("${service}_error")" || return 1
     done
-    ((SECONDS - begin < STAYS_UP_SECONDS)) || return 0
+    ((SECONDS - begin < $1)) || return 0
     sleep 1
   done
 }
@@ -168,10 +175,10 @@ sandbox_image() {
   toml_settings <"$file" | sed -nE 's/^[^=]*\b(sandbox_image|pinned_images\.sandbox)="([^"]*)".*/\2/p'
 }
 
-# own_pods: prints a line for each pod of this node: its phase, its name, and why it has failed.
+# own_pods: prints a line of the layout `own-pod` for each pod of this node.
 own_pods() {
   kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" \
-    -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.status.reason}{"\n"}{end}'
+    -o 'jsonpath={range .items[*]}{.status.phase} {.metadata.namespace}/{.metadata.name} {.metadata.uid} {.status.reason}{"\n"}{end}'
 }
 
 room_for_pods() {

@@ -51,9 +51,8 @@ retry_api() {
   [[ ${!#} != - ]] || input=$(cat)
   until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
     begin=${begin:-$SECONDS}
-    # A drain that has reached its limit has waited long enough.
     # A caller may name more errors that are final in FINAL_ERRORS.
-    if [[ ! $said =~ $UNREADY || $said =~ "global timeout reached"|${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
+    if [[ ! $said =~ $UNREADY || $said =~ ${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
       printf '%s\n' "$said" >&2
       return 1
     fi

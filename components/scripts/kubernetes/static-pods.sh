@@ -82,7 +82,7 @@ without_kubelet() {
   systemd-run --quiet --collect --unit="$unit" --on-active=3min systemctl start kubelet >>"$LOG" 2>&1 || true
   run_logged systemctl stop kubelet
   "$@"
-  run_logged systemctl start kubelet
+  start_kubelet start
   trap - EXIT
   systemctl stop "$unit.timer" >>"$LOG" 2>&1 || true
 }

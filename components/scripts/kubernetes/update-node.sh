@@ -1,5 +1,5 @@
 # Brings this node's kubelet and containerd to the version and the settings of the stack file, and proves that the node works with them. If
-# it does not, it gets the former ones back. Containers keep running.
+# it does not, it gets the former ones back.
 
 # The CPU and memory managers remember what they have given to containers, and refuse to start with other settings.
 CHECKPOINTS=(/var/lib/kubelet/{cpu,memory}_manager_state)
@@ -28,7 +28,7 @@ update_node() {
   forget_former_node
   rm -f "$WANTED_CONTAINERD_TOML"
   [[ $UPGRADE == no ]] || rm -rf "$KUBELET_PACKAGES"
-  end_cordon
+  return_this_node
   kubelet_to_baseline
 }
 
@@ -65,48 +65,48 @@ write_node_settings() {
 }
 
 change_node() {
-  local why advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
-  WITH_CONTAINERD=no
+  local advice="kubernetes.kubelet, kubernetes.kubeletArguments or containerd.settings" what="the new settings"
+  WITH_CONTAINERD=no IS_SET_BACK=no
   if [[ -f $WANTED_CONTAINERD_TOML ]] || changes_containerd || differs_from_former "$CONTAINERD_TOML" "$CONTAINERD_LIMITS"; then
     WITH_CONTAINERD=yes
   fi
+  if [[ $UPGRADE == yes ]]; then what="the kubelet $KUBERNETES_VERSION" advice="kubernetes.version, $advice"; fi
+  if changes_containerd; then what+=" and the package $CONTAINERD_PACKAGE" advice="containerd.package, $advice"; fi
   note "restarting the kubelet with new settings; containerd too: $WITH_CONTAINERD"
-  remember_pods
-  if { ! changes_containerd || use_containerd new; } && restart_node; then return; fi
-  if [[ $FAULT =~ $CHECKPOINT_ERROR ]]; then
+  change_kubelet "$what" "correct $advice in the stack file, or this node's own settings or its pool's" restart_node undo_update
+}
+
+# undo_update WHY
+undo_update() {
+  IS_SET_BACK=yes
+  ! changes_containerd || use_containerd former ||
+    die "the node does not work with the package $CONTAINERD_PACKAGE: $1"$'\n'"    and it cannot return to the former package: $FAULT" \
+      "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
+  return_former_node
+}
+
+# restart_node: restarts the services, and succeeds if the node works afterwards. One that was set back has nothing left to finish then.
+restart_node() {
+  restart_and_prove || return 1
+  [[ $IS_SET_BACK == no ]] || rm -rf "$FORMER_NODE_FILES"
+}
+
+restart_and_prove() {
+  [[ $IS_SET_BACK == yes ]] || ! changes_containerd || use_containerd new || return 1
+  if restart_services && prove_node; then return; fi
+  [[ $FAULT =~ $CHECKPOINT_ERROR ]] || return 1
+  if [[ $IS_SET_BACK == no ]] && ! is_drained; then
     # The checkpoints can only be deleted on a drained node. Draining needs a kubelet that runs, so it gets its former settings back first.
     return_former_node
     restart_services || true
     drain_this_node
     write_node_settings
-    if restart_node without-checkpoints; then return; fi
   fi
-  why=$FAULT
-  if [[ $UPGRADE == yes ]]; then what="the kubelet $KUBERNETES_VERSION" advice="kubernetes.version, $advice"; fi
-  note "$why; returning to the former settings"
-  if changes_containerd; then
-    what+=" and the package $CONTAINERD_PACKAGE" advice="containerd.package, $advice"
-    use_containerd former || die "the node does not work with $what: $why"$'\n'"    and it cannot return to the former package: $FAULT" \
-      "install the packages of $RUNTIME_DOWNLOADS/former on this host, then $RUN_AGAIN; the next nodes were not changed"
-  fi
-  return_former_node
-  remember_pods
-  restart_node || { [[ $FAULT =~ $CHECKPOINT_ERROR ]] && restart_node without-checkpoints; } ||
-    die "the node does not work with $what: $why"$'\n'"    nor with its former settings, which it has back: $FAULT" \
-      "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
-  rm -rf "$FORMER_NODE_FILES"
-  end_cordon
-  die "the node does not work with $what: $why" \
-    "correct $advice in the stack file, or this node's own settings or its pool's, then $RUN_AGAIN;\
- this node has its former settings back, and the next ones were not changed"
+  run_logged systemctl stop kubelet
+  rm -f "${CHECKPOINTS[@]}"
+  restart_services && prove_node
 }
 
-# restart_node [without-checkpoints]: restarts the services, and succeeds if the node works afterwards.
-restart_node() {
-  restart_services "$@" && prove_node
-}
-
-# restart_services [without-checkpoints]
 restart_services() {
   printf -v WATCHED_SINCE '%(%s)T' -1
   if [[ $WITH_CONTAINERD == yes ]]; then
@@ -114,9 +114,5 @@ restart_services() {
     # The kubelet exits if containerd does not serve yet.
     wait_until 30 containerd has_cri || fault "containerd does not serve the kubelet: $(containerd_error)" || return 1
   fi
-  if (($# > 0)); then
-    run_logged systemctl stop kubelet
-    rm -f "${CHECKPOINTS[@]}"
-  fi
-  run_logged systemctl restart kubelet
+  restart_kubelet "$STAYS_UP_SECONDS"
 }

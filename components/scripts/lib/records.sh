@@ -17,6 +17,7 @@ declare -gA LAYOUTS=(
   ['etcd-report']='id name mode'                    # report_etcd_members
   ['node-state']='name ready'                       # node_states
   ['node-version']='name version'                   # node_versions
+  ['own-pod']='phase name uid reason'               # own_pods
   ['test-pod']='node state address pod obstacle...' # read_probes
   ['daemon-pod']='namespace pod condition...'       # own_daemons
   ['object']='kind group namespace name...'         # object_lines

@@ -15,3 +15,11 @@ wait_until() {
 waited() {
   ((SECONDS - $1 < 2)) || note "waited $((SECONDS - $1)) s for $2"
 }
+
+# awaiting TEXT: tells the user what the step waits for, if SHOWS_PROGRESS is set: on standard error, and at most every ten seconds. The
+# subshell survives a connection that has broken.
+awaiting() {
+  [[ -n ${SHOWS_PROGRESS:-} && $1 != "${AWAITED:-}" ]] && ((SECONDS >= ${AWAITED_AT:--7} + 10)) || return 0
+  AWAITED=$1 AWAITED_AT=$SECONDS
+  (printf 'waiting for %s\n' "${1:0:600}" >&2) || true
+}

@@ -1,9 +1,8 @@
 import { execFileSync } from "node:child_process";
 
 import {
-  comparisonProgram,
+  broughtProgram,
   conversionProgram,
-  handOverProgram,
   preflightProgram,
   registryProgram,
 } from "../../../components/steps/bundle";
@@ -129,12 +128,12 @@ it.each([
 });
 
 it("a release brings a control plane every function that it calls", () => {
-  const { defines, calls } = parse(handOverProgram("control-plane"));
+  const { defines, calls } = parse(broughtProgram("hand-over", "control-plane"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
 it("the comparison of objects brings every function that it calls, once", () => {
-  const { defines, calls } = parse(comparisonProgram());
+  const { defines, calls } = parse(broughtProgram("compare-objects", "control-plane"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 
 import { assignments } from "../../../components/steps/assignments";
-import { claimProgram, handOverProgram, teardownProgram } from "../../../components/steps/bundle";
+import { claimProgram, broughtProgram, teardownProgram } from "../../../components/steps/bundle";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { around, flannel, ownNetwork } from "../../support/nodeNetworks";
 import { PreflightHost } from "../../support/preflightHost";
@@ -105,7 +105,7 @@ describe("the preparation", () => {
     expect(host.prepare({ ADOPT, ADDRESS, CLUSTER_ID: "c0" })).toEqual(succeeded);
     for (const ACTION of ["hold", "mark", "clean-host"]) {
       const release = { ...former, ADDRESS, ACTION, APT_SOURCE: "", KUBERNETES_REPOSITORY: "" };
-      expect(bash(release, handOverProgram("worker"))).toEqual(succeeded);
+      expect(bash(release, broughtProgram("hand-over", "worker"))).toEqual(succeeded);
     }
     const now = { ADOPT: digestOf(host), ADDRESS };
     expect(host.prepare({ ...now, CLUSTER_ID: "c0" }).stderr).toContain("was released");

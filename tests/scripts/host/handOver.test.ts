@@ -6,7 +6,7 @@ import {
 } from "../../../components/loadBalancer/render/haproxy";
 import { assignments } from "../../../components/steps/assignments";
 import {
-  handOverProgram,
+  broughtProgram,
   preparationProgram,
   registryProgram,
   scriptsPath,
@@ -78,7 +78,10 @@ const own = () => ({ HOST_NAME: "cp1", ROLE: role, CLUSTER_ID: "c1" });
 
 function handOver(ACTION: Parameters["ACTION"], more: Partial<Parameters> = {}): Outcome {
   const source = { APT_SOURCE: "", KUBERNETES_REPOSITORY: repository };
-  return bash({ ...own(), ADDRESS: "10.0.0.1", ACTION, ...source, ...more }, handOverProgram(role));
+  return bash(
+    { ...own(), ADDRESS: "10.0.0.1", ACTION, ...source, ...more },
+    broughtProgram("hand-over", role),
+  );
 }
 
 function perform(...some: readonly Parameters["ACTION"][]): void {

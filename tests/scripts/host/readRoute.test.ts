@@ -1,5 +1,5 @@
 import { assignments } from "../../../components/steps/assignments";
-import { routeProgram } from "../../../components/steps/bundle";
+import { broughtProgram } from "../../../components/steps/bundle";
 import type { StepParameters } from "../../../components/steps/steps";
 import { FakeCluster } from "../../support/fakeCluster";
 import { Sandbox } from "../../support/sandbox";
@@ -10,7 +10,7 @@ afterEach(() => machine.remove());
 
 function ask(QUESTION: StepParameters["read-route"]["QUESTION"], ...items: string[]): string[] {
   const parameters = { HOST_NAME: "cp1", QUESTION, ITEMS: items.join("\n"), PROXY_EXCEPTIONS: "x" };
-  const program = routeProgram(QUESTION === "archives" ? "etcd" : "control-plane");
+  const program = broughtProgram("read-route", QUESTION === "archives" ? "etcd" : "control-plane");
   const { code, stdout, stderr } = machine.run(["bash", "-s"], assignments(parameters) + program);
   expect([code, stderr]).toEqual([0, ""]);
   return stdout.split("\n").filter(Boolean);

@@ -42,13 +42,5 @@ add_endpoint_to_certificate() {
 switch_to_endpoint() {
   try_endpoint
   install -d -m 0700 "$STATE"
-  if [[ $ROLE == control-plane ]]; then
-    move_control_plane
-  elif [[ $(server_in /etc/kubernetes/kubelet.conf) != "$ENDPOINT" ]]; then
-    move_component kubelet "$ENDPOINT"
-  fi
-  if grep -qsx kubelet "$MOVING"; then
-    restart_and_report || die "the kubelet does not report to the API" "see journalctl -u kubelet on this host, then $RUN_AGAIN"
-  fi
-  rm -f "$MOVING"
+  move_node move_control_plane
 }

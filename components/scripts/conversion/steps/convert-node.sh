@@ -92,7 +92,7 @@ start_services() {
   attempt systemctl reset-failed containerd kubelet
   run_logged systemctl reenable containerd kubelet
   systemctl restart containerd >>"$LOG" 2>&1 || fault "containerd does not start" || return
-  restart_and_report || fault "the kubelet does not report to the API" || return
+  restart_kubelet || return
   wait_until 300 "the pods" pods_are_back || fault "these pods have not become ready again: $awaited"
 }
 

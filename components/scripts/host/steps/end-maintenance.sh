@@ -2,6 +2,6 @@
 : "${HOST_NAME:?}" "${ROLE:?}"
 
 main() {
-  if [[ $ROLE == control-plane || $ROLE == worker ]]; then end_cordon; fi
+  if [[ $ROLE == control-plane || $ROLE == worker ]]; then return_this_node; fi
   rm -f "$IN_MAINTENANCE"
 }

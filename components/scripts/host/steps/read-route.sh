@@ -3,8 +3,7 @@
 # - `packages`: apt's entries of package sources. It prints `name version` for each package of Kubernetes that they have;
 # - `images`: it prints those that this host neither has nor can pull;
 # - `archives`: URLs of etcd's archives. It prints the processor's architecture, and then those for it that cannot be fetched;
-# - `apis`: a version of Kubernetes. It prints the APIs that clients have used and that version lacks;
-# - `budgets`: it prints the PodDisruptionBudgets that allow no eviction now.
+# - `apis`: a version of Kubernetes. It prints the APIs that clients have used and that version lacks.
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
 
 export WITHOUT_LOCK=yes
@@ -15,7 +14,6 @@ main() {
     images) use_proxy && missing_images ;;
     archives) use_proxy && missing_archives ;;
     apis) used_apis ;;
-    budgets) blocking_budgets ;;
   esac
 }
 

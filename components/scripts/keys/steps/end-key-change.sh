@@ -6,6 +6,10 @@ main() {
   local before=''
   if [[ $PODS_DEPEND_ON == sa ]]; then warn_of_token_secrets; fi
   ! is_recorded || return 0
+  if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
+    before=$(pods_before)
+    warn_of_cut_off_pods "$before"
+  fi
   if [[ -n $PODS_DEPEND_ON ]]; then
     before=$(date -u +%FT%TZ)
     restart_own_pods
@@ -16,6 +20,17 @@ main() {
 
 is_recorded() {
   [[ $(cluster_record keys) == "{\"stage\":\"$KEYS_STAGE\",\"phase\":\"$PHASE\","* ]]
+}
+
+# warn_of_cut_off_pods TIME: names the pods that have not restarted since all hosts trust the new CA.
+warn_of_cut_off_pods() {
+  local pods
+  [[ -n $1 ]] || return 0
+  # shellcheck disable=SC2016 # These variables are jq's.
+  pods=$(survey pods && ask_survey '$cluster.onNode[][] | select(.tokenSince and .tokenSince < $before and (.ending | not))
+    | "\(.namespace)/\(.name)"' --arg before "$1") || not_checked "which pods only know the old CA" "\`kubeadm-ha status\` lists them"
+  [[ -z $pods ]] || warn "these pods only know the old CA, so they can no longer call the Kubernetes API: $(in_one_line "$pods" 10)" \
+    "run \`kubeadm-ha restart-pods\`, which restarts them in turn"
 }
 
 # restart_own_pods: a rollout that does not end is left to the verification, which knows the nodes in maintenance.

@@ -35,6 +35,7 @@ main() {
     # shellcheck disable=SC2046 # a list of addresses
     check_stacked_etcd $(addresses_of_leaving "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")")
   fi
+  [[ -z $replaced$superseded ]] || check_volumes "$replaced"$'\n'"$superseded" "$replaced"$'\n'"$superseded"
   for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")"; fi
   # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. MEMBERS is not set in front of the

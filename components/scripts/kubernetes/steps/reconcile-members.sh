@@ -1,12 +1,12 @@
 # Runs after the joins, on one control plane. It makes Nodes and stacked etcd's members equal to the stack file. NODES lists the wanted
-# nodes in the layout `node-metadata`, CONTROL_PLANES has the layout `scheduling`, and POOLS the layout `pool`. NODES_IN_MAINTENANCE has
-# names.
+# nodes in the layout `node-metadata`, CONTROL_PLANES has the layout `scheduling`, and POOLS the layout `pool`. NODES_IN_MAINTENANCE and
+# LOST_HOSTS have names. It prints warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
-: "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}"
+: "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 
-# A Node has this annotation while it is cordoned for its removal.
-LEAVING=kubeadm-ha/leaving
-# This one has a worker's pool and that pool's limit, as `POOL LIMIT`. When the worker is removed, the stack file no longer says so.
+# shellcheck disable=SC2034 # turn.sh reads them.
+CALLER='pulumi up' SHOWS_PROGRESS=yes
+# This annotation has a worker's pool and that pool's limit, as `POOL LIMIT`. When the worker is removed, the stack file no longer says so.
 IN_POOL=kubeadm-ha/pool
 
 # Our annotations of the Nodes, each under `NODE KEY`.
@@ -23,8 +23,8 @@ main() {
     apply_metadata "$name" label "${labels#-}"
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
-    # The removal of this node was interrupted, and it is in the stack file again.
-    [[ -z ${ANNOTATIONS["$name $LEAVING"]:-} ]] || run_logged let_stay "$name"
+    # An earlier run was interrupted in this node's turn, and the stack file has been set back.
+    [[ ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] || close_turn "$name"
   done < <(joined_nodes | pick node-metadata 'name labels taints')
   record_pools
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
@@ -67,38 +67,38 @@ record_pools() {
 # remove_unwanted_nodes: removes the recorded nodes that the stack file no longer has. A Node that somebody else has joined is not in the
 # record, and stays.
 remove_unwanted_nodes() {
-  local recorded removed name
-  declare -gA OUR_CORDONS=()
+  local recorded removed names
+  declare -gA LEAVING=()
   recorded=$(cluster_record members)
   removed=$(removed_members "$recorded" "$(pick node-metadata name <<<"$NODES")")
   [[ -n $removed ]] || return 0
-  trap end_our_cordons EXIT
-  # All are cordoned first, so that no pod moves to a node that is drained next.
-  for name in $(among member name "$REGISTERED" <<<"$removed" | pick member name); do cordon_for_removal "$name"; done
+  names=$(pick member name <<<"$removed")
+  # No gate blocks a restore, whose snapshot may have nodes that left long ago.
+  UNGATED="$LOST_HOSTS $(unconfirmed_members | xargs)"
+  check_volumes "$names" "$(among host name "$UNGATED" <<<"$names")"
+  trap let_leaving_stay EXIT
+  cordon_leaving "$(except host name "$UNGATED" <<<"$names" | among host name "$REGISTERED")"
   remove_in_batches "${WORKERS_AT_ONCE:-1}" < <(pick member line role!=control-plane <<<"$removed")
   remove_in_batches 1 < <(pick member line role=control-plane <<<"$removed")
   trap - EXIT
 }
 
-# cordon_for_removal NAME: leaves a node alone that the user has cordoned. The annotation tells the two apart after an interruption.
-cordon_for_removal() {
-  local cordoned
-  cordoned=$(kube get node "$1" --ignore-not-found -o 'jsonpath={.spec.unschedulable}')
-  [[ $cordoned != true || -n ${ANNOTATIONS["$1 $LEAVING"]:-} ]] || return 0
-  OUR_CORDONS[$1]=yes
-  run_logged kube annotate node "$1" --overwrite "$LEAVING=yes"
-  run_logged kube cordon "$1"
+# cordon_leaving NAMES: judges and cordons all at once, so that no pod moves to a node that is drained next.
+cordon_leaving() {
+  local name names
+  [[ -n $1 ]] || return 0
+  mapfile -t names <<<"$1"
+  await_clearance "$(describe_turn remove "${names[@]}")"
+  for name in "${names[@]}"; do
+    LEAVING[$name]=yes
+    cordon_node "$name" leaving "$CALLER"
+  done
 }
 
-# end_our_cordons: lets the nodes that are left after a failure accept pods again.
-end_our_cordons() {
+# let_leaving_stay: lets the nodes that are left after a failure accept pods again.
+let_leaving_stay() {
   local name
-  for name in "${!OUR_CORDONS[@]}"; do attempt let_stay "$name"; done
-}
-
-# let_stay NAME: undoes cordon_for_removal.
-let_stay() {
-  kube uncordon "$1" && kube annotate node "$1" --overwrite "$LEAVING-"
+  for name in "${!LEAVING[@]}"; do (return_node "$name") 2>>"$LOG" || note "$name stays cordoned"; done
 }
 
 # remove_in_batches COUNT < RECORD-LINES: a batch has at most COUNT nodes, and no more of a pool than the pool allows.
@@ -136,7 +136,7 @@ remove_together() {
   local name address role failed=no
   local -A drains=()
   for name in $(pick member name <<<"$1"); do
-    drain "$name" &
+    empty_node "$name" &
     drains[$name]=$!
   done
   while read -r name address role; do
@@ -144,6 +144,14 @@ remove_together() {
   done <<<"$(pick member 'name address role' <<<"$1")"
   # Each drain that failed has printed its own message.
   [[ $failed == no ]] || exit 1
+}
+
+# empty_node NAME: a node that is lost, or only known from a snapshot, may still run. Its pods are evicted as in an emergency.
+empty_node() {
+  local TURN_BEGUN
+  [[ " $UNGATED " != *" $1 "* ]] || RULES='{"emergency":true}'
+  begin_turn "$1" remove
+  [[ $TURN_BEGUN == no ]] || end_turn "$1" remove
 }
 
 # remove_member NAME ADDRESS ROLE
@@ -155,7 +163,7 @@ remove_member() {
     remove_members_at "$2" "$name" "$(pick node-metadata name <<<"$NODES")"
   fi
   run_logged kube delete node "$name" --ignore-not-found
-  unset "OUR_CORDONS[$name]"
+  unset "LEAVING[$name]"
   recorded=$(cluster_record members)
   write_cluster_record members "$(pick member line name!="$name" <<<"$recorded")"
 }
@@ -175,8 +183,8 @@ apply_metadata() {
 # read_annotations: fills ANNOTATIONS with one request.
 read_annotations() {
   local lines node key value
-  lines=$(kube get nodes -o json | jq -r '.items[].metadata
-    | "\(.name) \(.annotations // {} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value)")"')
+  lines=$(kube get nodes -o json | jq -r --arg turn "$TURN" "$TURN_OF_NODE"'.items[]
+    | "\(.metadata.name) \(.metadata.annotations + {($turn): turn} | to_entries[] | select(.key | startswith("kubeadm-ha/")) | "\(.key) \(.value)")"')
   while read -r node key value; do
     ANNOTATIONS["$node $key"]=$value
   done <<<"$lines"

@@ -1,0 +1,43 @@
+import type { Command } from "commander";
+
+import type { TurnRules } from "../../components/turns/rules";
+import { namespacedName } from "../../config/schema/rollout";
+import { Failure } from "../failure";
+
+/** The options with which a command goes on although applications are interrupted. */
+export interface TurnOptions {
+  readonly mayInterrupt?: readonly string[];
+  readonly emergency?: true;
+}
+
+/** Adds {@link TurnOptions} to a command that takes nodes out of service. */
+export function withTurnOptions(command: Command): Command {
+  return command
+    .option(
+      "--may-interrupt <namespace/name,...>",
+      "applications that may lose their last Ready pod, and that no node waits for",
+      parseApplications,
+    )
+    .option(
+      "--emergency",
+      "go on whatever becomes of the applications: wait for nothing, and run none of your commands",
+    );
+}
+
+function parseApplications(text: string, earlier: readonly string[] = []): string[] {
+  const names = text.split(",");
+  if (names.every((name) => namespacedName.safeParse(name).success)) return [...earlier, ...names];
+  throw new Failure(
+    `--may-interrupt ${text}: must be a namespace and a name\n  fix: write it like default/shop,db/postgres`,
+  );
+}
+
+/** The rules with what the command line adds to them. */
+export function withOverrides(rules: TurnRules, options: TurnOptions): TurnRules {
+  const names = [...(rules.mayInterrupt ?? []), ...(options.mayInterrupt ?? [])];
+  return {
+    ...rules,
+    mayInterrupt: names.length === 0 ? undefined : names,
+    emergency: options.emergency ?? rules.emergency,
+  };
+}

@@ -1,0 +1,180 @@
+// Which nodes a run disturbs, and in which of their steps. The run gives each of these a turn, and `kubeadm-ha plan --live` previews them.
+import { isDeepStrictEqual } from "node:util";
+
+import { minor } from "semver";
+
+import { nodesOf } from "../../config/facts/topology";
+import type { NodeSpec } from "../../config/schema/spec";
+import { nodeLabels } from "../kubernetes/render/nodeMetadata";
+import { rulesOf, type TurnRules } from "../turns/rules";
+import { namesOf } from "./members";
+import { kubeletSettings } from "./nodeSettings";
+import type { Action } from "./plan";
+import type { Situation } from "./situation";
+import type { Parameters } from "./state";
+import type { Unfinished } from "./unfinished";
+import { wantedUpdate } from "./wanted";
+
+/** The steps that can restart a member's kubelet, by their resources' names after the node's, in the order of a run. */
+export const disturbingSteps = [
+  "static-pods",
+  "use-endpoint",
+  "intermediate-etcd",
+  "update",
+  "encrypt",
+  "kubelet-keys",
+  "verify-kubelets",
+] as const;
+
+/** One of {@link disturbingSteps}. */
+export type DisturbingStep = (typeof disturbingSteps)[number];
+
+/** What a KubeletConfiguration says about the pods that its kubelet admits. */
+export interface KubeletLimits {
+  readonly [setting: string]: unknown;
+  /** The entries of `allowedUnsafeSysctls` that the kubelet has now, and will no longer have. */
+  readonly droppedSysctls: readonly string[];
+}
+
+/** A step that disturbs a node. */
+export interface PlannedTurn {
+  readonly node: string;
+  readonly step: DisturbingStep;
+  readonly kind: "restart" | "drain";
+  /** Only if they change. */
+  readonly kubelet?: KubeletLimits;
+}
+
+/** What a run does to the nodes that run pods. */
+export interface Rollout {
+  readonly turns: readonly PlannedTurn[];
+  /** The nodes that are restored, or set back after a failed run. No gate blocks that, so they get no turn. */
+  readonly repaired: readonly string[];
+  /** The nodes that are drained and removed. */
+  readonly leaving: readonly string[];
+  /** The nodes that are gone or reinstalled. */
+  readonly lost: readonly string[];
+  /** The nodes that join before any node leaves. */
+  readonly joining: readonly (Pick<NodeSpec, "name" | "taints"> & { readonly labels: object })[];
+  readonly rules: Readonly<Record<"turns" | "removal", TurnRules>>;
+}
+
+/** The actions of a plan that restart kubelets, under the step that does so. Those of `keys` concern two steps. */
+export type DisturbingActions = Readonly<
+  Record<Exclude<DisturbingStep, "kubelet-keys" | "verify-kubelets"> | "keys", readonly Action[]>
+>;
+
+const limits = [
+  ...["maxPods", "podsPerCore", "kubeReserved", "systemReserved"],
+  ...["reservedSystemCPUs", "evictionHard", "allowedUnsafeSysctls"],
+];
+
+/** Finds the turns of a run. */
+export function rolloutOf(
+  situation: Situation,
+  actions: DisturbingActions,
+  unfinished: Unfinished,
+): Rollout {
+  const { wanted, erased, lost, replaced, added, isRestoring } = situation;
+  const { spec } = wanted;
+  const nodes = nodesOf(spec);
+  const repaired = nodes
+    .map(({ name }) => name)
+    .filter((name) => isRestoring || unfinished.setBack.has(name));
+  const isNode = ({ role }: { role: string }): boolean => /^(worker|control-plane)$/.test(role);
+  const joining = new Set(namesOf(added, "worker", "control-plane"));
+  const skipped = new Set(repaired);
+  return {
+    turns: turnsOf(situation, actions).filter(({ node }) => !skipped.has(node)),
+    repaired,
+    leaving: erased.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
+    lost: [
+      ...lost.filter(isNode).map(({ name }) => name),
+      ...namesOf(replaced, "worker", "control-plane"),
+    ],
+    joining: nodes
+      .filter(({ name }) => situation.exists && joining.has(name))
+      .map((node) => ({
+        name: node.name,
+        labels: {
+          ...{ "kubernetes.io/hostname": node.name, "kubernetes.io/os": "linux" },
+          ...nodeLabels(node),
+        },
+        taints: [
+          ...node.taints,
+          ...("schedulable" in node && node.schedulable === false ? [controlPlaneTaint] : []),
+        ],
+      })),
+    rules: { turns: rulesOf(spec), removal: rulesOf(spec, true) },
+  };
+}
+
+const controlPlaneTaint = {
+  key: "node-role.kubernetes.io/control-plane",
+  value: "",
+  effect: "NoSchedule",
+} as const;
+
+function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[] {
+  const { state, wanted, kept, nodes, lost, replaced } = situation;
+  // The API servers restart for the replacement of a dead host, which is a repair.
+  const isRepair = lost.length + replaced.length > 0;
+  const kubeletsIn = (all: readonly Action[]): string[] =>
+    all
+      .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
+      .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
+  const planes = namesOf(kept, "control-plane");
+  const { stage } = wanted.keys.next;
+  const lacksKeys =
+    (step: DisturbingStep) =>
+    (name: string): boolean =>
+      stage > 0 && state.applied(`${name}-${step}`)?.["KEYS_STAGE"] !== String(stage);
+  // A node that returns from maintenance may have missed a change of keys, which is then in no action.
+  const rekeyed = actions.keys.some(({ kind }) => kind === "restart")
+    ? kubeletsIn(actions.keys)
+    : nodes;
+  const beginsToVerify = (name: string): boolean =>
+    wanted.kubeadm.verifiesKubelets === true &&
+    state.applied(`${name}-verify-kubelets`) === undefined;
+  const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
+    "static-pods": kubeletsIn(actions["static-pods"]),
+    "use-endpoint": kubeletsIn(actions["use-endpoint"]),
+    "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
+    update: [...kubeletsIn(actions.update), ...[...planes, ...rekeyed].filter(lacksKeys("update"))],
+    encrypt: kubeletsIn(actions.encrypt),
+    "kubelet-keys": planes
+      .filter((name) => rekeyed.includes(name))
+      .filter(lacksKeys("kubelet-keys")),
+    "verify-kubelets": planes.filter(beginsToVerify),
+  };
+  return disturbingSteps.flatMap((step) => {
+    const names = new Set(disturbed[step]);
+    return nodesOf(wanted.spec)
+      .filter(({ name }) => names.has(name))
+      .map((node): PlannedTurn => {
+        const turn = { node: node.name, step, kind: "restart" } as const;
+        const before = step === "update" ? state.applied(`${node.name}-update`) : undefined;
+        return before ? { ...turn, ...effectsOf(before, wantedUpdate(state, wanted, node)) } : turn;
+      });
+  });
+}
+
+/** Whether an update needs a drained node, and which pods its kubelet will admit. */
+function effectsOf(before: Parameters, after: Parameters): Pick<PlannedTurn, "kind" | "kubelet"> {
+  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
+  const differs = (key: string): boolean => !isDeepStrictEqual(was[key], is[key]);
+  const minorOf = ({ KUBERNETES_VERSION: version }: Parameters): number =>
+    minor(version ?? "0.0.0");
+  const { CONTAINERD_PACKAGE: formerPackage = after["CONTAINERD_PACKAGE"] } = before;
+  const drains =
+    minorOf(before) !== minorOf(after) ||
+    formerPackage !== after["CONTAINERD_PACKAGE"] ||
+    ["cpuManagerPolicy", "memoryManagerPolicy"].some(differs);
+  if (drains) return { kind: "drain" };
+  if (!limits.some(differs)) return { kind: "restart" };
+  const sysctlsIn = ({ allowedUnsafeSysctls: names }: typeof was): string[] =>
+    Array.isArray(names) ? names.map(String) : [];
+  const droppedSysctls = sysctlsIn(was).filter((name) => !sysctlsIn(is).includes(name));
+  const kubelet = { ...Object.fromEntries(limits.map((key) => [key, is[key]])), droppedSysctls };
+  return { kind: "restart", kubelet };
+}

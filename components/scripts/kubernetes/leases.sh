@@ -1,0 +1,64 @@
+# Whether a node's kubelet runs, by its lease and its Node.
+
+# lease_of NODE: prints when its kubelet last renewed its lease, and for how many seconds that holds. It prints nothing if there is no
+# lease.
+lease_of() {
+  kube -n kube-node-lease get lease "$1" --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
+}
+
+# lease_moved NODE LEASE: has its kubelet renewed its lease since then?
+lease_moved() {
+  local now
+  now=$(lease_of "$1") || return 1
+  [[ -n $now && $now != "$2" ]]
+}
+
+# renews_lease NODE LEASE: succeeds if its kubelet is alive. A kubelet renews its lease four times within the lease's duration, so half of
+# that is long enough to wait.
+renews_lease() {
+  [[ -n $2 ]] && wait_until $((${2#* } / 2)) "$1 to renew its lease" lease_moved "$1" "$2"
+}
+
+# kubelet_runs NODE LEASE: works like renews_lease, but ends the step if the API does not answer, which would look like a dead kubelet.
+kubelet_runs() {
+  local now
+  [[ -n $2 ]] || return 1
+  if renews_lease "$1" "$2"; then return; fi
+  now=$(lease_of "$1") || cannot_check "whether the kubelet of $1 runs" "see that the API answers"
+  [[ -n $now && $now != "$2" ]]
+}
+
+# own_lease: prints the lease of this node, or `unknown` if the API does not answer.
+own_lease() {
+  lease_of "$HOST_NAME" 2>>"$LOG" || printf unknown
+}
+
+# wait_for_own_lease SECONDS LEASE: waits until this node's kubelet has renewed the lease that own_lease has printed.
+wait_for_own_lease() {
+  local before=$2
+  wait_until "$1" "the kubelet" own_lease_moved
+}
+
+# own_lease_moved: an unknown lease is read first, because any old one would differ from it.
+own_lease_moved() {
+  [[ $before != unknown ]] || before=$(own_lease)
+  [[ $before != unknown ]] && lease_moved "$HOST_NAME" "$before"
+}
+
+# node_ready NODE: succeeds if the API has it as Ready, which is still so for 40 seconds after a host has lost power.
+node_ready() {
+  [[ $(readiness_of "$1") == True ]]
+}
+
+readiness_of() {
+  kube get node "$1" --ignore-not-found -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'
+}
+
+# can_end_pods NODE: succeeds if its kubelet works. A node counts as Ready for another 40 seconds after its kubelet has ended, and is not
+# Ready for a moment after its kubelet has started.
+can_end_pods() {
+  local ready lease
+  { ready=$(readiness_of "$1") && lease=$(lease_of "$1"); } ||
+    die "the API does not say whether $1 runs, so it was not drained" "see that the API answers, then $RUN_AGAIN"
+  [[ $ready == True || $ready == False ]] && kubelet_runs "$1" "$lease" && wait_until 60 "$1 to be Ready" node_ready "$1"
+}

@@ -1,0 +1,51 @@
+# The one way to restart the kubelet of a member, and to take a change back with which it does not work. Containers keep running. The
+# node's turn (turn.sh) has moved the pods away that the new kubelet would reject.
+
+# A kubelet has admitted its pods again and probed them by then.
+SETTLES_SECONDS=10
+
+# restart_kubelet [SECONDS]: succeeds if the new kubelet stays up for so long, reports to the API, and has kept the pods that ran at
+# remember_pods. Otherwise FAULT says why.
+restart_kubelet() {
+  start_kubelet restart
+  prove_kubelet "${1:-$SETTLES_SECONDS}"
+}
+
+# start_kubelet start|restart: a kubelet reads its keys when it starts, whatever it is started for.
+start_kubelet() {
+  run_logged systemctl "$1" kubelet
+  rm -f "$KUBELET_RESTART"
+}
+
+# change_kubelet WHAT FIX RESTART UNDO: runs the function RESTART. If that fails, the function UNDO gives the node its former files back,
+# RESTART runs again, and the step ends.
+change_kubelet() {
+  local why
+  remember_pods
+  if "$3"; then return; fi
+  why=$FAULT
+  note "$why; returning to the former settings"
+  "$4" "$why"
+  remember_pods
+  "$3" || die "the node does not work with $1: $why"$'\n'"    nor with its former settings, which it has back: $FAULT" \
+    "see journalctl -u kubelet -u containerd on this host, then $RUN_AGAIN; the next nodes were not changed"
+  return_this_node
+  die "the node does not work with $1: $why" "$2, then $RUN_AGAIN; this node has its former settings back, and the next ones were not changed"
+}
+
+# remember_access: keeps the files with which the kubelet reaches the API, for restart_with_new_access.
+remember_access() {
+  FORMER_KUBECONFIG=$(<"$KUBELET_CONF") FORMER_CAS=$(cat "$KUBEADM_PKI/ca.crt" 2>>"$LOG") || true
+}
+
+# restart_with_new_access WHAT FIX: restarts the kubelet after a change of those files. The proof uses the kubelet's own credential.
+restart_with_new_access() {
+  local ADMIN_CONF=$KUBELET_CONF
+  note "restarting the kubelet with $1"
+  change_kubelet "$1" "$2" restart_kubelet return_former_access
+}
+
+return_former_access() {
+  DRAFT='' write_if_changed "$KUBELET_CONF" 0600 "$FORMER_KUBECONFIG"
+  [[ -z $FORMER_CAS ]] || DRAFT='' write_if_changed "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" "$FORMER_CAS"
+}

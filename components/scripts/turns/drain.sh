@@ -1,0 +1,100 @@
+# Evicting pods. `kubectl drain` cannot hold a pod back, gives up at some refusals, and fails with a kubelet's credential when a pod has
+# gone. `kube` has the rights of the administrator, or on a worker those of its kubelet.
+
+# Where the user sets DRAIN_SECONDS.
+DRAIN_SETTING=kubernetes.rollout.drainSeconds
+
+# evict_pods NODE CHOOSER: evicts pods until the chooser has none left, and retries each refusal. It fails with a FAULT after DRAIN_SECONDS.
+# The chooser sets CHOSEN to a line for each pod: `evict`, `ending` or `held`, its namespace, name and UID, and why it is still there.
+evict_pods() {
+  local begin=$SECONDS state namespace name uid why left='' CHOSEN
+  while :; do
+    if "$2" 2>>"$LOG"; then
+      [[ -n $CHOSEN ]] || return 0
+      left=''
+      while read -r state namespace name uid why; do
+        [[ $state != evict ]] || why=$(evict "$namespace" "$name" "$uid")
+        left+="    $namespace/$name: $why"$'\n'
+      done <<<"$CHOSEN"
+    else
+      left=${left:-$'    the API does not list the pods\n'}
+    fi
+    ((SECONDS - begin < DRAIN_SECONDS)) || fault "$1 could not be drained in $DRAIN_SECONDS s:"$'\n'"$(first_lines "${left%$'\n'}")" || return 1
+    awaiting "the drain of $1: $(in_one_line "$left")"
+    sleep 1
+  done
+}
+
+# evict NAMESPACE POD UID: prints what has become of the request. The UID protects a StatefulSet's next pod, which has the same name.
+evict() {
+  local said request='{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"'$2'"},"deleteOptions":{"preconditions":{"uid":"'$3'"}}}'
+  if said=$(FINAL_ERRORS=. kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction" -f - <<<"$request" 2>&1); then
+    note "evicted $1/$2"
+    printf 'is ending'
+  elif [[ $said == *'disruption budget'* ]]; then
+    printf 'the eviction is refused by the PodDisruptionBudget %s' "$(budgets_of "$1" "$2" 2>>"$LOG" || printf 'of this pod')"
+  else
+    printf 'the eviction is refused: %s' "$(last_words "$said")"
+  fi
+}
+
+# budgets_of NAMESPACE POD: prints the names of the budgets that select the pod. kubectl leaves them out of the API's refusal.
+budgets_of() {
+  { kube get --raw "/api/v1/namespaces/$1/pods/$2" && kube get --raw "/apis/policy/v1/namespaces/$1/poddisruptionbudgets"; } |
+    jq -ejs "$SELECTORS"' .[0].metadata.labels as $labels | [.[1].items[]? | select(.spec.selector | selects($labels)).metadata.name]
+      | select(length > 0) | join(" and ")'
+}
+
+# drain_advice: prints what helps against the FAULT of evict_pods.
+drain_advice() {
+  [[ $FAULT != *PodDisruptionBudget* ]] || printf 'let these pods run elsewhere (more replicas, other nodes), or delete their PodDisruptionBudget for now; '
+  [[ $FAULT != *'is refused: '* ]] || printf 'see why the policy or the webhook refuses; '
+  [[ $FAULT != *'last Ready pod'* ]] || printf 'see why the pod that was moved is not Ready (kubectl describe pod); '
+  printf 'if more time helps, raise %s; then %s' "$DRAIN_SETTING" "$RUN_AGAIN"
+}
+
+# await_detached_volumes NODE: if the kubelet ends before it has reported that, Kubernetes attaches them elsewhere only after six minutes.
+await_detached_volumes() {
+  wait_until 60 "the volumes of $1 to be detached" has_no_volumes "$1" || note "$1 still has volumes"
+}
+
+has_no_volumes() {
+  local volumes
+  volumes=$(kube get node "$1" -o 'jsonpath={.status.volumesInUse}{.status.volumesAttached}') && [[ -z $volumes ]]
+}
+
+is_drained() {
+  [[ $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"drained":true'* ]]
+}
+
+# drain_this_node: does nothing if the node's turn has drained it. A rollback has no turn, and only the node may know that it needs a drain.
+drain_this_node() {
+  local interrupted UIDS=null
+  if is_drained; then return; fi
+  interrupted=$(read_turn "$HOST_NAME" | jq -r '.undrainable // [] | join(", ")') ||
+    cannot_check "whether $HOST_NAME can be drained" "see that the API answers"
+  if [[ -n $interrupted ]]; then
+    return_this_node
+    die "this change needs a drain, which would leave these applications without a Ready pod: $interrupted" \
+      "move one pod of each to another node, or add them to kubernetes.rollout.mayInterrupt; then $RUN_AGAIN"
+  fi
+  cordon_node "$HOST_NAME" drain "pulumi up"
+  can_end_pods "$HOST_NAME" || return 0
+  note "draining $HOST_NAME"
+  if ! evict_pods "$HOST_NAME" choose_own_pods; then
+    return_this_node
+    die "$FAULT" "$(drain_advice)"
+  fi
+  await_detached_volumes "$HOST_NAME"
+}
+
+# choose_own_pods: keeps to the pods that it saw first, in the caller's UIDS, because one that tolerates the cordon may return for ever.
+choose_own_pods() {
+  local pods
+  pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]
+    | select(.status.phase != "Succeeded" and .status.phase != "Failed" and all(.metadata.ownerReferences[]?; .kind != "DaemonSet" and .kind != "Node"))
+    | .metadata + {grace: .spec.terminationGracePeriodSeconds} | {namespace, name, uid, grace, deletionTimestamp}]') || return 1
+  [[ $UIDS != null ]] || UIDS=$(jq -c 'map(.uid)' <<<"$pods")
+  CHOSEN=$(jq -r --argjson uids "$UIDS" '.[] | select(.uid | IN($uids[]))
+    | "\(if .deletionTimestamp then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' <<<"$pods")
+}

@@ -1,0 +1,101 @@
+# What a turn does to the applications on its nodes, as functions for jq (docs/design.md#turns). The run and its preview both use them.
+# They work on $cluster and $rules of `ask_survey`. A turn is an object with these fields:
+#   nodes, kind   see turn-record.sh
+#   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
+#   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
+#   dead          the kubelet does not run, so no pod can be moved
+#   evicts        once the drain has begun: the UIDs of the pods that it awaits
+#   unguarded     once the drain has begun: the applications that it need not keep Ready
+
+# shellcheck disable=SC2016 # These variables are jq's.
+JUDGEMENT='
+  def short_name: split("/") | "\(.[0])/\(.[2])";
+  def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
+  def is_whole: . == "drain" or . == "remove";
+  def is_serving: .ready and (.ending | not);
+  def is_starting: .ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600));
+  def blocking_budgets: . as $pod | $cluster.budgets[] | select(.namespace == $pod.namespace and (.selector | selects($pod.labels // {}))).name;
+
+  # The pods on the nodes of a turn. `evicted` ones must leave, and `disturbed` ones stop being Ready. Before 1.35, a kubelet that starts
+  # reports every pod with a probe as not Ready until it has probed the pod again.
+  def pods_of($turn): [$cluster.nodes[$turn.nodes[]] | values | . as $node | $cluster.onNode[.name] // []
+    | (if $turn.kind == "restart" and $turn.kubelet then crowded_out($node | shrunk_room($turn.kubelet)) else {} end) as $crowded
+    | .[] | select(.role != "static" or $crowded[.uid])
+    | (if $turn.kind == "restart" then rejection($node; $turn.kubelet; $crowded) else null end) as $rejection
+    | ($turn.kind == "pods" and .tokenSince != null and .tokenSince < $turn.podsBefore) as $old
+    | (if $turn.evicts then .uid | IN($turn.evicts[])
+      elif $turn.kind == "pods" then $old and (.role == "replica" or .role == "daemon")
+      else .role != "daemon" and .role != "static" and (($turn.kind | is_whole) or $rejection != null) end) as $evicted
+    | . + {$rejection, $old, $evicted, crowded: ($crowded[.uid] != null),
+      disturbed: ($evicted or ($turn.kind | is_whole) or ($turn.kind == "restart" and .probed and $node.minor < 35))}];
+
+  # The other nodes that are disturbed now.
+  def busy_nodes($turn): [$cluster.nodes[] | select(.turn and (.turn.kind | IN("returned", "leaving") | not) and (.name | IN($turn.nodes[]) | not))];
+
+  # What becomes of each application of which a turn disturbs a pod.
+  def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) as $busy
+    | ($turn.kind == "pods" and ([$pods[] | select(.evicted) | blocking_budgets] == [])) as $stays_open
+    | [$cluster.nodes[] | select($stays_open or (.name | IN($turn.nodes[]) | not))] as $targets
+    | [$pods | map(select(.disturbed or .old or .crowded)) | group_by(.application)[] | . as $here | .[0].application as $id | .[0].role as $role
+      | (map({(.uid): true}) | add) as $is_here | map(select(is_serving)) as $serving | map(select(.evicted and (.ending | not))) as $leaving
+      | [$cluster.ofApplication[$id][] | select($is_here[.uid] | not)] as $others
+      | def is_doomed: .uid as $uid | $busy[.node // ""].turn | . != null and ((.kind | is_whole) or any(.disturbs[]?; . == $uid));
+      def can_move: . as $pod | any($targets[]; . as $node | $pod | can_start_on($node));
+      ($role == "replica" and ($cluster.replicas[$id] // ($cluster.ofApplication[$id] | map(select(.ending | not)) | length)) > 1) as $replicated
+      | ($role != "daemon" and $serving != [] and (any($others[]; is_serving and (is_doomed | not)) | not)) as $last
+      | ($replicated and (($id | may_interrupt) or ($id | IN($turn.unguarded[]?)) | not)) as $guarded
+      | [$leaving[] | select($role == "replica" and (can_move | not))] as $tied
+      | [$tied[] | . as $pod | select($turn.kind == "remove" or (any($cluster.nodes[.node], $targets[]; . as $node | $pod | suits($node)) | not))] as $homeless
+      | (if $last and $guarded and ($serving | length) > 1 and ($turn.dead | not) then first(($serving | sort_by(.evicted | not)[] | select(can_move)), null)
+        else null end) as $scout
+      | ($last and any($cluster.ofApplication[$id][]; is_starting)) as $starting
+      | (if $role == "daemon" or $role == "static" then first(($here[] | select(.crowded) | "\(.rejection), and it cannot run elsewhere"), null)
+        elif $guarded and $homeless != [] and $turn.kind != "remove" then $homeless[0] | "\(.name) would end and could start on no node: \(
+          first(.rejection // empty, "\(.node) no longer has \(lacks($cluster.nodes[.node]))", "no node suits it any more"))"
+        elif $guarded and $last and $scout == null then
+          if $turn.dead then "all its Ready pods are on \($turn.nodes | join(", ")), whose kubelet does not run, so they cannot be moved"
+          elif ($serving | length) == 1 then "\($serving[0].name) is its last Ready pod"
+          else "all its Ready pods are on \($turn.nodes | join(", ")), and no other node takes them (see cordons, taints, selectors and volumes)" end
+        else null end) as $obstacle
+      | ($obstacle != null and (($id | may_interrupt) or ($rules.alone and $turn.unguarded == null))) as $excused
+      | ($last and $guarded and ($excused | not)) as $holds
+      | {$id, application: ($id | short_name), kind: ($id | split("/")[1] | split(".")[0]), pods: map(.name),
+        budgets: ([$leaving[] | blocking_budgets] | unique), cordons: ($stays_open | not),
+        # While the application depends on these pods, only one is evicted, and only if no other one is on its way.
+        evict: (if $holds then [$scout | select(. and ($starting | not)).uid] else $leaving | map(.uid) end),
+        awaits: map(select(.evicted)), $holds, $excused, $serving,
+        mayClear: ($last and $homeless == [] and ($turn.dead | not) and ($starting or $busy != {}))}
+      + if $obstacle and ($excused | not) then {effect: "blocks", why: $obstacle}
+        elif $turn.kind == "pods" and $leaving == [] and any($here[]; .ending | not) then {effect: "stays", why: "nothing would start it again where it has stopped"}
+        elif $role == "daemon" or $role == "static" then {effect: (if $leaving == [] then "none" else "restarts" end)}
+        elif $leaving == [] and (($last and $replicated) | not) then {effect: "none"}
+        elif $role == "bare" then {effect: "ends", why: "the pod has no owner that would create it again"}
+        elif $role == "task" then {effect: "ends", why: "the pod is ended before it has finished"}
+        elif $homeless != [] then {effect: "ends", why: "no node is left that suits \($homeless | map(.name) | join(", "))"}
+        elif $last and $scout == null then {effect: "pauses", why: ($obstacle // if $replicated then "you allow that" else "it has a single replica" end)}
+        elif $tied != [] then {effect: "returns"}
+        else {effect: (if $stays_open then "restarts" else "moves" end)} end];
+
+  # How many Ready pods each application has that has one on this node. A turn that has not ended knows what there was before it.
+  def ready_counts($name): [$cluster.nodes[].turn | select(. and now - (.since // 0) < 3600).ready | objects] as $earlier
+    | ($cluster.nodes[$name].turn.ready // {}) + ([$cluster.onNode[$name][]? | select(is_serving and (.role == "replica" or .role == "daemon"))
+      | .application as $id | {($id): (if .role == "daemon" then 1
+        else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | numbers)] | max end)}] | add);
+
+  # The applications of a turn that have fewer Ready pods than before. `stuck` pods cannot start, and waiting does not change that.
+  def behind($name): $cluster.nodes[$name] as $node | $node.turn.ready // {} | to_entries[]
+    | select((.key | test("^[a-z0-9][a-z0-9-]*/[A-Za-z][A-Za-z0-9.-]*/[a-z0-9][a-z0-9.-]*$")) and (.key | may_interrupt | not) and (.value | type) == "number")
+    | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
+    | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
+    | {$id, before: (if $daemon then [.value, ($pods | length)] | min else .value | floor end), ready: ($pods | map(select(.ready)) | length),
+      stuck: ([$pods[] | . as $pod | select(($node.turn.kind == "remove" and .node == $name and (.ready | not))
+        or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))))] | length)}
+    | select(.ready < .before);
+
+  # The bound volumes that one of these nodes has, and no other node. A volume that only lives as long as its pod is no loss.
+  def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving
+    | [$cluster.nodes[] | select(.name | IN($names[]) | not)] as $staying
+    | [$cluster.onNode[$names[]][]? | "\(.namespace)/\(.name)-\(.scratch[])"] as $scratch
+    | [$cluster.volumes[] | .terms as $terms | [$leaving[] | select(. as $node | $terms | matches($node)).name] as $nodes
+      | select($nodes != [] and (any($staying[]; . as $node | $terms | matches($node)) | not) and (.claim | IN($scratch[]) | not))
+      | {claim, volume: .name, $nodes, givenUp: (.claim | IN($rules.mayLoseVolumes[]?))}];'

@@ -1,0 +1,22 @@
+# The volumes that only a leaving node has.
+# shellcheck disable=SC2016 # These variables are jq's.
+
+# check_volumes LEAVING LOST: ends the step if the leaving nodes have the only copy of a volume that the user has not given up. The volumes of
+# those that are lost already are only named. Both are names, a line each.
+check_volumes() {
+  local found kept lost
+  if ! wait_until 60 "the API" survey nodes pods volumes; then
+    [[ $1 == "$2" ]] || cannot_check "which volumes the leaving nodes have, so none has left" "see that the API answers"
+    not_checked "which volumes the lost machines had" "\`kubectl describe pv\` shows each volume's node affinity"
+    return
+  fi
+  found=$(ask_survey "$JUDGEMENT"' volumes_only_on($leaving)[] | "\(if .givenUp or .nodes - $lost == [] then "lost" else "kept" end) \(.claim) \(
+    "(the volume \(.volume) on \(.nodes | join(", ")))")"' --argjson leaving "$(json_list "$1")" --argjson lost "$(json_list "$2")")
+  kept=$(sed -n 's/^kept //p' <<<"$found")
+  lost=$(sed -n 's/^lost //p' <<<"$found")
+  [[ -z $kept ]] || die "no remaining node could use the data of these claims, so no node was drained:
+$(first_lines "    ${kept//$'\n'/$'\n'    }")" "move the data and delete the claim, or put the node back into the stack file; or give the data up:\
+ set kubernetes.rollout.mayLoseVolumes: [$(cut -d ' ' -f 1 <<<"$kept" | paste -sd , | sed 's/,/, /g')]; then $RUN_AGAIN"
+  [[ -z $lost ]] || warn "the cluster loses the data of these claims: $(in_one_line "$lost" 50)" \
+    "restore each from your backup, or delete the claim and its pod, so that the application starts with an empty volume"
+}

@@ -1,0 +1,57 @@
+# Where a pod may run, and which pods a kubelet rejects when it starts, as functions for jq. They work on what survey.sh has read. They
+# know cordons, taints, selectors and volumes. Whether another node has room is only proved by moving a pod.
+
+# shellcheck disable=SC2016 # These variables are jq's.
+PLACEMENT='
+  def tolerates($taint): any(.wants.tolerations[]; ((.effect // "") == "" or .effect == $taint.effect)
+    and if .operator == "Exists" then (.key // "") == "" or .key == $taint.key else .key == $taint.key and (.value // "") == ($taint.value // "") end);
+
+  # What the labels of a node lack for this pod, in words.
+  def lacks($node): (.wants.selector // empty | to_entries[] | select($node.labels[.key] != .value) | "the label \(.key)=\(.value)"),
+    (.wants.terms // empty | select(matches($node) | not)
+      | "the labels that its node affinity requires (\([.[] | .matchExpressions[]?, .matchFields[]? | .key] | unique | join(", ")))");
+
+  # Does the node suit this pod, once it is Ready and uncordoned?
+  def suits($node): . as $pod | all(.wants.volumes[]?; .terms | matches($node)) and [lacks($node)] == []
+    and all($node.taints[]; .effect == "PreferNoSchedule" or (.key | startswith("node.kubernetes.io/")) or (. as $taint | $pod | tolerates($taint)));
+
+  # Can this pod start on the node now?
+  def can_start_on($node): $node.ready and suits($node)
+    and (($node.cordoned | not) or tolerates({key: "node.kubernetes.io/unschedulable", effect: "NoSchedule"}));
+
+  # The number in a quantity of Kubernetes, such as 500m or 2Gi.
+  def amount: tostring | first((capture("^(?<number>[0-9.]+(?:[eE][-+]?[0-9]+)?)(?<unit>[a-zA-Z]*)$") | (.number | tonumber) * ({"": 1, n: 1e-9, u: 1e-6,
+    m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, P: 1e15, Ki: 1024, Mi: 1048576, Gi: 1073741824, Ti: 1099511627776, Pi: 1125899906842624}[.unit] // 0)), 0);
+
+  def requested($resource): if $resource == "pods" then 1
+    else [([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max end;
+
+  # What this node has for pods under a KubeletConfiguration, for each resource of which that is less than today. A kubelet that
+  # reserves more than the node has exits, and rejects nothing. The proof of a node needs room for one pod.
+  def shrunk_room($kubelet): .allocatable as $today | .capacity as $capacity
+    | def left($resource; $signal): ($capacity[$resource] | amount) as $all | $all - ([$kubelet.kubeReserved[$resource], $kubelet.systemReserved[$resource],
+        (($kubelet.evictionHard // {"memory.available": "100Mi", "nodefs.available": "10%"})[$signal] | strings
+          | if endswith("%") then (.[:-1] | tonumber) * $all / 100 else . end) | values | amount] | add // 0);
+    {pods: ([($kubelet.maxPods | numbers | select(. > 0)) // 110, ($kubelet.podsPerCore | numbers | select(. > 0) * ($capacity.cpu | amount))] | min),
+      cpu: (($kubelet.reservedSystemCPUs | strings | select(. != "") | ($capacity.cpu | amount) - (split(",") | map(split("-") | map(tonumber) | last - first + 1) | add))
+        // left("cpu"; "")),
+      memory: (left("memory"; "memory.available") - ([$capacity | to_entries[] | select(.key | startswith("hugepages-")).value | amount] | add // 0)),
+      "ephemeral-storage": left("ephemeral-storage"; "nodefs.available")}
+    | select(all(.[]; . >= 0)) // {} | with_entries(select(.value < ($today[.key] | amount) * 0.9999)) | if .pods then .pods -= 1 else . end;
+
+  # Of the pods of a node, those for which it would have no room, by UID. The oldest stay, and before them those that cannot be moved.
+  def crowded_out($room): if $room == {} then {} else
+    reduce (sort_by(.role != "static" and .role != "daemon", .created)[] | select(.ending | not)) as $pod ({left: $room, out: {}};
+      (.left | with_entries(.key as $resource | .value -= ($pod | requested($resource)))) as $left
+      | first(($left | to_entries[] | select(.value < -1e-6).key), null) as $short
+      | if $short then .out[$pod.uid] = $short else .left = $left end) | .out end;
+
+  # Why the kubelet of a node would or might end this pod when it starts, or null.
+  def rejection($node; $kubelet; $crowded): . as $pod | first(
+    "\($node.name) no longer has \(lacks($node))",
+    ($node.taints[] | select(.effect == "NoExecute" and (. as $taint | $pod | tolerates($taint) | not)) | "\($node.name) has the taint \(.key)"),
+    ($crowded[.uid] | values | "\($node.name) would have no room for it (\(.))"),
+    (.sysctls[] as $name | $kubelet.droppedSysctls[]? | select(. == $name or (endswith("*") and (.[:-1] as $prefix | $name | startswith($prefix))))
+      | "the sysctl \($name) would be forbidden"),
+    (.initRequests[] | keys[] | select(contains("/")) | "the kubelet may fail to give its init container the device \(.) again"),
+    null);'

@@ -1,0 +1,17 @@
+# Kubernetes' selectors, as functions for jq.
+
+# shellcheck disable=SC2016 # These variables are jq's.
+SELECTORS='
+  # Does an expression of a selector hold for these labels?
+  def holds($labels): $labels[.key] as $value | .operator as $operator
+    | if $operator == "In" then $value != null and (.values | index([$value])) != null
+      elif $operator == "NotIn" then $value == null or (.values | index([$value])) == null
+      elif $operator == "Exists" then $value != null
+      elif $operator == "DoesNotExist" then $value == null
+      else [$value, .values[0] | tonumber?] | length == 2 and if $operator == "Gt" then .[0] > .[1] else .[0] < .[1] end end;
+  # Does a label selector select these labels? An empty one selects everything, and a missing one nothing.
+  def selects($labels): . != null and all(.matchLabels // {} | to_entries[]; $labels[.key] == .value)
+    and all(.matchExpressions[]?; holds($labels));
+  # Does one of the terms of a node affinity match this node?
+  def matches($node): any(.[]; [(.matchExpressions[]? | holds($node.labels)), (.matchFields[]? | holds({"metadata.name": $node.name}))]
+    | length > 0 and index(false) == null);'

@@ -1,0 +1,14 @@
+# Begins the turn of NODE (turn.sh), on a control plane. It prints `begun` if end-turn has something to do, and warnings. Without the API
+# nothing can be judged, and the work on the node may be the API's repair.
+: "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${BEFORE_NODE:=}"
+
+act_for_node "$NODE"
+
+main() {
+  if ! wait_until 30 "the API" readiness_of "$NODE"; then
+    not_checked "what the turn of $NODE does to its pods, because the API does not answer" "look after the applications on $NODE when the API is back"
+    return
+  fi
+  begin_turn "$NODE" "$KIND"
+  [[ $TURN_BEGUN == no ]] || echo begun
+}

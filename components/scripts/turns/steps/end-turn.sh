@@ -1,0 +1,13 @@
+# Ends the turn of NODE (turn.sh), on a control plane. TURN_BEGUN is `no` if begin-turn has left the node alone, or if a repair takes the place of
+# the turn's work: then a turn that is left is closed without any condition.
+: "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${TURN_BEGUN:?}" "${RULES:=}" "${AFTER_NODE:=}"
+
+act_for_node "$NODE"
+
+main() {
+  if [[ $TURN_BEGUN == yes ]]; then
+    end_turn "$NODE" "$KIND"
+  elif readiness_of "$NODE" >>"$LOG" 2>&1; then
+    close_turn "$NODE"
+  fi
+}

@@ -1,0 +1,20 @@
+# Says what turns would do to the applications and volumes of the running cluster, and changes nothing. QUESTION is `TurnQuestion` of
+# cli/turns/preview.ts in JSON, and the answer is `TurnPreview`. It brings its own program.
+: "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
+
+export WITHOUT_LOCK=yes
+
+main() {
+  local before
+  { survey nodes pods volumes owners budgets && before=$(pods_before); } ||
+    die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
+  # The question is too long for an argument in a large cluster.
+  SURVEY[question]=$(jq -c '{question: .}, (.joining[]? | {node: (. + {ready: true, cordoned: false})})' <<<"$QUESTION")
+  # shellcheck disable=SC2016 # These variables are jq's.
+  ask_survey "$JUDGEMENT"' $cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
+    turns: [$question.turns[] | . as $turn | {nodes, kind, applications: [
+      judge(. + {podsBefore: $before})[] | select(.effect != "none")
+        | {application, kind, effect: (if .effect == "blocks" and .mayClear then "waits" else .effect end), why, pods, budgets} | del(.why | nulls)]}],
+    volumes: [volumes_only_on($leaving + $lost)[] | {claim, volume, nodes, effect: (if .givenUp or .nodes - $lost == [] then "lost" else "blocks" end)}],
+    unfinished: [$cluster.nodes[] | select(.turn) | {node: .name, by: .turn.by}]}' --arg before "$before"
+}

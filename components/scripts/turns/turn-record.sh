@@ -1,0 +1,73 @@
+# The record of a node's turn (docs/design.md#turns). It is an annotation of the Node, so that it outlives an interruption, and every
+# caller finds it. It is JSON with these fields:
+#   kind       restart, drain, remove or pods while the node is disturbed; leaving before a removal; returned afterwards
+#   by, since  the command that has begun the turn, and the time in seconds since 1970
+#   cordon     whether the turn has cordoned the Node, which the user had not
+#   ready      for each application with a Ready pod on the node, how many Ready pods it had
+#   disturbs   the UIDs of the pods that a restart disturbs
+#   drained    the pods have left
+#   undrainable  the applications that a drain would interrupt, if the turn is only for a restart
+# A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
+TURN=kubeadm-ha/turn
+
+# jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.
+TURN_OF_NODE='
+  def turn: (.metadata.annotations // {}) as $all | first(($all["kubeadm-ha/turn"] | strings | fromjson? | objects),
+    ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),
+    ($all["kubeadm-ha/converting"] | strings | {kind: "drain", by: "kubeadm-ha convert", cordon: (. == "schedulable")}), null);'
+
+# Earlier releases created this file when a node had cordoned itself.
+CORDONED=$STATE/cordoned
+
+# read_turn NODE: prints the record, or `null`.
+read_turn() {
+  kube get --raw "/api/v1/nodes/$1" | jq -c "$TURN_OF_NODE turn"
+}
+
+# change_turn NODE FILTER [JQ-OPTION...]: gives the record to jq's filter, and stores the result; `null` deletes the record. The filter
+# also gets $cordoned. The Node is cordoned or uncordoned in the same request if the field `cordon` changes. A refusal is retried,
+# because it may come from a webhook whose pod has just been evicted.
+change_turn() {
+  local said='' begin=$SECONDS
+  until said=$(patch_turn "$@" 2>&1); do
+    [[ $said != *'(NotFound)'*'nodes "'* ]] || return 0
+    ((SECONDS - begin < 180)) || die "the API refuses a change of the Node $1: $(last_words "$said")" \
+      "repair what refuses it, such as an admission webhook, then $RUN_AGAIN"
+    awaiting "the API to accept a change of the Node $1: $(last_words "$said")"
+    sleep 2
+  done
+}
+
+patch_turn() {
+  local node patch
+  node=$(kube get --raw "/api/v1/nodes/$1") || return 1
+  patch=$(jq -c "${@:3}" --arg key "$TURN" "$TURN_OF_NODE"' turn as $old | (.spec.unschedulable == true) as $cordoned
+    | ($old | '"$2"') as $new | select($new != $old or ($new.cordon and ($cordoned | not)))
+    | {metadata: {annotations: {($key): ($new | if . then tojson else . end), "kubeadm-ha/leaving": null, "kubeadm-ha/converting": null}}}
+    + if $new.cordon then {spec: {unschedulable: true}} elif $old.cordon then {spec: {unschedulable: null}} else {} end' <<<"$node") || return 1
+  [[ -z $patch ]] || FINAL_ERRORS=. kube patch node "$1" --type merge -p "$patch"
+}
+
+# cordon_node NODE KIND CALLER: begins a turn of this kind, or continues one that has begun. A node that the user has cordoned stays so.
+cordon_node() {
+  # shellcheck disable=SC2016 # These variables are jq's.
+  change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
+}
+
+# return_node NODE: lets it take pods again, if a turn has cordoned it. The record stays if the end of the turn has applications to wait for.
+return_node() {
+  change_turn "$1" 'if .ready then {kind: "returned", by, since, ready} else null end'
+}
+
+# close_turn NODE: also deletes the record.
+close_turn() {
+  change_turn "$1" null
+}
+
+return_this_node() {
+  if [[ -f $CORDONED ]]; then
+    change_turn "$HOST_NAME" '. + {cordon: true}'
+    rm "$CORDONED"
+  fi
+  return_node "$HOST_NAME"
+}

@@ -1,0 +1,208 @@
+# The one way to disturb a node that runs pods (docs/design.md#turns): begin_turn, then the work on the node, then end_turn. Both run on a
+# control plane, because a kubelet sees no pods of other nodes. CALLER is the command whose turn it is, and RULES is `TurnRules` of
+# components/turns/rules.ts in JSON.
+# shellcheck disable=SC2016 # These variables are jq's.
+
+# Turns that begin at the same time are judged one after the other.
+TURNS_LOCK=/run/kubeadm-ha/turns-lock
+
+# rule NAME DEFAULT: prints a field of RULES.
+rule() {
+  if [[ ${RULES:-} == *"\"$1\":"* ]]; then jq -r --arg name "$1" '.[$name]' <<<"$RULES"; else printf '%s' "$2"; fi
+}
+
+is_emergency() {
+  [[ $(rule emergency false) == true ]]
+}
+
+# way_on APPLICATIONS: prints how the user goes on without the promise for these applications, which are separated by spaces.
+way_on() {
+  if [[ $CALLER == 'pulumi up' ]]; then
+    printf 'set kubernetes.rollout.mayInterrupt: [%s]' "${1// /, }"
+  else
+    printf 'add --may-interrupt %s' "${1// /,}"
+  fi
+}
+
+# describe_turn KIND NODE...: prints a turn for judgement.sh. KUBELET is its field `kubelet`.
+describe_turn() {
+  local before=''
+  [[ $1 != pods ]] || before=$(pods_before)
+  printf '{"kind":"%s","nodes":%s,"kubelet":%s,"podsBefore":"%s"}' "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "$before"
+}
+
+# pods_before: prints the time before which a pod has started with an old key, or nothing.
+pods_before() {
+  cluster_record keys | jq -Rr 'fromjson? | .podsBefore // empty'
+}
+
+# begin_turn NODE KIND: ends the step unless the applications can do without the node, and moves the pods that must leave. It sets TURN_BEGUN to
+# `yes` if end_turn has to follow. A node whose kubelet is down is being repaired, so the user's commands do not hold it up.
+begin_turn() {
+  local node=$1 kind=$2 turn ready VERDICT
+  TURN_BEGUN=no
+  if [[ $kind == restart ]] && is_emergency; then return; fi
+  ready=$(readiness_of "$node") || cannot_check "what $node runs, so it was not touched" "see that the API answers"
+  [[ -n $ready ]] && [[ $ready == True || $kind != restart ]] || return 0
+  turn=$(describe_turn "$kind" "$node")
+  if [[ $kind != restart ]] && ! can_end_pods "$node"; then
+    [[ $kind != remove ]] || return 0
+    turn=${turn%\}}',"dead":true}'
+  elif [[ -n ${BEFORE_NODE:-} ]] && ! is_emergency; then
+    await_clearance "$turn"
+    run_user_commands "$BEFORE_NODE" beforeNode "$node" "$kind"
+  fi
+  await_clearance "$turn" open_turn "$node"
+  TURN_BEGUN=yes
+  if [[ $turn == *'"dead":true'* ]]; then
+    warn "$node is not drained, because its kubelet does not work; its pods end without an eviction, and no PodDisruptionBudget is asked" \
+      "if that is not what you want, stop this command, and repair the kubelet first"
+  else
+    warn_of_pauses "$node"
+    [[ $kind != drain && $kind != remove && $VERDICT != *'"moves":true'* ]] || move_pods "$node" "$turn"
+  fi
+  [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
+}
+
+# await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if another turn or a pod that
+# is starting may change that. The command runs before any other turn is judged.
+await_clearance() {
+  local begin=$SECONDS limit state blocked others before='' reasons
+  limit=$((DRAIN_SECONDS + $(rule readySeconds 600)))
+  install -d -m 0700 "${TURNS_LOCK%/*}"
+  while :; do
+    exec 8>"$TURNS_LOCK"
+    flock 8
+    judge_turn "$1"
+    { read -r state && read -r blocked && read -r others && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
+    if [[ $state == clear ]]; then "${@:2}"; fi
+    exec 8>&-
+    [[ $state != clear ]] || return 0
+    [[ $others == "$before" ]] || begin=$SECONDS before=$others
+    [[ $state == wait ]] && ((SECONDS - begin < limit)) ||
+      die "$(jq -r '.nodes | join(", ")' <<<"$1") cannot be taken out of service now, and no pod there was touched:"$'\n'"$(first_lines "$reasons")" \
+        "${others:+let the turn of $others end; or }give each application a Ready pod on another node, or a node that takes its pods;\
+ or accept the interruption: $(way_on "$blocked"); then $RUN_AGAIN"
+    awaiting "${others:+the turn of $others, or }another Ready pod of ${blocked// /, }"
+    sleep 2
+  done
+}
+
+# judge_turn TURN: sets VERDICT to lines: clear, wait or stop; the applications that block; the other turns; JSON; and the reasons.
+judge_turn() {
+  local budgets=()
+  [[ $1 != *'"kind":"pods"'* ]] || budgets=(budgets)
+  wait_until 60 "the API" survey nodes pods volumes owners "${budgets[@]}" ||
+    cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
+  VERDICT=$(ask_survey "$JUDGEMENT"' judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
+    | (($turn.dead | not) and any($all[]; .evict != [] or .holds or .awaits != [])) as $moves
+    | if $blocked == [] then "clear" elif all($blocked[]; .mayClear) then "wait" else "stop" end,
+      ($blocked | map(.application) | join(" ")),
+      (busy_nodes($turn) | map("\(.name) (\(.turn.by | tojson[1:-1]))") | join(", ")),
+      {$moves, unguarded: [$all[] | select(.excused).id],
+        pauses: [$all[] | select(.effect == "pauses" or .effect == "ends") | "the \(.kind) \(.application) \(.effect) (\(.why))"],
+        cordons: (($turn.kind | is_whole) or ($moves and all($all[]; .cordons))),
+        record: ({kind: $turn.kind, ready: ready_counts($turn.nodes[0])}
+          + if $turn.kind | is_whole then {} else {disturbs: [pods_of($turn)[] | select(.disturbed).uid]} end
+          + if $turn.kind != "restart" then {} else
+            {undrainable: [judge($turn + {kind: "drain"})[] | select(.holds or .effect == "blocks").application]} end)},
+      ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
+}
+
+# open_turn NODE: records the turn of VERDICT.
+open_turn() {
+  change_turn "$1" '$verdict.record + {by: $by, since: (now | floor), cordon: (.cordon or ($verdict.cordons and ($cordoned | not)))}' \
+    --argjson verdict "$VERDICT" --arg by "$CALLER"
+}
+
+# warn_of_pauses NODE: names what the promise does not cover.
+warn_of_pauses() {
+  local pauses
+  [[ $VERDICT != *'"pauses":[]'* ]] || return 0
+  pauses=$(jq -r '.pauses[]' <<<"$VERDICT")
+  warn "in the turn of $1, $(in_one_line "$pauses")" "an application keeps running if it has two replicas, and two nodes that take them"
+}
+
+# move_pods NODE TURN: returns the node if its pods do not leave.
+move_pods() {
+  local MOVING_TURN NAMESPACES=''
+  MOVING_TURN=$(jq -c --argjson verdict "$VERDICT" '. + {unguarded: $verdict.unguarded}' <<<"$2")
+  note "draining $1"
+  if evict_pods "$1" choose_pods; then
+    [[ $2 != *'"kind":"'@(drain|remove)* ]] || await_detached_volumes "$1"
+  elif is_emergency; then
+    warn "going on, as this is an emergency: $(in_one_line "$FAULT")" "look after these pods when the emergency is over"
+  else
+    return_node "$1"
+    die "$FAULT" "$(drain_advice)"
+  fi
+}
+
+# choose_pods: is the chooser of a turn for evict_pods. It keeps to the pods that it sees first, because one that tolerates the cordon may
+# return for ever.
+choose_pods() {
+  local answer
+  survey nodes pods || return 1
+  answer=$(ask_survey "$JUDGEMENT"' judge($turn) as $all
+    | ($turn + {evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
+      ([$all[] | select(.awaits != [] or .holds).id | split("/")[0]] | unique | join(" ")),
+      ($all[] | . as $one | .awaits + if .holds then .serving else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
+        | if .ending then "ending \($pod) has \(.grace) s to end" elif .uid | IN($one.evict[]) then "evict \($pod)"
+          else "held \($pod) may be the last Ready pod of \($one.application), until another one is Ready elsewhere" end)' \
+    --argjson turn "$MOVING_TURN") || return 1
+  { read -r MOVING_TURN && read -r NAMESPACES && CHOSEN=$(cat); } <<<"$answer"$'\n'
+}
+
+# end_turn NODE KIND: returns the node, unless it is being removed, and waits for the applications and for the user's commands.
+end_turn() {
+  [[ $2 == remove ]] || return_node "$1"
+  if ! is_emergency; then
+    await_applications "$1"
+    run_user_commands "${AFTER_NODE:-}" afterNode "$1" "$2"
+  fi
+  [[ $2 == remove ]] || close_turn "$1"
+}
+
+# await_applications NODE: waits until each application that had a Ready pod there has as many as before.
+await_applications() {
+  local begin=$SECONDS limit LAGGING=''
+  limit=$(rule readySeconds 600)
+  until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
+    [[ -n $LAGGING ]] || LAGGING='the API does not list the pods'
+    ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
+$(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why; repair them, or raise kubernetes.rollout.readySeconds, or go on without them:\
+ $(way_on "$(cut -s -d : -f 1 <<<"$LAGGING" | xargs)"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
+    awaiting "applications after the turn of $1: $(in_one_line "$LAGGING")"
+    sleep 2
+  done
+  waited "$begin" "the applications of $1"
+}
+
+# find_behind NODE: sets LAGGING to a line for each application that is awaited.
+find_behind() {
+  local found id before ready stuck wanted lines=()
+  # Only a pod that does not start needs the volumes.
+  [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
+  survey nodes pods || return 1
+  found=$(ask_survey "$JUDGEMENT"' behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
+  while read -r id before ready stuck; do
+    [[ -n $id ]] || continue
+    wanted=$(wanted_replicas "$id") && [[ $wanted =~ ^[0-9]+$ ]] || wanted=$before
+    wanted=$((wanted - stuck < before ? wanted - stuck : before))
+    ((ready < wanted)) || continue
+    lines+=("${id%%/*}/${id##*/}: $ready of $wanted pods are Ready")
+  done <<<"$found"
+  LAGGING=$(printf '%s\n' "${lines[@]}")
+}
+
+# wanted_replicas APPLICATION: prints how many pods its owner wants now; nothing if the owner does not say. One that is gone wants none.
+wanted_replicas() {
+  local owner
+  owner=$(kube -n "${1%%/*}" get "${1#*/}" --ignore-not-found -o json) || return 1
+  jq -r 'if . == null or .metadata.deletionTimestamp then 0 else .spec.replicas // .spec.instances // empty end' <<<"${owner:-null}"
+}
+
+# act_for_node NODE: lets a step run beside those for other nodes, and end an earlier one for the same node, which has lost its caller.
+act_for_node() {
+  LOCK=/run/kubeadm-ha/turn-$1-lock TAKE_OVER=yes SHOWS_PROGRESS=yes RUN_AGAIN="run \`$CALLER\` again"
+}

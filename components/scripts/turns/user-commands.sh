@@ -1,0 +1,33 @@
+# The user's own conditions for a turn: kubernetes.rollout.beforeNode and afterNode.
+
+# run_user_commands COMMANDS SETTING NODE KIND: repeats each command until it passes, and ends the step when its time is over. The commands
+# are objects in JSON, a line each.
+run_user_commands() {
+  local commands command
+  [[ -n $1 ]] || return 0
+  mapfile -t commands <<<"$1"
+  for command in "${commands[@]}"; do repeat_user_command "$command" "${@:2}"; done
+}
+
+# repeat_user_command JSON SETTING NODE KIND: keeps the command out of the list of processes, and its output out of the log.
+repeat_user_command() {
+  local begin=$SECONDS name limit status said='' output=/run/kubeadm-ha/turn-$3-output
+  name=$(jq -r .name <<<"$1")
+  limit=$(jq -r .timeoutSeconds <<<"$1")
+  note "running the command $name of $2 for $3"
+  while :; do
+    # In the background, so that a signal ends this step at once.
+    NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((limit - (SECONDS - begin))) \
+      bash -e -o pipefail <(jq -r .run <<<"$1") >"$output" 2>&1 9>&- &
+    status=0
+    wait $! || status=$?
+    # The last attempt may have had no time to say anything.
+    [[ $status == 124 && -n $said ]] || said="it ends with the status $status$(tail -n 3 "$output" | cut -c 1-300 | sed 's/^/\n    /' | tr -s '\n')"
+    rm -f "$output"
+    ((status != 0)) || return 0
+    awaiting "your command $name for $3: $(in_one_line "$said")"
+    sleep 3
+    ((SECONDS - begin < limit)) || die "the command $name of kubernetes.rollout.$2 has not passed for $3 in $limit s: $said" \
+      "remove the cause, or correct the command or its timeoutSeconds; then $RUN_AGAIN, which goes on here; the next nodes were not changed"
+  done
+}
