@@ -37,7 +37,7 @@ function nextAfter(phase: ReplacementPhase, { keys, pods }: KeyReplacementFacts)
   const isTrust = phase === "trust";
   const tasks = [
     ...(isTrust && keys.includes("ca") ? ["hand out new kubeconfigs"] : []),
-    ...(pods.length === 0 ? [] : ["restart those of these pods that call the Kubernetes API"]),
+    ...(pods.length === 0 ? [] : ["restart these pods with `kubeadm-ha restart-pods`"]),
   ];
   const run = `run \`pulumi up\` with the phase ${isTrust ? "switch" : "drop"}`;
   return tasks.length === 0 ? run : `${listed(tasks)}, then ${run}`;

@@ -12,6 +12,7 @@ JUDGEMENT='
   def short_name: split("/") | "\(.[0])/\(.[2])";
   def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
   def is_whole: . == "drain" or . == "remove";
+  def is_recent: now - ((.since | numbers) // 0) < 3600;
   def is_serving: .ready and (.ending | not);
   def is_starting: .ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600));
   def blocking_budgets: . as $pod | $cluster.budgets[] | select(.namespace == $pod.namespace and (.selector | selects($pod.labels // {}))).name;
@@ -29,8 +30,9 @@ JUDGEMENT='
     | . + {$rejection, $old, $evicted, crowded: ($crowded[.uid] != null),
       disturbed: ($evicted or ($turn.kind | is_whole) or ($turn.kind == "restart" and .probed and $node.minor < 35))}];
 
-  # The other nodes that are disturbed now.
-  def busy_nodes($turn): [$cluster.nodes[] | select(.turn and (.turn.kind | IN("returned", "leaving") | not) and (.name | IN($turn.nodes[]) | not))];
+  # The other nodes that are disturbed now. A turn without a cordon is over after an hour, because its step is.
+  def busy_nodes($turn): [$cluster.nodes[] | select(.turn and (.turn.kind | IN("returned", "leaving") | not) and (.name | IN($turn.nodes[]) | not)
+    and (.cordoned or (.turn | is_recent)))];
 
   # What becomes of each application of which a turn disturbs a pod.
   def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) as $busy
@@ -77,7 +79,7 @@ JUDGEMENT='
         else {effect: (if $stays_open then "restarts" else "moves" end)} end];
 
   # How many Ready pods each application has that has one on this node. A turn that has not ended knows what there was before it.
-  def ready_counts($name): [$cluster.nodes[].turn | select(. and now - (.since // 0) < 3600).ready | objects] as $earlier
+  def ready_counts($name): [$cluster.nodes[].turn | select(. and is_recent).ready | objects] as $earlier
     | ($cluster.nodes[$name].turn.ready // {}) + ([$cluster.onNode[$name][]? | select(is_serving and (.role == "replica" or .role == "daemon"))
       | .application as $id | {($id): (if .role == "daemon" then 1
         else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | numbers)] | max end)}] | add);

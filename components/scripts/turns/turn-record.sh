@@ -11,10 +11,12 @@
 TURN=kubeadm-ha/turn
 
 # jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.
+# A user who uncordons the Node has returned it.
 TURN_OF_NODE='
-  def turn: (.metadata.annotations // {}) as $all | first(($all["kubeadm-ha/turn"] | strings | fromjson? | objects),
+  def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned | first(($all["kubeadm-ha/turn"] | strings | fromjson? | objects),
     ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),
-    ($all["kubeadm-ha/converting"] | strings | {kind: "drain", by: "kubeadm-ha convert", cordon: (. == "schedulable")}), null);'
+    ($all["kubeadm-ha/converting"] | strings | {kind: "drain", by: "kubeadm-ha convert", cordon: (. == "schedulable")}), null)
+    | if (.cordon or .kind == "drain" or .kind == "remove") and ($cordoned | not) then {kind: "returned", by, since, ready} else . end;'
 
 # Earlier releases created this file when a node had cordoned itself.
 CORDONED=$STATE/cordoned
@@ -42,7 +44,7 @@ patch_turn() {
   local node patch
   node=$(kube get --raw "/api/v1/nodes/$1") || return 1
   patch=$(jq -c "${@:3}" --arg key "$TURN" "$TURN_OF_NODE"' turn as $old | (.spec.unschedulable == true) as $cordoned
-    | ($old | '"$2"') as $new | select($new != $old or ($new.cordon and ($cordoned | not)))
+    | ($old | '"$2"') as $new | select($new != $old)
     | {metadata: {annotations: {($key): ($new | if . then tojson else . end), "kubeadm-ha/leaving": null, "kubeadm-ha/converting": null}}}
     + if $new.cordon then {spec: {unschedulable: true}} elif $old.cordon then {spec: {unschedulable: null}} else {} end' <<<"$node") || return 1
   [[ -z $patch ]] || FINAL_ERRORS=. kube patch node "$1" --type merge -p "$patch"
