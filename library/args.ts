@@ -864,6 +864,11 @@ export interface PoolArgs {
   readonly labels?: Readonly<Record<string, string>>;
   /** Taints of the pool's Nodes. A worker's own taint with the same key and effect wins. */
   readonly taints?: readonly TaintArgs[];
+  /**
+   * Holds the pool's kubelets at this exact version while `kubernetes.version` goes on, by at most 3 minor versions. A
+   * higher value upgrades them. Default: `kubernetes.version`.
+   */
+  readonly kubeletVersion?: string;
   /** Merged over `kubernetes.kubelet` on the pool's workers. */
   readonly kubelet?: Readonly<Record<string, unknown>>;
   /** Merged over `kubernetes.kubeletArguments` on the pool's workers. */

@@ -1,7 +1,10 @@
 import { isIPv4 } from "node:net";
 
+import { minor } from "semver";
+
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { sharedFormerOf, specOfSeparateFormer } from "../../config/facts/formerLoadBalancer";
+import { sandboxImageOf } from "../../config/facts/kubeadmImages";
 import { specOfHost } from "../../config/facts/ownSettings";
 import { requestsServingCertificates } from "../../config/facts/servingCertificates";
 import { imagesOf, podsOf } from "../../config/facts/staticPods";
@@ -31,6 +34,7 @@ import {
 import { hostsEntries } from "./render/hostsEntries";
 import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
+import { versionParameters } from "../kubernetes/render/versions";
 import { podNetworkOf } from "../network/podNetwork";
 import { adoptParameter } from "./adoptParameter";
 import type { HostArgs } from "./hostArgs";
@@ -110,11 +114,12 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
   const { version, cluster } = spec.kubernetes;
   const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
   return {
-    KUBERNETES_VERSION: version,
+    ...versionParameters(spec, host),
+    ...heldKubeletParameters(spec, own.kubernetes.version),
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
     KUBERNETES_KEY: spec.mirror.apt === undefined ? kubernetesKey : "",
     ...serviceParameters(spec),
-    ...lowestVersionParameter(spec),
+    ...lowestVersionParameter(own),
     REGISTRY_MIRROR: defaultMirror(spec),
     KUBEADM_IMAGES: images.join("|"),
     KUBEADM_CONFIG: imagesConfiguration(version, cluster),
@@ -127,6 +132,18 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     ...(role === "control-plane" &&
       requestsServingCertificates(spec) && { APPROVES_KUBELETS: "yes" as const }),
   } as const;
+}
+
+/** A worker that is held back keeps the sandbox image of its kubelet's version, because another one would restart containerd. */
+function heldKubeletParameters(
+  { kubernetes: { version, cluster }, mirror }: Spec,
+  kubeletVersion: string,
+): { KUBELET_REPOSITORY?: string; SANDBOX_IMAGE?: string } {
+  if (minor(kubeletVersion) === minor(version)) return {};
+  return {
+    ...(mirror.apt === undefined && { KUBELET_REPOSITORY: kubernetesRepository(kubeletVersion) }),
+    SANDBOX_IMAGE: sandboxImageOf(kubeletVersion, cluster),
+  };
 }
 
 function baseParameters({ host, role, config, clusterId }: HostArgs) {

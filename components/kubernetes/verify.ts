@@ -17,6 +17,7 @@ import { membershipOf, type Members } from "./members";
 import { clusterProofParameters, dualStackParameter } from "./render/clusterProof";
 import { containerdConfig } from "./render/containerd";
 import { initConfiguration, kubeletArguments } from "./render/kubeadm";
+import { heldKubeletsParameter } from "./render/versions";
 
 /** What the verification waits for. */
 export interface Reconciled {
@@ -61,6 +62,7 @@ export function verifyCluster(
           })),
         )
         .apply(joinedNodeLines),
+      ...heldKubeletsParameter(spec),
       ETCD_MEMBERS: reconciled.etcd ? outputOf(reconciled.etcd) : "",
       ...(spec.etcd.topology === "existing" && { EXISTING_ETCD: "yes" as const }),
     },

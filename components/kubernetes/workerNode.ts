@@ -15,6 +15,7 @@ import { keysParameters, tokenParameters } from "../pki/parameters";
 import { containerdConfig, serviceParameters } from "./render/containerd";
 import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
 import { kubeletPatch, patchesParameter } from "./render/ownSettings";
+import { versionParameters } from "./render/versions";
 
 /** What the steps of a {@link WorkerNode} wait for. */
 export interface WorkerOrder {
@@ -68,7 +69,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
       "update-worker",
       this.host.target,
       {
-        KUBERNETES_VERSION: kubernetes.version,
+        ...versionParameters(spec, this.spec),
         KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
         DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
         ...serviceParameters(spec),
@@ -85,7 +86,7 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
             kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
           ),
           CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-          IMAGES: imagesConfiguration(kubernetes.version, kubernetes.cluster),
+          IMAGES: imagesConfiguration(spec.kubernetes.version, kubernetes.cluster),
         },
         dependsOn: after,
       },

@@ -1,4 +1,5 @@
 // What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
+import type { HeldPool } from "../../config/facts/pools";
 
 /** What can restart on a host. */
 export type Service =
@@ -58,6 +59,8 @@ export interface Plan {
   readonly cluster: string;
   /** The most serious first. */
   readonly actions: readonly Action[];
+  /** The pools whose kubelets are older than the control planes after this run. Only there if there are any. */
+  readonly behind?: readonly HeldPool[];
   readonly warnings: readonly Objection[];
   /** If there is any, no step runs. */
   readonly refusals: readonly Objection[];

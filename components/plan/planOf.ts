@@ -1,3 +1,4 @@
+import { heldPoolsOf } from "../../config/facts/pools";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { foundationActions } from "./actions/foundation";
@@ -13,6 +14,7 @@ import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint"
 import { action, actionKinds, type Action, type Plan } from "./plan";
 import { encryptionWarnings, fixedSettingRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
+import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
 import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
@@ -44,16 +46,19 @@ export function planOf(state: StackState, wanted: Wanted, unfinished: Unfinished
     fixedSettingRefusals,
     endpointRefusals,
     versionRefusals,
+    kubeletRefusals,
     memberRefusals,
     restoreRefusals,
     keyRefusals,
   ];
   const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
+  const behind = heldPoolsOf(wanted.spec);
   return {
     cluster: wanted.spec.name,
     actions: actions
       .map((one) => inDoubt(one, unfinished))
       .toSorted((one, other) => rank(one) - rank(other)),
+    ...(behind.length > 0 && { behind }),
     warnings: [
       encryptionWarnings,
       endpointWarnings,

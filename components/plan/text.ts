@@ -2,14 +2,18 @@
 import type { Objection, Plan } from "./plan";
 
 /** The lines after "This run will". */
-function linesOf({ actions }: Plan): string[] {
+function linesOf({ actions, behind = [] }: Plan): string[] {
   const isGentle = actions.every(
     ({ kind, restarts, mayRestart }) =>
       kind !== "restore" && restarts.length + mayRestart.length === 0,
   );
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const nothing = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;
-  return [...actions.map(({ text }) => text), ...(isGentle && !isNew ? [nothing] : [])];
+  const held = behind.map(
+    ({ pool, kubeletVersion, hosts: { length } }) =>
+      `hold the pool ${pool} behind the control planes: ${length === 1 ? "1 kubelet" : `${length} kubelets`} at ${kubeletVersion}`,
+  );
+  return [...actions.map(({ text }) => text), ...held, ...(isGentle && !isNew ? [nothing] : [])];
 }
 
 /** What the run will do. @param isNamed whether there are several clusters to tell apart. */

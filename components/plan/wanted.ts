@@ -16,6 +16,7 @@ import {
 } from "../kubernetes/render/kubeadm";
 import { kubeadmCluster, type KubeadmCluster } from "../kubernetes/render/kubeadmCluster";
 import { kubeletPatch, ownParameters, patchesParameter } from "../kubernetes/render/ownSettings";
+import { versionParameters } from "../kubernetes/render/versions";
 import type { KeyChange } from "../pki/keyChange";
 import { yamlDocument } from "../text/yaml";
 import type { Parameters, StackState } from "./state";
@@ -60,7 +61,7 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
   const { spec, effective, kubeadm } = wanted;
   const { kubernetes, containerd } = specOfHost(effective, node);
   const ofAllNodes = {
-    KUBERNETES_VERSION: kubernetes.version,
+    ...versionParameters(spec, node),
     KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
     CONTAINERD_CONFIG: containerdConfig(containerd.settings),
     ...serviceParameters(spec),
@@ -79,7 +80,7 @@ export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec):
     KUBELET_CONFIG: yamlDocument(
       kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
     ),
-    IMAGES: imagesConfiguration(kubernetes.version, kubernetes.cluster),
+    IMAGES: imagesConfiguration(spec.kubernetes.version, kubernetes.cluster),
     ...patchesParameter(kubeletPatch(node)),
   };
 }

@@ -1,5 +1,13 @@
 import type { Role } from "../../config/facts/topology";
 
+/** The versions of Kubernetes on a node. */
+export interface VersionParameters {
+  /** That of its kubelet. */
+  KUBERNETES_VERSION: string;
+  /** That of the control planes, which its kubeadm and kubectl have too. Only given to a worker that is held back. */
+  CLUSTER_VERSION?: string;
+}
+
 /** What any host goes through, whatever its role: it is checked, prepared and, when it leaves the cluster, cleaned. */
 export interface HostSteps {
   preflight: AdoptParameter & {
@@ -16,7 +24,7 @@ export interface HostSteps {
     MINIMUM_DISK_MIB: string;
     /** Whether the kubelet and kubeadm are set to start on a host with cgroup v1. */
     CGROUP_V1: "accepted" | "refused";
-    /** The stack file's. This and the next six are empty where the host is not a node. */
+    /** That of the host's kubelet. This and the next six are empty where the host is not a node. */
     KUBERNETES_VERSION: string;
     CONTAINERD_PACKAGE: string;
     POD_SUBNET: string;
@@ -75,44 +83,48 @@ export interface HostSteps {
     SHA256_AMD64: string;
     SHA256_ARM64: string;
   };
-  "prepare-node": PrepareBaseParameters & {
-    KUBERNETES_VERSION: string;
-    /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
-    KUBERNETES_REPOSITORY: string;
-    /** The address of that repository's key; empty with a mirror. */
-    KUBERNETES_KEY: string;
-    CONTAINERD_PACKAGE: string;
-    /** The configuration for containerd 1, in version 2. */
-    CONTAINERD_CONFIG: string;
-    /** The same for containerd 2, in version 3. */
-    CONTAINERD_2_CONFIG: string;
-    /** How many files a process in a pod may open. */
-    OPEN_FILES: string;
-    /** As in the preflight. */
-    LOWEST_CONTAINERD?: string;
-    /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
-    REGISTRY_MIRROR: string;
-    /** Further images to pull ahead, one a line. */
-    IMAGES: string;
-    /** Which of kubeadm's images this role runs, as alternatives of an extended regular expression. */
-    KUBEADM_IMAGES: string;
-    /** kubeadm's ClusterConfiguration, as far as it names images. */
-    KUBEADM_CONFIG: string;
-    /** The user's arguments of the kubelet, separated by spaces. */
-    KUBELET_ARGUMENTS: string;
-    /** Whether the node runs a member of a stacked etcd. */
-    HAS_ETCD: "yes" | "no";
-    /** Only given with an existing etcd. */
-    EXISTING_ETCD?: "yes";
-    /** Whether the node is a load balancer, too. */
-    HAS_LOAD_BALANCER: "yes" | "no";
-    /** Only given to control planes, if kubelets request serving certificates. */
-    APPROVES_KUBELETS?: "yes";
-    /** Only given with `ADOPT`. */
-    ADDRESS?: string;
-    /** Only given with dual stack. */
-    IPV6_ADDRESS?: string;
-  };
+  "prepare-node": PrepareBaseParameters &
+    VersionParameters & {
+      /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
+      KUBERNETES_REPOSITORY: string;
+      /** The repository of a kubelet that is held at another minor version; not given with a mirror. */
+      KUBELET_REPOSITORY?: string;
+      /** Only given to a worker that is held at another minor version. Default: kubeadm's. */
+      SANDBOX_IMAGE?: string;
+      /** The address of these repositories' key; empty with a mirror. */
+      KUBERNETES_KEY: string;
+      CONTAINERD_PACKAGE: string;
+      /** The configuration for containerd 1, in version 2. */
+      CONTAINERD_CONFIG: string;
+      /** The same for containerd 2, in version 3. */
+      CONTAINERD_2_CONFIG: string;
+      /** How many files a process in a pod may open. */
+      OPEN_FILES: string;
+      /** As in the preflight. */
+      LOWEST_CONTAINERD?: string;
+      /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */
+      REGISTRY_MIRROR: string;
+      /** Further images to pull ahead, one a line. */
+      IMAGES: string;
+      /** Which of kubeadm's images this role runs, as alternatives of an extended regular expression. */
+      KUBEADM_IMAGES: string;
+      /** kubeadm's ClusterConfiguration, as far as it names images. */
+      KUBEADM_CONFIG: string;
+      /** The user's arguments of the kubelet, separated by spaces. */
+      KUBELET_ARGUMENTS: string;
+      /** Whether the node runs a member of a stacked etcd. */
+      HAS_ETCD: "yes" | "no";
+      /** Only given with an existing etcd. */
+      EXISTING_ETCD?: "yes";
+      /** Whether the node is a load balancer, too. */
+      HAS_LOAD_BALANCER: "yes" | "no";
+      /** Only given to control planes, if kubelets request serving certificates. */
+      APPROVES_KUBELETS?: "yes";
+      /** Only given with `ADOPT`. */
+      ADDRESS?: string;
+      /** Only given with dual stack. */
+      IPV6_ADDRESS?: string;
+    };
   teardown: { HOST_NAME: string; ROLE: Role; CLUSTER_ID: string; LOGIN_USER: string };
   claim: { CLUSTER_ID: string };
   "configure-monitoring": {

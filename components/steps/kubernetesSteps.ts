@@ -1,5 +1,6 @@
 import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
 import type { Role } from "../../config/facts/topology";
+import type { VersionParameters } from "./hostSteps";
 import type {
   AccessParameters,
   DroppedKeysParameters,
@@ -194,9 +195,9 @@ export interface KubernetesSteps {
   encrypt: { HOST_NAME: string; ADDRESS: string; ETCD_TOPOLOGY: EtcdTopology };
   "encrypt-secrets": { HOST_NAME: string };
   "update-worker": KeysParameters &
-    TokenParameters & {
+    TokenParameters &
+    VersionParameters & {
       HOST_NAME: string;
-      KUBERNETES_VERSION: string;
       /** The user's arguments of the kubelet, separated by spaces. */
       KUBELET_ARGUMENTS: string;
       DRAIN_SECONDS: string;
@@ -235,6 +236,8 @@ export interface KubernetesSteps {
     DUAL_STACK?: "yes";
     /** By `joinedNodeLines`. */
     NODES: string;
+    /** The workers that are held at another version, by `nodeVersionLines`. */
+    HELD_KUBELETS?: string;
     /** What `reconcile-etcd-members` printed; empty unless etcd is external. */
     ETCD_MEMBERS: string;
     EXISTING_ETCD?: "yes";

@@ -59,6 +59,13 @@ export interface PoolRecord {
   readonly workers: string;
 }
 
+/** The version of a node's kubelet. */
+export interface NodeVersionRecord {
+  readonly name: string;
+  /** With a leading v, as its Node has it. */
+  readonly version: string;
+}
+
 /** A pod network that may be installed in a cluster. */
 export interface PodNetworkRecord {
   readonly name: string;
@@ -102,6 +109,9 @@ export const schedulingLines = layout<SchedulingRecord>("name", "scheduling");
 
 /** Writes the layout `pool`. */
 export const poolLines = layout<PoolRecord>("name", "limit", "workers");
+
+/** Writes the layout `node-version`. */
+export const nodeVersionLines = layout<NodeVersionRecord>("name", "version");
 
 /** Writes the layout `pod-network`. */
 export const podNetworkLines = layout<PodNetworkRecord>("name", "namespace", "daemon", "removal");

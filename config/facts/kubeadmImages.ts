@@ -54,6 +54,11 @@ export function stackedEtcdRelease(version: string, cluster: Tree): string | und
   return /\/etcd:v?(\d+\.\d+\.\d+)/.exec(kubeadmImages(version, cluster, true).at(-1) ?? "")?.[1];
 }
 
+/** The image of the pods' sandboxes that belongs to a version. */
+export function sandboxImageOf(version: string, cluster: Tree): string {
+  return kubeadmImages(version, cluster, false).at(-1) ?? "";
+}
+
 /** The image of another release of etcd, in the same repository as the cluster's. */
 export function etcdImageOf(release: string, version: string, cluster: Tree): string {
   const image = kubeadmImages(version, cluster, true).at(-1) ?? "";

@@ -1,12 +1,13 @@
 import { argumentsOf } from "../checks/rules/extraArgs";
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
-import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
+import type { ControlPlaneSpec, HostAddress, PoolSpec, Spec } from "../schema/spec";
 
 /** The settings in a node's entry that differ from those of all nodes. */
 export type OwnSettings = Pick<
   ControlPlaneSpec,
   "kubelet" | "kubeletArguments" | "containerdSettings" | "cluster" | "patches"
->;
+> &
+  Pick<PoolSpec, "kubeletVersion">;
 
 /** The entry of any host. Only those of nodes have own settings. */
 export type Entry = HostAddress & OwnSettings;
@@ -54,16 +55,21 @@ export function ownSettingsOf(entry: Entry): OwnSettings {
   return Object.fromEntries(Object.entries(all).filter(([, section]) => hasEntries(section)));
 }
 
-/** The settings as they hold on one host: its own over the shared ones. Patches are not merged, because kubeadm applies one after the other. */
+/**
+ * The settings as they hold on one host: its own over the shared ones. `kubernetes.version` is that of its kubelet. Patches are not merged,
+ * because kubeadm applies one after the other.
+ */
 export function specOfHost<S extends Pick<Spec, "kubernetes" | "containerd">>(
   spec: S,
-  { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} }: Entry | OwnSettings,
+  own: Entry | OwnSettings,
 ): S {
+  const { kubelet = {}, kubeletArguments, containerdSettings = {}, cluster = {} } = own;
   const { kubernetes, containerd } = spec;
   return {
     ...spec,
     kubernetes: {
       ...kubernetes,
+      version: own.kubeletVersion ?? kubernetes.version,
       cluster: mergedCluster(kubernetes.cluster, cluster),
       kubelet: overlay(kubernetes.kubelet, kubelet),
       kubeletArguments: { ...kubernetes.kubeletArguments, ...kubeletArguments },

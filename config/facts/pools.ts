@@ -26,9 +26,31 @@ export function poolEntriesOf({ pools = [] }: Pools): { path: string; pool: Pool
   return pools.map((pool, i) => ({ path: `pools[${i}]`, pool }));
 }
 
-/** The settings in which each worker's entry also has the settings of its pool. */
+/** A pool whose kubelets are older than the control planes. Plans print it, so its fields must keep their meaning. */
+export interface HeldPool {
+  readonly pool: string;
+  readonly kubeletVersion: string;
+  /** The names of its workers. */
+  readonly hosts: readonly string[];
+}
+
+/** The pools that hold workers back. One whose `kubeletVersion` is the cluster's version holds nobody back yet. */
+export function heldPoolsOf(spec: Pick<Spec, "pools" | "workers" | "kubernetes">): HeldPool[] {
+  const { version } = spec.kubernetes;
+  return (spec.pools ?? []).flatMap(({ name: pool, kubeletVersion = version }) => {
+    const hosts = kubeletVersion === version ? [] : workersIn(spec, pool);
+    return hosts.length === 0 ? [] : [{ pool, kubeletVersion, hosts }];
+  });
+}
+
+/** The settings in which each worker's entry also has the settings of its pool. It has `kubeletVersion` only while it is held back. */
 export function withPoolsApplied(spec: Spec): Spec {
-  return { ...spec, workers: spec.workers.map((one) => withPool(one, poolOf(spec, one))) };
+  const held = heldPoolsOf(spec);
+  const workers = spec.workers.map((worker) => {
+    const kubeletVersion = held.find(({ pool }) => pool === worker.pool)?.kubeletVersion;
+    return { ...withPool(worker, poolOf(spec, worker)), ...(kubeletVersion && { kubeletVersion }) };
+  });
+  return { ...spec, workers };
 }
 
 /**

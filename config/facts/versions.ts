@@ -6,6 +6,12 @@ export const supportedMinors = { lowest: 30, highest: 38 } as const;
 /** The highest of them that has a release. A higher one is only known from its release candidate, and has no packages yet. */
 export const newestReleasedMinor = 37;
 
+/**
+ * By how many minor versions a kubelet may be older than the API servers. Kubernetes' version skew policy has the same limit between a
+ * kubelet and its node's kube-proxy, and kubeadm's preflight has it between a kubelet and kubeadm.
+ */
+export const kubeletSkew = 3;
+
 /** kubeadm's configuration API. `v1beta4` exists since 1.31, and 1.36 removed `v1beta3` (kubeadm's release notes). */
 export type KubeadmApi = "v1beta3" | "v1beta4";
 

@@ -46,10 +46,12 @@ interface Weakening {
 export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): string[] {
   if (spec.profile !== "hardened") return [];
   const shared = weakeningsOf(spec, secretFiles);
-  const foundWith = (settings: OwnSettings = {}): Weakening[] =>
-    hasEntries(settings)
-      ? [...weakeningsOf(specOfHost(spec, settings), secretFiles), ...removedRotation(settings)]
-      : [];
+  const foundWith = (settings: OwnSettings = {}): Weakening[] => {
+    if (!hasEntries(settings)) return [];
+    // The controls that depend on the version are the API server's.
+    const own = specOfHost(spec, { ...settings, kubeletVersion: undefined });
+    return [...weakeningsOf(own, secretFiles), ...removedRotation(settings)];
+  };
   const addedAt = (path: string, settings: OwnSettings, inherited?: OwnSettings): Weakening[] => {
     const reported = [...shared, ...foundWith(inherited)];
     return foundWith(settings)

@@ -1,7 +1,8 @@
 import { z } from "zod";
 
+import { kubeletSkew } from "../facts/versions";
 import { node } from "./hosts";
-import { dnsLabel } from "./values";
+import { dnsLabel, exactVersion } from "./values";
 
 const { labels, taints, kubelet, kubeletArguments, containerdSettings } = node.shape;
 
@@ -16,6 +17,12 @@ export const pool = z.strictObject({
   taints: taints
     .describe("Taints of the pool's Nodes. A worker's own taint with the same key and effect wins.")
     .meta({ examples: [[{ key: "dedicated", value: "database", effect: "NoSchedule" }]] }),
+  kubeletVersion: exactVersion(1, "1.36.7")
+    .optional()
+    .describe(
+      `Holds the pool's kubelets at this exact version while \`kubernetes.version\` goes on, by at most ${kubeletSkew} minor versions. A higher value upgrades them. Default: \`kubernetes.version\`.`,
+    )
+    .meta({ examples: ["1.36.7"] }),
   kubelet: kubelet
     .describe("Merged over `kubernetes.kubelet` on the pool's workers.")
     .meta({ examples: [{ maxPods: 50 }] }),

@@ -31,7 +31,11 @@ export function nodeActions(situation: Situation): Action[] {
     return before ? [{ host: node.name, before, after: wantedUpdate(state, wanted, node) }] : [];
   });
   return [
-    ...upgrades(situation, updates),
+    ...upgrades(
+      situation,
+      updates.filter((one) => !isHeld(one)),
+    ),
+    ...heldUpgrades(situation, updates.filter(isHeld)),
     ...containerdChanges(situation, updates),
     ...restarts(situation, updates),
     ...renewals(situation, updates),
@@ -70,6 +74,8 @@ function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   return `${listed(workers)}, at most ${workersAtOnce} at a time, and only ${listed(limits)}`;
 }
 
+const drained = "; each node is drained, and there is no way back";
+
 function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const { kept, wanted, isAlone } = situation;
   const { version } = wanted.spec.kubernetes;
@@ -77,8 +83,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
     before["KUBERNETES_VERSION"] === version ? undefined : before["KUBERNETES_VERSION"];
   return grouped(updates, former).map(([from, hosts]) => {
     const planes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
-    const drains =
-      minor(from) === minor(version) ? "" : "; each node is drained, and there is no way back";
+    const drains = minor(from) === minor(version) ? "" : drained;
     const text = `take Kubernetes from ${from} to ${version} on ${order(situation, hosts)}${drains}`;
     return action("upgrade", text, hosts, {
       restarts: [...onHosts(planes, components), ...onHosts(hosts, ["kubelet", "kube-proxy"])],
@@ -90,6 +95,46 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
       apiAway: planes.length > 0 && isAlone.apiServer,
     });
   });
+}
+
+/** Whether a worker is behind the control planes before this run or after it. */
+function isHeld({ before, after }: Update): boolean {
+  return "CLUSTER_VERSION" in before || "CLUSTER_VERSION" in after;
+}
+
+/** The kubelet of such a worker follows its pool, and everything else follows the cluster. */
+function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
+  const changes = (versionIn: (parameters: Parameters) => string | undefined) =>
+    grouped(updates, ({ before, after }) => {
+      const [from, to] = [versionIn(before), versionIn(after)];
+      return from === undefined || from === to ? undefined : `${from} ${to}`;
+    }).map(([versions, hosts]) => {
+      const [from = "", to = ""] = versions.split(" ");
+      return { span: `from ${from} to ${to}`, hosts, isMinor: minor(from) !== minor(to) };
+    });
+  const kubelets = changes((one) => one["KUBERNETES_VERSION"]);
+  const upgraded = new Set(kubelets.flatMap(({ hosts }) => hosts));
+  const others = changes((one) => one["CLUSTER_VERSION"] ?? one["KUBERNETES_VERSION"]);
+  return [
+    ...others.map(({ span, hosts, isMinor }) => {
+      // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
+      const converted = isMinor ? hosts.filter((host) => !upgraded.has(host)) : [];
+      const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
+      const text = `take kubeadm, kubectl and kube-proxy ${span} on ${listed(hosts)}${converted.length > 0 ? note : ""}`;
+      return action("upgrade", text, hosts, {
+        restarts: onHosts(hosts, ["kube-proxy"]),
+        mayRestart: onHosts(converted, ["kubelet"]),
+      });
+    }),
+    ...kubelets.map(({ span, hosts, isMinor }) => {
+      const text = `take the kubelet ${span} on ${order(situation, hosts)}${isMinor ? drained : ""}`;
+      return action("upgrade", text, hosts, {
+        restarts: onHosts(hosts, ["kubelet"]),
+        // The kubelet's minor version decides which sandbox image a node has.
+        mayRestart: onHosts(isMinor ? hosts : [], ["containerd"]),
+      });
+    }),
+  ];
 }
 
 /** The updates of earlier releases had neither of these parameters. */

@@ -63,7 +63,7 @@ configure_containerd() {
 # versions of the configuration in use stay, because the node may have to return to it.
 keep_config_versions() {
   local sandbox root folder used version text
-  sandbox=$(kubeadm_images | sed -n '\|/pause:|p')
+  sandbox=${SANDBOX_IMAGE:-$(kubeadm_images | sed -n '\|/pause:|p')}
   # If the host's configuration sets `root`, that is kept, because its images and containers are there.
   root=$(sed -nE '/^\s*\[/q; s/^\s*(root\s*=)/\1/p' "$CONTAINERD_TOML" 2>>"$LOG") || true
   folder=$CONFIG_VERSIONS/$(sha256sum <<<"$root$sandbox$CONTAINERD_CONFIG$CONTAINERD_2_CONFIG" | cut -c 1-16)

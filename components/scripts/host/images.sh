@@ -60,5 +60,6 @@ pull_with_token() {
 
 wanted_images() {
   kubeadm_images | grep -E "/($KUBEADM_IMAGES):"
+  [[ -z ${SANDBOX_IMAGE:-} ]] || printf '%s\n' "$SANDBOX_IMAGE"
   [[ -z $IMAGES ]] || printf '%s\n' "$IMAGES"
 }

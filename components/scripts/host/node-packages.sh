@@ -4,11 +4,15 @@ KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
 
 # install_kubernetes: a member's kubelet and kubectl, and another package of containerd, are only downloaded here. They are installed when
 # it is this node's turn to be updated (update-node.sh).
+#
+# On a worker that is held back, only the kubelet is older than the cluster. kubeadm must have the cluster's version to join it and to read
+# its ConfigMaps, and kubectl may be only one minor version older. That kubectl is installed at once, because no kubelet waits for a turn.
 install_kubernetes() {
-  local own=("${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}") runtime wanted name
+  local tools=${CLUSTER_VERSION:-$KUBERNETES_VERSION} runtime wanted package
+  local own=("kubelet=$KUBERNETES_VERSION" "kubeadm=$tools" "kubectl=$tools")
   runtime=$(present_containerd)
   wanted=("$runtime" "${own[@]}")
-  if joined_before; then wanted=("$runtime" "kubeadm=$KUBERNETES_VERSION" kubelet kubectl); fi
+  if joined_before; then wanted=("$runtime" "kubeadm=$tools" kubelet "kubectl${CLUSTER_VERSION:+=$tools}"); fi
   if [[ -n $(missing_packages "$CONTAINERD_PACKAGE" "${own[@]}") ]]; then
     if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$CONTAINERD_PACKAGE" "$runtime"; fi
     # Another version that was there before is on hold, if it was installed as kubernetes.io describes.
@@ -21,8 +25,8 @@ install_kubernetes() {
   rm -rf "$KUBELET_PACKAGES"
   download_packages "$KUBELET_PACKAGES" "${own[@]}"
   hold_packages "${KUBERNETES_PACKAGES[@]}"
-  for name in "${KUBERNETES_PACKAGES[@]}"; do
-    to_baseline package "$name" "$KUBERNETES_VERSION"
-    to_baseline hold "$name"
+  for package in "${own[@]}"; do
+    to_baseline package "${package%=*}" "${package#*=}"
+    to_baseline hold "${package%=*}"
   done
 }

@@ -30,6 +30,7 @@ check_upgrade() {
     if [[ $ETCD_TOPOLOGY == stacked ]]; then stacked_etcd_problems; fi
     if (($(minor_of "$lowest") < minor)); then
       control_planes_left_behind
+      workers_left_behind
       ignored RemovedAPIs || removed_apis
       ignored PodDisruptionBudgets || blocking_budgets
     fi
@@ -105,9 +106,26 @@ node_versions() {
   kube get nodes -o 'jsonpath={range .items[*]}{.metadata.name} {.status.nodeInfo.kubeletVersion}{"\n"}{end}'
 }
 
-# kubelet_versions: prints the versions of the members that are not in maintenance, the oldest first.
+# versions_of_role ROLE: prints those lines for the members with this role that are not in maintenance.
+versions_of_role() {
+  node_versions | among node-version name "$(pick member name role="$1" identity!=- <<<"$MEMBERS")"
+}
+
+# kubelet_versions: prints the versions of the control planes' kubelets, the oldest first. Those of workers do not say how far the cluster
+# is, because a pool can hold them back.
 kubelet_versions() {
-  node_versions | among node-version name "$(pick member name identity!=- <<<"$MEMBERS")" | pick node-version version | cut -c 2- | sort -V -u
+  versions_of_role control-plane | pick node-version version | cut -c 2- | sort -V -u
+}
+
+# workers_left_behind: reports kubelets that would be more than three minor versions older than the API servers. Workers are updated last,
+# so it does not help if this run upgrades them too.
+workers_left_behind() {
+  local name version oldest=$(($(minor_of "$KUBERNETES_VERSION") - 3))
+  while read -r name version; do
+    (($(minor_of "$version") >= oldest)) ||
+      problem "$name: its kubelet ${version#v} is too old for the new API servers: with the old kubernetes.version, first upgrade this worker\
+ to 1.$oldest or later"
+  done < <(versions_of_role worker)
 }
 
 # unhealthy_nodes: reports them as problems. A node that has not joined yet, or is in maintenance, is no obstacle.

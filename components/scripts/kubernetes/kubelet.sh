@@ -16,7 +16,7 @@ KUBELET_EXTRA_ARGS=$KUBELET_ARGUMENTS"
 # install_kubelet: installs the kubelet and kubectl from the packages that prepare-node has downloaded. The running kubelet keeps the old
 # version until it is restarted.
 install_kubelet() {
-  [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=$KUBERNETES_VERSION") ]] || return 0
+  lacks_kubelet_packages || return 0
   has_downloads "$KUBELET_PACKAGES" ||
     die "the packages of the kubelet $KUBERNETES_VERSION are missing in $KUBELET_PACKAGES" \
       "run \`pulumi up --replace '**Command::*-$HOST_NAME-prepare'\`, which downloads them"
@@ -27,7 +27,12 @@ install_kubelet() {
 # has_other_packages: succeeds if somebody has installed another version of the kubelet or kubectl, which the running kubelet does not
 # show, and prepare-node has downloaded the right one.
 has_other_packages() {
-  has_downloads "$KUBELET_PACKAGES" && [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=$KUBERNETES_VERSION") ]]
+  has_downloads "$KUBELET_PACKAGES" && lacks_kubelet_packages
+}
+
+# lacks_kubelet_packages: succeeds unless the wanted kubelet and kubectl are installed. A worker that is held back has the cluster's kubectl.
+lacks_kubelet_packages() {
+  [[ -n $(missing_packages "kubelet=$KUBERNETES_VERSION" "kubectl=${CLUSTER_VERSION:-$KUBERNETES_VERSION}") ]]
 }
 
 # kubelet_version: prints the version of the running kubelet, without a leading v.

@@ -112,6 +112,8 @@ add_repositories() {
   # install_packages would first finish an interrupted installation, which may need these repositories. So it is called only if necessary.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
   apt_add_repository kubeadm-ha "$KUBERNETES_KEY" "$KUBERNETES_REPOSITORY /"
+  # A kubelet that is held back comes from the repository of its own minor version, which has the same key.
+  [[ -z ${KUBELET_REPOSITORY:-} ]] || REPOSITORIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
   [[ " $* " == *" containerd.io "* ]] || return 0
   local source
   source=$(apt_docker_repository)

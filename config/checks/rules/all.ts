@@ -34,6 +34,7 @@ import {
   missingLoadBalancerProblems,
   virtualIpProblems,
 } from "./loadBalancer";
+import { heldKubeletProblems, kubeletVersionProblems } from "./kubeletVersions";
 import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import { goneProblems } from "./lostHosts";
 import { goneInMaintenanceProblems, maintenanceProblems } from "./maintenance";
@@ -76,6 +77,8 @@ const rules: readonly Rule[] = [
   rule(["etcd", "kubernetes"], sharedPatchProblems),
   rule(["kubernetes", "containerd", "etcd", "network", "hosts"], ownSettingProblems),
   rule(["kubernetes", "containerd", "etcd", "network", "hosts", "pools"], poolSettingProblems),
+  rule(["kubernetes", "pools"], kubeletVersionProblems),
+  rule(["kubernetes", "containerd", "pools"], heldKubeletProblems),
   rule(["pools"], duplicatePoolProblems),
   rule(["pools", "hosts"], missingPoolProblems),
   rule(["ssh"], sshProblems),

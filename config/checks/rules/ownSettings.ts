@@ -45,7 +45,10 @@ export function ownSettingProblems(settings: Shared & Settings<"hosts">): Proble
 /** A pool's settings meet these rules too. A worker in a pool is only blamed for what its own settings add to the pool's. */
 export function poolSettingProblems(settings: Shared & Settings<"hosts" | "pools">): Problem[] {
   return [
-    ...poolEntriesOf(settings).flatMap(({ path, pool }) => nodeProblems(settings, path, pool)),
+    ...poolEntriesOf(settings).flatMap(({ path, pool }) =>
+      // What the pool's version has against the shared settings is reported by `heldKubeletProblems`.
+      nodeProblems(specOfHost(settings, { kubeletVersion: pool.kubeletVersion }), path, pool),
+    ),
     ...settings.hosts.flatMap(({ path, host }) => {
       if (poolNameOf(host) === undefined) return [];
       const entry: Entry = host;

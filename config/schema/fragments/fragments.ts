@@ -86,10 +86,13 @@ export function withReadFragments(spec: Spec): Spec {
 /** A node's entry or a pool, with its own fragments as their programs read them. */
 function withReadSettings<N extends OwnSettings>({ kubernetes, containerd }: Spec, node: N): N {
   const { cluster, kubelet, containerdSettings: settings } = node;
+  const version = node.kubeletVersion ?? kubernetes.version;
   return {
     ...node,
     ...(cluster && { cluster: readKubernetes({ ...kubernetes, cluster }).settings.cluster }),
-    ...(kubelet && { kubelet: readKubernetes({ ...kubernetes, kubelet }).settings.kubelet }),
+    ...(kubelet && {
+      kubelet: readKubernetes({ ...kubernetes, version, kubelet }).settings.kubelet,
+    }),
     ...(settings && {
       containerdSettings: readContainerd({ ...containerd, settings }).settings.settings,
     }),

@@ -91,6 +91,7 @@ const complete: SpecInput = {
       name: "database",
       labels: { tier: "database" },
       taints: [{ key: "tier", value: "database", effect: "NoExecute" }],
+      kubeletVersion: "1.36.7",
       kubeletArguments: { v: "2" },
       workersAtOnce: 1,
     },

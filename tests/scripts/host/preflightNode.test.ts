@@ -65,6 +65,26 @@ describe("another version of the kubelet than the stack file's", () => {
     ]);
   });
 
+  describe("on a worker", () => {
+    const worker = (version: string) => ({ ROLE: "worker", ...upgradeTo(version) }) as const;
+    beforeEach(() => host.mark("c1", "cp1", "worker"));
+
+    it("may skip minor versions, but its pool cannot take it back", () => {
+      expect(host.preflight(worker("1.38.0")).code).toBe(0);
+      expect(host.preflight(worker("1.34.9")).stderr).toContain(
+        "and its pool's kubeletVersion if it has one, to 1.35.3 or later",
+      );
+    });
+
+    it("may be the version that runs again after a failed upgrade", () => {
+      const former = "/.usr-local/lib/kubeadm-ha/former-kubelet/kubelet";
+      host.write(former, "#!/bin/bash\necho Kubernetes v1.34.9\n", 0o755);
+      expect(host.preflight(worker("1.34.9")).stderr).toContain("cannot go back");
+      host.write("/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf", "");
+      expect(host.preflight(worker("1.34.9"))).toMatchObject({ code: 0, stderr: "" });
+    });
+  });
+
   it("is accepted on any other host: the preparation installs the right one", () => {
     host.delete("/etc/kubernetes/kubelet.conf");
     expect(host.preflight(upgradeTo("1.37.2")).code).toBe(0);

@@ -1,4 +1,5 @@
-import { HostToPrepare } from "../../support/hostToPrepare";
+import { kubernetesRepository } from "../../../components/hosts/render/apt";
+import { HostToPrepare, upstream } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
 
 let host: HostToPrepare;
@@ -39,6 +40,63 @@ describe("a new version of Kubernetes on a member", () => {
     expect(stderr).toContain(
       "not all of these can be downloaded: kubelet=1.37.3-* kubectl=1.37.3-*",
     );
+  });
+});
+
+describe("a worker that is held back", () => {
+  const held = { CLUSTER_VERSION: "1.38.0", SANDBOX_IMAGE: "registry.k8s.io/pause:0.1" };
+  const versions = () => ["kubelet", "kubeadm", "kubectl"].map(version);
+  const mixed = ["1.37.2-1.1", "1.38.0-1.1", "1.38.0-1.1"];
+
+  it("gets the cluster's kubeadm and kubectl, and nothing waits for its update", () => {
+    const [SANDBOX_IMAGE] = /[^"]+\/pause:[^"]+/.exec(
+      host.read("/etc/containerd/config.toml") ?? "",
+    ) ?? [""];
+    host.extendStub(
+      "kubeadm",
+      '[[ $* != "config images list"* ]] || { echo registry.k8s.io/pause:9; exit; }',
+    );
+    expect(host.prepare({ ...held, SANDBOX_IMAGE })).toEqual(succeeded);
+    expect(versions()).toEqual(mixed);
+    expect(host.has(folder)).toBe(false);
+    expect(host.has("/var/lib/kubeadm-ha/containerd-wanted.toml")).toBe(false);
+    expect(host.calls("systemctl").filter((call) => call.includes("restart"))).toEqual([]);
+    // The cluster's test pods need the control planes' sandbox image on every node.
+    expect(host.read("/tmp/images")).toContain("registry.k8s.io/pause:9\n");
+  });
+
+  it("is installed from two repositories if it is new", () => {
+    host.remove();
+    host = new HostToPrepare();
+    host.stub("curl", 'while [[ $1 != -o ]]; do shift; done; echo key >"$2"');
+    const [KUBERNETES_REPOSITORY, KUBELET_REPOSITORY] = [
+      kubernetesRepository("1.38.0"),
+      kubernetesRepository("1.37.2"),
+    ];
+    expect(
+      host.prepare({ ...upstream, ...held, KUBERNETES_REPOSITORY, KUBELET_REPOSITORY }),
+    ).toEqual(succeeded);
+    expect(versions()).toEqual(mixed);
+    for (const url of [KUBERNETES_REPOSITORY, KUBELET_REPOSITORY]) {
+      expect(host.read("/tmp/sources")).toContain(
+        `deb [signed-by=/etc/apt/keyrings/kubeadm-ha.asc] ${url} /\n`,
+      );
+    }
+    expect(host.read("/etc/containerd/config.toml")).toContain(`"${held.SANDBOX_IMAGE}"`);
+    expect(host.read("/tmp/images")).toContain(`${held.SANDBOX_IMAGE}\n`);
+  });
+
+  it("has these versions in the baseline with which drift compares it", () => {
+    host.prepare({ ...held, BASELINE: "prepare" } as object);
+    const baseline = host.read("/var/lib/kubeadm-ha/baselines/prepare/list");
+    expect(baseline).toMatch(/kubelet\s1.37.2\n/);
+    expect(baseline).toMatch(/kubeadm\s1.38.0\n[^]*kubectl\s1.38.0\n/);
+  });
+
+  it("only downloads the kubelet when it follows", () => {
+    host.prepare(held);
+    expect(host.prepare({ KUBERNETES_VERSION: "1.38.0" })).toEqual(succeeded);
+    expect([versions(), downloaded()]).toEqual([mixed, ["kubelet_1.38.0-1.1_amd64.deb"]]);
   });
 });
 

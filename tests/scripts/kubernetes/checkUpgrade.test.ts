@@ -88,6 +88,24 @@ it("accepts the upgrade of a healthy cluster", () => {
   expect(check()).toEqual(checked);
 });
 
+describe("a worker that is held back", () => {
+  it("may end three minor versions behind, but not four", () => {
+    cluster.addNode("w1", { version: "1.33.4" });
+    expect(problems()).toEqual([
+      "w1: its kubelet 1.33.4 is too old for the new API servers: with the old kubernetes.version, first upgrade this worker to 1.34 or later",
+    ]);
+    cluster.addNode("w1", { version: "1.34.3" });
+    expect(check()).toEqual(checked);
+  });
+
+  it("does not make a patch release count as a new minor version", () => {
+    running("1.37.1");
+    cluster.addNode("w1", { version: "1.36.3" });
+    removedApis();
+    expect(check()).toEqual(checked);
+  });
+});
+
 it("lists all that prevents an upgrade at once", () => {
   cluster.stopsAnswering(`${addressOf("cp2")}:6443`);
   cluster.addNode("cp3", { ready: "Unknown", version: "1.36.3" });

@@ -48,6 +48,15 @@ it("reports nodes with another version, and missing ones", () => {
   );
 });
 
+it("expects the pool's version of a worker that is held back", () => {
+  const held = { HELD_KUBELETS: "w1 v1.36.7\n" };
+  expect(host.verify(held).stderr).toContain(
+    "w1: v1.37.2, but its pool has the kubeletVersion 1.36.7\n",
+  );
+  host.write("/cluster/nodes/w1/version", "v1.36.7");
+  expect(host.verify(held).code).toBe(0);
+});
+
 it("reports an API server that is not ready, even if the load balancer uses others", () => {
   host.cluster.answers("192.168.1.22:6443", 500);
   expect(failure()).toContain(

@@ -233,16 +233,21 @@ check_kernel() {
 
 # Checks that a member's kubelet can change to the wanted version. A host that is not a member simply gets that version.
 check_kubelet() {
-  local version
+  local version program=kubelet setting=kubernetes.version former=$LIBRARY/former-kubelet/kubelet
   [[ -n $KUBERNETES_VERSION && -e /etc/kubernetes/kubelet.conf ]] && has_its_role || return 0
-  if ! version=$(kubelet --version 2>/dev/null); then
+  if [[ $ROLE == worker ]]; then
+    setting="kubernetes.version, and its pool's kubeletVersion if it has one,"
+    # After a failed upgrade the former kubelet runs again (node-rollback.sh), and a pool may hold the worker at that version.
+    [[ ! -f /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf || ! -x $former ]] || program=$former
+  fi
+  if ! version=$("$program" --version 2>/dev/null); then
     # Nothing may be printed before announce_sftp. The run may be what installs the kubelet again, so it is not refused.
     LATE_WARNING=$(not_checked "whether this node can change to $KUBERNETES_VERSION" "see why \`kubelet --version\` fails")$'\n'
     return
   fi
   version=${version#*v}
   if (($(minor_of "$KUBERNETES_VERSION") < $(minor_of "$version"))); then
-    finding "runs Kubernetes $version, which cannot go back to an older minor version; set kubernetes.version to $version or later"
+    finding "runs Kubernetes $version, which cannot go back to an older minor version; set $setting to $version or later"
   elif [[ $ROLE == control-plane ]] && (($(minor_of "$KUBERNETES_VERSION") > $(minor_of "$version") + 1)); then
     finding "runs Kubernetes $version, which upgrades one minor version at a time; set kubernetes.version to the newest 1.$(($(minor_of "$version") + 1)) first"
   fi

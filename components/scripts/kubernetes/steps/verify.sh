@@ -2,7 +2,7 @@
 # the wanted nodes in the layout `joined-node`, and ETCD_MEMBERS those of an external etcd in the layout `etcd-report`. Nodes that are down
 # or in maintenance are left out: if this run had to change one, it has already failed. It prints a small summary in JSON, and warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${KUBERNETES_VERSION:?}" "${ENDPOINT:?}" "${DNS_ADDRESS:?}" "${DNS_DOMAIN:?}"
-: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}"
+: "${POD_NETWORK:?}" "${POD_NETWORK_HELP:?}" "${ETCD_MEMBERS?}" "${EXISTING_ETCD:=}" "${DUAL_STACK:=}" "${HELD_KUBELETS:=}"
 
 main() {
   local names control_planes away
@@ -78,14 +78,16 @@ without_left_out() {
   except host name "$(left_out || true)" <<<"$1"
 }
 
+# verify_versions: HELD_KUBELETS lists the workers that must have another version than the cluster, in the layout `node-version`.
 verify_versions() {
   local versions name wrong='' behind=()
-  local -A version=()
+  local -A version=() held=()
   versions=$(node_versions)
   index_by_name version node-version version "$versions"
+  index_by_name held node-version version "$HELD_KUBELETS"
   for name in $(pick joined-node name mode!=maintenance <<<"$NODES"); do
-    [[ ${version[$name]:-} != "v$KUBERNETES_VERSION" ]] || continue
-    wrong+=$'\n'"    $name: ${version[$name]:-no such Node}" behind+=("$name")
+    [[ ${version[$name]:-} != "${held[$name]:-v$KUBERNETES_VERSION}" ]] || continue
+    wrong+=$'\n'"    $name: ${version[$name]:-no such Node}${held[$name]:+, but its pool has the kubeletVersion ${held[$name]#v}}" behind+=("$name")
   done
   [[ -z $wrong ]] || die "not at v$KUBERNETES_VERSION:$wrong" \
     "if a host is down, set \`maintenance: true\` in its entry; run all steps of those that are up again: $(repeat_steps "${behind[@]}")"

@@ -1,0 +1,72 @@
+// Refuses versions that the workers' kubelets cannot change to, or cannot work with. As in versions.ts, only steps that have succeeded count.
+import { minor } from "semver";
+
+import { specOfHost } from "../../../config/facts/ownSettings";
+import { kubeletSkew } from "../../../config/facts/versions";
+import { groupBy } from "../groupBy";
+import { namesOf } from "../members";
+import type { Objection } from "../plan";
+import type { Situation } from "../situation";
+import { listed } from "../words";
+
+/** Workers that have the same version, and are in the same pool or in none. */
+interface Group {
+  readonly hosts: string;
+  readonly pool: string | undefined;
+  readonly running: string;
+  readonly wanted: string;
+}
+
+/** A restore may come with reinstalled machines, whose versions only their preflights know. */
+export function kubeletRefusals(situation: Situation): Objection[] {
+  if (situation.isRestoring) return [];
+  return groupsOf(situation).flatMap((group) => [
+    ...downgrade(situation, group),
+    ...skew(situation, group),
+  ]);
+}
+
+function groupsOf({ state, kept, wanted: { spec } }: Situation): Group[] {
+  const names = new Set(namesOf(kept, "worker"));
+  const workers = spec.workers.flatMap((worker) => {
+    const { name, pool } = worker;
+    const running = state.applied(`${name}-update`)?.["KUBERNETES_VERSION"];
+    if (running === undefined || !names.has(name)) return [];
+    return [{ name, pool, running, wanted: specOfHost(spec, worker).kubernetes.version }];
+  });
+  return groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`).flatMap(([, all]) =>
+    all.slice(0, 1).map((one) => ({ ...one, hosts: listed(all.map(({ name }) => name)) })),
+  );
+}
+
+/** An older `kubernetes.version` is refused for the control planes. */
+function downgrade({ wanted: { spec } }: Situation, group: Group): Objection[] {
+  const { hosts, pool = "", running, wanted } = group;
+  if (minor(wanted) >= minor(running) || wanted === spec.kubernetes.version) return [];
+  return [
+    {
+      problem: `the pool ${pool} has the kubeletVersion ${wanted}, but the kubelet on ${hosts} has ${running} already, and cannot go back to an older minor version`,
+      fix: `set that kubeletVersion to ${running} or later, or put ${hosts} into another pool`,
+    },
+  ];
+}
+
+/**
+ * The control planes are upgraded first, so the kubelets that run now must fit them. Once they have their version, nothing is refused: a
+ * worker that returns from a long maintenance must be able to catch up.
+ */
+function skew({ state, wanted: { spec } }: Situation, { hosts, running }: Group): Objection[] {
+  const { version } = spec.kubernetes;
+  const oldest = minor(version) - kubeletSkew;
+  const present = spec.controlPlanes.flatMap(
+    ({ name }) => state.applied(`${name}-update`)?.["KUBERNETES_VERSION"] ?? [],
+  );
+  const isNext = Math.max(...present.map((one) => minor(one))) === minor(version) - 1;
+  if (!isNext || minor(running) >= oldest) return [];
+  return [
+    {
+      problem: `the kubelet on ${hosts} has ${running}, which is too old for control planes with ${version}, and workers are upgraded last`,
+      fix: `take two runs: first upgrade ${hosts} to 1.${oldest} or later with the former kubernetes.version, and then the control planes`,
+    },
+  ];
+}

@@ -1,0 +1,53 @@
+// The rules for pools that hold their kubelets at an older version.
+import { gt, minor } from "semver";
+
+import { specOfHost } from "../../facts/ownSettings";
+import { poolEntriesOf } from "../../facts/pools";
+import { kubeletSkew, supportedMinors } from "../../facts/versions";
+import type { Problem } from "../problem";
+import { argumentNameProblems } from "./argumentNames";
+import { kubernetesFragmentProblems } from "./fragments";
+import type { Settings } from "./rule";
+
+/** A pool's version is supported, and within the skew that Kubernetes allows. */
+export function kubeletVersionProblems(settings: Settings<"kubernetes" | "pools">): Problem[] {
+  return poolEntriesOf(settings).flatMap(({ path, pool: { kubeletVersion } }) => {
+    const message = kubeletVersion && skewProblem(kubeletVersion, settings.kubernetes.version);
+    return message ? [{ path: `${path}.kubeletVersion`, message }] : [];
+  });
+}
+
+function skewProblem(kubelet: string, cluster: string): string | undefined {
+  if (gt(kubelet, cluster)) {
+    return `${kubelet} is newer than kubernetes.version, and kubelets must not be newer than the control planes; choose ${cluster} or an older version`;
+  }
+  if (minor(kubelet) < supportedMinors.lowest) {
+    return `${kubelet} is not supported; choose a version from 1.${supportedMinors.lowest} on`;
+  }
+  const oldest = minor(cluster) - kubeletSkew;
+  if (minor(kubelet) >= oldest) return undefined;
+  return `${kubelet} is too old for Kubernetes ${cluster}, because a kubelet may be at most ${kubeletSkew} minor versions older than the API servers and kube-proxy; upgrade the pool to 1.${oldest} or later before the control planes go beyond 1.${minor(kubelet) + kubeletSkew}`;
+}
+
+/** The kubelets of a pool also get the settings of all nodes, so their version must know these. */
+export function heldKubeletProblems(
+  settings: Settings<"kubernetes" | "containerd" | "pools">,
+): Problem[] {
+  const reported = new Set(kubeletProblems(settings).map(({ path }) => path));
+  return poolEntriesOf(settings).flatMap(({ pool: { name, kubeletVersion } }) => {
+    if (kubeletVersion === undefined) return [];
+    if (skewProblem(kubeletVersion, settings.kubernetes.version) !== undefined) return [];
+    return kubeletProblems(specOfHost(settings, { kubeletVersion }))
+      .filter(({ path }) => !reported.has(path))
+      .map(({ path, message }) => ({
+        path,
+        message: `the pool ${name} holds its kubelets back, and ${message} until that pool has followed, or set it only for other pools and nodes`,
+      }));
+  });
+}
+
+function kubeletProblems(settings: Settings<"kubernetes">): Problem[] {
+  return [...kubernetesFragmentProblems(settings), ...argumentNameProblems(settings)].filter(
+    ({ path }) => /^kubernetes\.kubelet(Arguments)?\./.test(path),
+  );
+}
