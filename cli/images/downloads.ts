@@ -5,7 +5,13 @@ import { etcdReleases, packagesOf } from "../../components/hosts/packages";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import { allPodsOf, imagesOf } from "../../config/facts/staticPods";
-import { areImagesKnown, etcdImageOf, kubeadmImages } from "../../config/facts/kubeadmImages";
+import {
+  areImagesKnown,
+  etcdImageOf,
+  kubeadmImages,
+  sandboxImageOf,
+} from "../../config/facts/kubeadmImages";
+import { heldPoolsOf } from "../../config/facts/pools";
 import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
 import { isTree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
@@ -64,6 +70,7 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
     })),
     packages: [
       ...["kubeadm", "kubectl", "kubelet"].map((name) => ({ name, version: kubernetes.version })),
+      ...heldVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
       ...ofSystem.map((name) => ({ name, version: null })),
     ],
     archives: ofRelease.archives,
@@ -79,15 +86,21 @@ export function releaseDownloads(
   const { etcd, mirror } = spec;
   const { version, cluster } = spec.kubernetes;
   const first = intermediate === undefined ? [] : [intermediate];
-  const images = [
+  const images = new Set([
     ...kubeadmImages(version, cluster, etcd.topology !== "external"),
+    ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
     ...(etcd.topology === "stacked" ? first.map((one) => etcdImageOf(one, version, cluster)) : []),
-  ];
+  ]);
   const releases = etcd.topology === "external" ? [...first, etcdVersionOf(spec, etcd)] : [];
   return {
-    images: images.map((source) => ({ source, mirror: inMirror(source, spec) })),
+    images: [...images].map((source) => ({ source, mirror: inMirror(source, spec) })),
     archives: releases.flatMap((release) => archivesOf(release, mirror.files)),
   };
+}
+
+/** The versions at which pools hold their kubelets. A new worker of such a pool downloads them. */
+function heldVersionsOf(spec: Spec): string[] {
+  return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
 }
 
 function archivesOf(version: string, files: string | undefined): readonly Download[] {

@@ -81,7 +81,7 @@ export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
       plain(name, jobs.controllerManager, controlPlanes, metricsPorts.controllerManager),
     ),
     secured(selfSigned, plain(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
-    // Older kubelets do not accept the client certificate.
+    // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
     ...(lt(kubernetes.version, "1.34.0")
       ? []
       : [secured(selfSigned, plain(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),

@@ -1,4 +1,5 @@
 import { duration } from "../duration";
+import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import { keyReplacementLines } from "./keyReplacement";
 import { isPartial } from "./probe";
@@ -23,6 +24,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
     `${title}  ${status.endpoint}`,
     "",
     ...layersOf(status, paint),
+    ...row("behind", behindLines(status.behind ?? [])),
     ...(newestBackup === null ? [] : row("backup", [`${duration(-until(newestBackup))} ago`])),
     ...(certificatesExpire === null
       ? []
@@ -144,7 +146,7 @@ function noteOf({ name }: Part, applies: boolean, note: string): { readonly name
   return { name: applies ? `${name} (${note})` : name };
 }
 
-/** One version, unless the cluster is being upgraded. */
+/** One version, unless the cluster is being upgraded or a pool is held back. */
 function versions(parts: readonly { readonly version?: string | undefined }[]): string {
   const all = new Set(parts.flatMap(({ version }) => version ?? []));
   return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;

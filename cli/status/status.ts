@@ -1,5 +1,6 @@
 import type { NamedSpec } from "../../config/schema/spec";
 import { endpointText } from "../../config/facts/topology";
+import { behindOf, type Behind } from "./behind";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
 import type { Answers } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
@@ -34,6 +35,8 @@ export interface Status extends Cluster {
   readonly waiting?: Waiting;
   /** Only there while the stack file has `keys.replace`. That is no problem either. */
   readonly keyReplacement?: KeyReplacement;
+  /** Only there while kubelets of workers are older than the control planes'. Nor is that a problem. */
+  readonly behind?: readonly Behind[];
 }
 
 /** The problems for a message, a line each. */
@@ -78,6 +81,7 @@ export function statusOf(known: Known): Status {
     now,
   });
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
+  const behind = behindOf(spec, cluster.nodes);
   const expire = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
   );
@@ -97,5 +101,6 @@ export function statusOf(known: Known): Status {
     probe: probe ?? null,
     ...(waiting && { waiting }),
     ...(keyReplacement && { keyReplacement }),
+    ...(behind.length > 0 && { behind }),
   };
 }

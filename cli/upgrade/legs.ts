@@ -7,6 +7,7 @@ import type { StackState } from "../../components/plan/state";
 import { lowestContainerdFor } from "../../config/facts/containerd";
 import { intermediateBetween } from "../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../config/facts/kubeadmImages";
+import { heldPoolsOf } from "../../config/facts/pools";
 import { isTree, valueAt } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
 import type { StackFile } from "../../config/sources/stackFile";
@@ -86,6 +87,10 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
     versionWhere(({ kubernetes }) => lowestContainerdFor(kubernetes.version) !== undefined);
   const unknown = versionWhere(({ kubernetes }) => !areImagesKnown(kubernetes.version));
   return [
+    ...heldPoolsOf(specs.at(-1) ?? first).map(
+      ({ pool, kubeletVersion }) =>
+        `the pool ${pool} keeps its kubelets at ${kubeletVersion} of its kubeletVersion; without that setting, they follow Kubernetes`,
+    ),
     typeof tag === "string" &&
       `etcd keeps the tag ${tag} of ${tagSetting}; without that setting, etcd follows Kubernetes`,
     first.etcd.topology === "external" &&

@@ -5,9 +5,12 @@ import path from "node:path";
 
 import { minor } from "semver";
 
+import { heldKubeletsParameter } from "../../components/kubernetes/render/versions";
 import type { Plan } from "../../components/plan/plan";
 import type { StackState } from "../../components/plan/state";
 import { objectionText, planText, refusalText } from "../../components/plan/text";
+import { heldPoolsOf } from "../../config/facts/pools";
+import type { NamedSpec } from "../../config/schema/spec";
 import type { StackFile } from "../../config/sources/stackFile";
 import { readConfiguration } from "../configuration";
 import { isConfirmed } from "../confirm";
@@ -49,11 +52,14 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   const cluster = await stack.state();
   const state = appliedIn(cluster);
   const position = positionOf(state, spec);
-  const arrived = `The cluster ${spec.name} has Kubernetes ${target}.\n`;
+  const arrived = arrivalText(spec, target);
   const isThere = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
     (version) => version === target,
   );
-  if (isThere && hasEnded(cluster)) {
+  // A pool whose kubeletVersion was raised or removed still needs a run.
+  const havePoolsFollowed =
+    state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
+  if (isThere && havePoolsFollowed && hasEnded(cluster)) {
     print(options.json ? jsonOf(withoutRuns(target)) : arrived);
     return;
   }
@@ -80,6 +86,13 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
   await runInTurn({ versions, file, survey, print, up: () => pulumiUp(flags) });
   print(`\n${arrived}`);
+}
+
+function arrivalText(spec: NamedSpec, version: string): string {
+  const held = heldPoolsOf({ ...spec, kubernetes: { ...spec.kubernetes, version } }).map(
+    ({ pool, kubeletVersion }) => `The pool ${pool} holds its kubelets at ${kubeletVersion}.\n`,
+  );
+  return `The cluster ${spec.name} has Kubernetes ${version}.\n${held.join("")}`;
 }
 
 interface Asked {

@@ -10,6 +10,7 @@ import type { StackSettings } from "../../../config/sources/stackSettings";
 import type { Finding } from "../description";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
+import { kubeletEffects } from "./kubelets";
 
 /** The restarts, and what else is not as it was. */
 export function effectsOf(
@@ -32,6 +33,7 @@ export function effectsOf(
       "restart",
       `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
     ),
+    ...kubeletEffects(spec, hosts),
     ...on(
       where((text) => isRenewed(spec, text("pki/apiserver.crt"))),
       "restart",

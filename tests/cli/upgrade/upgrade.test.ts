@@ -136,6 +136,40 @@ it("stops if somebody edits the file during a run", async () => {
   expect([ran, readFileSync(file, "utf8")]).toEqual([[], edited]);
 });
 
+describe("a pool that is held back", () => {
+  const withPool = (version: string, kubeletVersion?: string): string =>
+    textWith(version, "", {
+      pools: [{ name: "db", kubeletVersion }],
+      workers: stackFile({ workers: 1 }, agent).workers?.map((one) => ({ ...one, pool: "db" })),
+    });
+
+  it("keeps its version, and the command says so", async () => {
+    writeFileSync(file, withPool("1.31.2", "1.31.2"));
+    await upgrade("1.34.3 -y");
+    expect(readFileSync(file, "utf8")).toBe(withPool("1.34.3", "1.31.2"));
+    expect(printed).toContain("warning: the pool db keeps its kubelets at 1.31.2");
+    expect(printed).toMatch(/has Kubernetes 1.34.3.\nThe pool db holds its kubelets at 1.31.2.\n$/);
+  });
+
+  it("stops a route that leaves it too far behind before the first run", async () => {
+    writeFileSync(file, withPool("1.31.2", "1.31.2"));
+    await expect(upgrade("1.35.4 -y")).rejects.toThrow(
+      /kubeletVersion: 1.31.2 is too old for Kubernetes 1.35.4[^]*`kubeadm-ha upgrade 1.34.3`/,
+    );
+    expect(ran).toEqual([]);
+  });
+
+  it("gets a run only when the stack file lets it follow", async () => {
+    applied["verify"] = { KUBERNETES_VERSION: "1.32.3", HELD_KUBELETS: "w1 v1.31.2\n" };
+    writeFileSync(file, withPool("1.32.3", "1.31.2"));
+    await upgrade("1.32.3 -y");
+    expect(ran).toEqual([]);
+    writeFileSync(file, withPool("1.32.3"));
+    await upgrade("1.32.3 -y");
+    expect(ran).toEqual(["1.32.3"]);
+  });
+});
+
 describe("nothing is changed", () => {
   let before: string;
   const refusal = async (line: string): Promise<string | undefined> => {

@@ -176,6 +176,31 @@ describe("the first run restarts", () => {
     return lines(effects.filter(({ kind }) => kind === "restart"));
   };
 
+  describe("a kubelet that is behind", () => {
+    const w1 = (version: string) => ({ w1: { texts: { kubelet: `Kubernetes v${version}\n` } } });
+    const held = settingsOf(
+      {},
+      {
+        pools: [{ name: "db", kubeletVersion: "1.36.7" }],
+        workers: [{ name: "w1", address: "192.168.1.101", pool: "db" }],
+      },
+    );
+
+    it("only if no pool holds it back", () => {
+      expect(restarts(held, w1("1.36.7"))).toEqual([]);
+      expect(restarts(stacked, w1("1.36.7"))).toEqual([
+        "restart w1: the kubelet, which changes from 1.36.7 to 1.37.2, after a drain",
+      ]);
+    });
+
+    it("and warns of one that has left its pool's version behind", () => {
+      const all = found(held, w1("1.37.2"));
+      expect(lines(effectsOf(held, keysOf(held.spec, {}, all), all))).toContain(
+        "note w1: the kubelet has 1.37.2 and cannot go back to 1.36.7, so the run will be refused",
+      );
+    });
+  });
+
   it("nothing with stacked etcd", () => expect(restarts(stacked)).toEqual([]));
 
   it("an external etcd and the API servers, with an outage where one is alone", () => {
