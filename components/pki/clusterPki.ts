@@ -67,6 +67,8 @@ export class ClusterPki extends RecordKeeper {
   readonly droppedKeys: DroppedKeysParameters;
   /** The certificate of the Kubernetes CA, or those of both during a replacement (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
+  /** The same for the front proxy's CA. */
+  readonly frontProxyCertificate: pulumi.Output<string>;
   /** Such a CA was given, so it may be an intermediate one. */
   readonly hasOwnCa: boolean;
   /** The stack's kubeconfig, for an administrator (secret). */
@@ -143,6 +145,7 @@ export class ClusterPki extends RecordKeeper {
     this.certificates = new Certificates({ parent: this, prefix: name, after });
 
     this.caCertificate = this.ca.bundle;
+    this.frontProxyCertificate = this.frontProxyCa.bundle;
     const { signer, newest } = this.ca;
     const { credentials } = keys;
     const kubeconfigOf = (

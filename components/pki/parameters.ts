@@ -33,9 +33,10 @@ export function accessParameters({ credentials, sharesKubeconfig }: KeyState): A
 export function restoredKeysParameters({
   keys,
   caCertificate,
+  frontProxyCertificate,
 }: ClusterPki): Pick<StepInputs<"restore-etcd">, keyof RestoredKeysParameters> {
   return {
-    ...(keys.stage > 0 && { CURRENT_CAS: caCertificate }),
+    ...(keys.stage > 0 && { CURRENT_CAS: caCertificate, CURRENT_PROXY_CAS: frontProxyCertificate }),
     ...(keys.credentials > 1 && { HAS_REVOKED: "yes" as const }),
   };
 }

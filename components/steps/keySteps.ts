@@ -30,6 +30,8 @@ export interface DroppedKeysParameters {
 export interface RestoredKeysParameters {
   /** The Kubernetes CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_CAS?: string;
+  /** The same for the front proxy. */
+  CURRENT_PROXY_CAS?: string;
   HAS_REVOKED?: "yes";
 }
 

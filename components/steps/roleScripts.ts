@@ -142,6 +142,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "key-files": nodes,
   "kubelet-certificates": nodes,
   "control-plane-keys": controlPlanes,
+  "client-authorities": controlPlanes,
   "cluster-keys": controlPlanes,
   "restored-objects": etcdMembers,
 

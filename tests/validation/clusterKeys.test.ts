@@ -46,7 +46,8 @@ it("the CAs are published, and the step names the namespaces that lack one", asy
     await create(namespace, "kube-root-ca.crt", "ca.crt", old + next);
   }
   const { stdout, stderr } = await api.bash(
-    `PKI=$STATE; printf %s "$CAS" >$PKI/ca.crt; publish_authorities; has_reached_namespaces || echo "$behind"`,
+    `PKI=$STATE; printf %s "$CAS" | tee $PKI/front-proxy-ca.crt >$PKI/ca.crt
+    publish_authorities; has_reached_namespaces || echo "$behind"`,
     "publish-keys",
     { CAS: next + old },
   );
@@ -54,6 +55,105 @@ it("the CAs are published, and the step names the namespaces that lack one", asy
   expect(
     await api.kubectl("-n kube-public get configmap cluster-info -o jsonpath={.data.kubeconfig}"),
   ).toBe(`certificate-authority-data: ${btoa(next + old)}`);
+});
+
+describe("the ConfigMap of the clients' CAs", () => {
+  const object = "-n kube-system configmap extension-apiserver-authentication";
+  const [former, proxy] = [issue("/CN=former").certificate, issue("/CN=proxy").certificate];
+  const read = async () => JSON.parse(await api.kubectl(`get ${object} -o json`));
+  const addFormer = async () => {
+    const own = (await api.bash("cat $STATE/client-ca.crt")).stdout;
+    const patch = JSON.stringify({ data: { "client-ca-file": former + own } });
+    await api.kubectl(`patch ${object} --type merge -p "$INPUT"`, patch);
+    return own;
+  };
+  /** The stack's CA is the one that the API server has, unless the prelude changes that. */
+  const publish = (prelude = "", command = "publish_authorities") =>
+    api.bash(
+      `PKI=$STATE MANIFESTS=$STATE; cp $STATE/client-ca.crt $PKI/ca.crt; printf %s "$PROXY" >$PKI/front-proxy-ca.crt
+      rm -f $MANIFESTS/kube-apiserver.yaml; ${prelude}
+      ${command}`,
+      "publish-keys",
+      { PROXY: proxy, FORMER: former },
+    );
+  const succeeded = { code: 0, stdout: "", stderr: "" };
+
+  /** Lets a policy refuse these operations on the ConfigMaps of kube-system and default, and nothing else. */
+  let round = 0;
+  async function refuse(...operations: string[]): Promise<void> {
+    const message = `a ConfigMap needs the label team (${++round})`;
+    const head = {
+      apiVersion: "admissionregistration.k8s.io/v1",
+      metadata: { name: "team-label" },
+    };
+    const rule = { apiGroups: [""], apiVersions: ["v1"], operations: ["*"] };
+    const expression = `request.name != 'canary' && (request.namespace == 'kube-public' || !(request.operation in ${JSON.stringify(operations)}))`;
+    const policy = {
+      matchConstraints: { resourceRules: [{ ...rule, resources: ["configmaps"] }] },
+      validations: [{ expression, message }],
+    };
+    const binding = { policyName: "team-label", validationActions: ["Deny"] };
+    const items = [
+      { ...head, kind: "ValidatingAdmissionPolicy", spec: policy },
+      { ...head, kind: "ValidatingAdmissionPolicyBinding", spec: binding },
+    ];
+    await api.kubectl("apply -f -", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    const { code } = await api.bash(
+      `holds() { [[ $(FINAL_ERRORS=. kube create configmap canary --dry-run=server 2>&1) == *"${message}"* ]]; }
+      wait_until 60 policy holds`,
+    );
+    expect(code).toBe(0);
+  }
+  afterAll(() => refuse());
+
+  it("loses a former CA and stays the same object, where no new ConfigMap is admitted", async () => {
+    await refuse("CREATE");
+    const own = await addFormer();
+    const { uid } = (await read()).metadata;
+    expect(await publish()).toEqual(succeeded);
+    expect(await read()).toMatchObject({ metadata: { uid }, data: { "client-ca-file": own } });
+  });
+
+  it("gets the CAs of the user's own client-ca-file, and not those of the stack", async () => {
+    const own = await addFormer();
+    const prelude = `printf %s "$FORMER" >$PKI/ca.crt
+      echo "    - --client-ca-file=$STATE/client-ca.crt" >$MANIFESTS/kube-apiserver.yaml`;
+    expect(await publish(prelude)).toEqual(succeeded);
+    expect((await read()).data["client-ca-file"]).toBe(own);
+  });
+
+  it("is not written if it is right, and a refused update is quoted", async () => {
+    await addFormer();
+    await refuse("UPDATE");
+    expect((await publish()).stderr).toMatch(
+      /^cp1: .*refuses to update the ConfigMap extension-apiserver-authentication.*'team-label'.*needs the label team/,
+    );
+    await refuse();
+    await publish();
+    await refuse("CREATE", "UPDATE");
+    expect(await publish()).toEqual(succeeded);
+  });
+
+  it("is created if it is missing, and the policy that prevents this is named", async () => {
+    await refuse("CREATE");
+    await api.kubectl(`delete ${object}`);
+    expect((await publish()).stderr).toMatch(
+      /is missing, and admission refuses to create it.*'team-label'.*needs the label team/,
+    );
+    await refuse();
+    expect(await publish()).toEqual(succeeded);
+    expect((await read()).data["client-ca-file"]).toContain("BEGIN CERTIFICATE");
+  });
+
+  it.each(["UPDATE", "CREATE"])(
+    "a policy against the %s of the pods' CAs is named",
+    async (verb) => {
+      if (verb === "CREATE") await api.kubectl("-n default delete configmap kube-root-ca.crt");
+      await refuse(verb);
+      const { stderr } = await publish('wait_until() { "${@:3}" &>>"$LOG"; }', "main");
+      expect(stderr).toMatch(/kube-root-ca.crt.* default.*'team-label'.*needs the label team/s);
+    },
+  );
 });
 
 it("the end of a phase restarts the cluster's own pods once, and is recorded", async () => {

@@ -72,6 +72,7 @@ it("a rehearsal restores as a restore does, and starts etcd with the data", () =
 
 describe("the objects of former credentials and CAs", () => {
   const [old, next] = [issue("/CN=old").certificate, issue("/CN=next").certificate];
+  const [proxy, nextProxy] = [issue("/CN=proxy").certificate, issue("/CN=next").certificate];
   const roots = ["kube-system", "shop"].map((one) => `configmaps/${one}/kube-root-ca.crt`);
   const bindings = [
     "clusterrolebindings/kubeadm-ha:admins",
@@ -81,14 +82,16 @@ describe("the objects of former credentials and CAs", () => {
   const all = [...roots, ...bindings, clients, "clusterrolebindings/kubeadm-ha:drain"];
 
   it.each([
-    ["a replacement", next, "", [...roots, clients]],
-    ["a change of other keys", old + next, "", [clients]],
-    ["a revocation", "", "yes", bindings],
-  ])("are deleted from restored data after %s", (_, cas, hasRevoked, deleted) => {
+    ["a replacement", next, proxy, "", [...roots, clients]],
+    ["a replacement of the front proxy's CA", old + next, nextProxy, "", [clients]],
+    ["a change of other keys", old + next, proxy, "", []],
+    ["a revocation", "", "", "yes", bindings],
+  ])("are deleted from restored data after %s", (_, cas, proxyCas, hasRevoked, deleted) => {
     // The API server stores other bytes before and after the text.
-    const put = `printf 'k8s\\0\\22%s\\32\\0' '${next + old}' | $LIBRARY/etcdctl --endpoints=https://$ADDRESS:2379 --cacert=$PKI/etcd/ca.crt put`;
+    const put = `printf 'k8s\\0\\22%s\\32\\0%s' '${next + old}' "$([[ $key != */${clients.split("/")[2]} ]] || echo '${proxy}')" | $LIBRARY/etcdctl --endpoints=https://$ADDRESS:2379 --cacert=$PKI/etcd/ca.crt put`;
     onHost(`start; for key in ${all.join(" ")}; do ${put} /other/$key; done`);
-    const left = onHost(`delete_outdated_objects $LIBRARY/etcd '${cas}' '${hasRevoked}'
+    const left =
+      onHost(`delete_outdated_objects $LIBRARY/etcd '${cas}' '${hasRevoked}' '${proxyCas}'
       start; etcdctl_at $ADDRESS get /other/ --prefix --keys-only | xargs`);
     expect(all.filter((key) => !left.split(" ").includes(`/other/${key}`))).toEqual(deleted);
   });

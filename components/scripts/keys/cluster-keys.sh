@@ -25,8 +25,5 @@ publish_authorities() {
   if [[ $wanted != "$kubeconfig" ]]; then
     run_logged kube -n kube-public patch configmap cluster-info --type merge -p "$(jq -Rsc '{data: {kubeconfig: .}}' <<<"$wanted")"
   fi
-  # API servers keep every CA in this ConfigMap until it expires. They create it again with the CAs that they have now.
-  run_logged kube -n kube-system delete configmap extension-apiserver-authentication --ignore-not-found --wait=false
-  wait_until 120 "the ConfigMap of the clients' CAs" kube -n kube-system get configmap extension-apiserver-authentication -o name ||
-    die "no API server creates the ConfigMap extension-apiserver-authentication again" "see /var/log/pods on this host, then $RUN_AGAIN"
+  publish_client_authorities
 }

@@ -5,8 +5,9 @@
 # A private etcd has its sockets in this folder, which only root can enter.
 PRIVATE_ETCD=/run/kubeadm-ha/private-etcd
 
-# delete_outdated_objects PROGRAM CAS HAS-REVOKED: works on the data of a stopped member. The program is the etcd that will run with them,
-# because a newer one would make them unreadable for it. CAS are the cluster's certificates if its keys have ever changed.
+# delete_outdated_objects PROGRAM CAS HAS-REVOKED PROXY-CAS: works on the data of a stopped member. The program is the etcd that will run with them,
+# because a newer one would make them unreadable for it. CAS and PROXY-CAS are the certificates of the cluster's and the front proxy's CAs,
+# if the keys have ever changed.
 delete_outdated_objects() (
   local keys key pattern='^$'
   [[ -n $2$3 ]] || return 0
@@ -21,18 +22,19 @@ delete_outdated_objects() (
     die "etcd does not start with the restored data" "$LOG on this host shows why"
   keys=$(private_etcdctl get '' --prefix --keys-only)
   [[ -z $3 ]] || pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'
-  [[ -z $2 ]] || pattern+='|/configmaps/kube-system/extension-apiserver-authentication$'
-  [[ -z $2 ]] || has_these_cas "$keys" "$2" || pattern+='|/configmaps/[^/]+/kube-root-ca\.crt$'
+  [[ -z $2 ]] || has_these_cas "$keys" extension-apiserver-authentication "$2"$'\n'"$4" ||
+    pattern+='|/configmaps/kube-system/extension-apiserver-authentication$'
+  [[ -z $2 ]] || has_these_cas "$keys" kube-root-ca.crt "$2" || pattern+='|/configmaps/[^/]+/kube-root-ca\.crt$'
   note "deleting the snapshot's outdated CAs and bindings"
   for key in $(grep -E "$pattern" <<<"$keys" || true); do run_logged private_etcdctl del "$key"; done
 )
 
-# has_these_cas KEYS CAS: succeeds if the snapshot gives pods exactly these CAs. Its ConfigMaps then stay, because an admission webhook could
-# keep them from being created again. A ConfigMap's text is stored as it is, unless the user encrypts it.
+# has_these_cas KEYS NAME CAS: succeeds if this ConfigMap of kube-system has exactly these CAs in the snapshot. It then stays, because
+# admission could keep it from being created again. A ConfigMap's text is stored as it is, unless the user encrypts it.
 has_these_cas() {
   local key
-  key=$(grep -m 1 '/configmaps/kube-system/kube-root-ca\.crt$' <<<"$1") || return 1
-  [[ $(private_etcdctl get "$key" --print-value-only | pem_lines) == "$(pem_lines <<<"$2")" ]]
+  key=$(grep -m 1 "/configmaps/kube-system/$2\$" <<<"$1") || return 1
+  [[ $(private_etcdctl get "$key" --print-value-only | pem_lines) == "$(pem_lines <<<"$3")" ]]
 }
 
 # pem_lines < TEXT: prints the lines inside its certificates, sorted.

@@ -2,6 +2,7 @@
 # started. An external etcd was restored before, and then a control plane is only started if none is left.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ENDPOINT:?}" "${KUBEADM_CONFIG:?}" "${ETCD_TOPOLOGY:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${PATCHES:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
+: "${CURRENT_PROXY_CAS:=}"
 # These are only given for a cluster that was taken over.
 : "${CLUSTER_ID:=}" "${SETTINGS:=}" "${JOIN_RBAC:=}"
 
@@ -44,7 +45,7 @@ restore_control_plane() {
     replace_data
     if [[ -n $CURRENT_CAS$HAS_REVOKED ]]; then
       find_own_etcd
-      delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED"
+      delete_outdated_objects "$OWN_ETCD" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
       rm -rf "$ETCD_IMAGE"
     fi
     start_control_plane

@@ -3,6 +3,7 @@
 # layout `member`. FROM is restore.from, and RESTORE identifies the restore.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${ETCD_VERSION:?}" "${ETCD_ENVIRONMENT:?}" "${ETCD_UNIT:?}"
 : "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${ADOPTED:=}" "${CURRENT_CAS:=}" "${HAS_REVOKED:=}"
+: "${CURRENT_PROXY_CAS:=}"
 
 main() {
   ETCD_HOSTS=$MEMBERS
@@ -16,7 +17,7 @@ restore_member() {
   note "restoring etcd"
   stop_external_etcd
   replace_data
-  delete_outdated_objects "/opt/etcd/v$ETCD_VERSION/etcd" "$CURRENT_CAS" "$HAS_REVOKED"
+  delete_outdated_objects "/opt/etcd/v$ETCD_VERSION/etcd" "$CURRENT_CAS" "$HAS_REVOKED" "$CURRENT_PROXY_CAS"
   chown -R etcd:etcd "$ETCD_DATA"
   install_certificates
   configure_member

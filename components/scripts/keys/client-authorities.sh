@@ -1,0 +1,58 @@
+# The ConfigMap from which aggregated API servers, such as metrics-server, get the CAs of their clients. The API servers add their CAs to it,
+# and remove only those that have expired. It is never deleted, because admission could keep it from being created again.
+
+CLIENT_AUTHORITIES=extension-apiserver-authentication
+
+# publish_client_authorities: leaves only the CAs in it that the API servers have now.
+publish_client_authorities() {
+  local said='' action=read refusal what FINAL_ERRORS=$ADMISSION_REFUSES
+  # A webhook may not answer for a while after the API servers have restarted.
+  if wait_until 120 "the ConfigMap of the clients' CAs" client_authorities_answered && [[ -z $said ]]; then return; fi
+  refusal=$(refusal_in "$said" "$ADMISSION_REFUSES|failed calling webhook") ||
+    die "cannot $action the ConfigMap $CLIENT_AUTHORITIES in kube-system: $said" "see what \`kubeadm-ha status\` reports, then $RUN_AGAIN"
+  what="admission refuses to update the ConfigMap $CLIENT_AUTHORITIES in kube-system, which must get the cluster's present CAs"
+  [[ $action == update ]] ||
+    what="the ConfigMap $CLIENT_AUTHORITIES in kube-system, which aggregated API servers need, is missing, and admission refuses to create it"
+  die "$what: $refusal" "let that policy or webhook leave this ConfigMap out, because the API servers must write it too, then $RUN_AGAIN"
+}
+
+# client_authorities_answered: succeeds if the ConfigMap is right, or admission has refused it. Sets the caller's `action`, and `said` to
+# the error.
+client_authorities_answered() {
+  local found patch clients
+  clients=$(authority_file client-ca-file ca.crt)
+  action="read"
+  said=$(kube -n kube-system get configmap "$CLIENT_AUTHORITIES" --ignore-not-found -o json 2>&1 >"$ANSWER") || return 1
+  found=$(<"$ANSWER")
+  if [[ -z $found ]]; then
+    # The API servers add the rest at once. Their own attempts to create it may be minutes apart, and nobody sees why those fail.
+    action=create
+    said=$(kube -n kube-system create configmap "$CLIENT_AUTHORITIES" "--from-file=client-ca-file=$clients" 2>&1) && said=''
+  else
+    action=update said="the CAs on this host cannot be read"
+    patch=$(client_authorities_patch "$clients" "$(authority_file requestheader-client-ca-file front-proxy-ca.crt)" <<<"$found") || return 1
+    said=''
+    [[ -z $patch ]] || { said=$(kube -n kube-system patch configmap "$CLIENT_AUTHORITIES" --type merge -p "$patch" 2>&1) && said=''; }
+  fi
+  [[ -z $said ]] || refusal_in "$said"
+}
+
+# client_authorities_patch CLIENTS-FILE PROXY-FILE < CONFIGMAP: prints nothing if it has exactly the certificates of these files. A front
+# proxy's CA is only replaced, never added, because it must not be there without the names that it may certify.
+client_authorities_patch() {
+  jq -c --rawfile clients "$1" --rawfile proxy "$2" '
+    def certificates: [scan("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----") + "\n"];
+    def digest: certificates | map(gsub("\\s"; "")) | unique;
+    (.data // {}) as $has | {"client-ca-file": $clients} + if $has["requestheader-client-ca-file"] then {"requestheader-client-ca-file": $proxy} else {} end
+    | with_entries(select((.value | digest) != ($has[.key] // "" | digest)) | .value |= (certificates | join("")))
+    | select(length > 0) | {data: .}'
+}
+
+# authority_file ARGUMENT STACK-FILE: prints the file that the user has given the API server in this argument, or else the stack's. If the
+# user's file has another path on the host, the API servers add its CAs again.
+authority_file() {
+  local file
+  file=$(sed -n "s/^ *- --$1=//p" "$MANIFESTS/kube-apiserver.yaml" 2>>"$LOG" | tail -n 1) || true
+  [[ -f $file ]] || file=$PKI/$2
+  printf '%s' "$file"
+}
