@@ -36,6 +36,7 @@ import { adoptParameter } from "./adoptParameter";
 import type { HostArgs } from "./hostArgs";
 import { ipv6Parameter } from "./ipv6Parameter";
 import { etcdReleases, packagesOf } from "./packages";
+import { shutdownParameter } from "./shutdownParameter";
 
 /** The preparation a role needs, with its parameters. */
 export type PrepareParameters =
@@ -121,6 +122,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     IMAGES: [...podNetworkOf(spec).images, ...imagesOf(podsOf(spec, host))].join("\n"),
     ...configParameters(own.containerd.settings),
     KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
+    ...shutdownParameter(own.kubernetes.kubelet),
     HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
     ...(spec.etcd.topology === "existing" && { EXISTING_ETCD: "yes" as const }),
     HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",

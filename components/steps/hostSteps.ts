@@ -108,6 +108,8 @@ export interface HostSteps {
     HAS_LOAD_BALANCER: "yes" | "no";
     /** Only given to control planes, if kubelets request serving certificates. */
     APPROVES_KUBELETS?: "yes";
+    /** For how long the kubelet delays a shutdown. Only given if it has a grace period. */
+    SHUTDOWN_SECONDS?: string;
     /** Only given with `ADOPT`. */
     ADDRESS?: string;
     /** Only given with dual stack. */

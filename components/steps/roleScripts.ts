@@ -62,6 +62,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   containerd: nodes,
   kernel: nodes,
   ipv6: nodes,
+  "shutdown-delay": nodes,
   "adopted-node": nodes,
   "node-network": nodes,
   "node-packages": nodes,

@@ -19,6 +19,8 @@ clean_node() {
   remove_cni_configuration
   remove_network
   restore_ipv6
+  rm -f "$KUBELET_SHUTDOWN_DELAY"
+  remove_shutdown_delay
   empty "${ours[@]}"
   FOLDERS+=("${ours[@]}")
   # The kubelet and the runtime create these folders for optional plugins.

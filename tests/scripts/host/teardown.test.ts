@@ -7,6 +7,16 @@ afterEach(() => host.remove());
 
 const scripts = "/.usr-local/lib/kubeadm-ha/scripts";
 
+it("logind's files for the kubelet's grace period go, and the host's own stays", () => {
+  const files = ["zz-kubeadm-ha", "99-kubelet", "own"].map(
+    (name) => `/etc/systemd/logind.conf.d/${name}.conf`,
+  );
+  host.makeControlPlane();
+  for (const file of files) host.write(file, "[Login]\n");
+  expect(host.teardown()).toEqual(succeeded);
+  expect(files.map((file) => host.has(file))).toEqual([false, false, true]);
+});
+
 describe("a host of ours", () => {
   beforeEach(() => {
     host.makeControlPlane();

@@ -3,6 +3,7 @@
 : "${CONTAINERD_CONFIG:?}" "${CONTAINERD_2_CONFIG:?}" "${OPEN_FILES:?}" "${LOWEST_CONTAINERD:=}"
 : "${REGISTRY_MIRROR?}" "${IMAGES?}" "${KUBEADM_IMAGES:?}" "${KUBEADM_CONFIG:?}" "${KUBELET_ARGUMENTS?}"
 : "${HAS_ETCD:?}" "${HAS_LOAD_BALANCER:?}" "${APPROVES_KUBELETS:=}" "${EXISTING_ETCD:=}" "${ADDRESS:=}" "${IPV6_ADDRESS:=}"
+: "${SHUTDOWN_SECONDS:=}"
 
 main() {
   prepare_base
@@ -15,6 +16,7 @@ main() {
   fit_networkd
   provide_resolv_conf
   turn_swap_off
+  allow_shutdown_delay "$SHUTDOWN_SECONDS"
   wait_for_disks
   # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
