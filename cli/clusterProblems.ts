@@ -29,6 +29,7 @@ export const clusterProblems = {
   PodRestarting: "A pod of the control plane, of DNS or of the network starts again and again.",
   PodsNotScheduled: "Pods wait for a scheduler that does not look at them.",
   NoNodeForPods: "Pods wait, and no node accepts ordinary pods.",
+  ApiServiceUnavailable: "An aggregated API does not answer, so no namespace can be deleted.",
   ContainerdDropInConflict:
     "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
   CertificateExpiresSoon:

@@ -41,6 +41,13 @@ export function componentRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: "{{ $value }} nodes are not Ready",
     },
+    ApiServiceUnavailable: {
+      // Each API server asks the aggregated ones itself.
+      expr: `max by (name) (${series("aggregator_unavailable_apiservice", ofApiServers)}) == 1`,
+      for: "10m",
+      severity: "warning",
+      summary: "the APIService {{ $labels.name }} is unavailable, so no namespace can be deleted",
+    },
     ControllerDown: {
       expr: `${series("up", `job=~"${jobs.controllerManager}|${jobs.scheduler}"`)} == 0 ${onReachableHost}`,
       for: "10m",

@@ -39,6 +39,12 @@ export interface HostFacts {
   readonly kubelets?: Readonly<Record<string, number>>;
   /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */
   readonly unapprovedKubelets?: readonly string[];
+  /** The APIServices that are not available, for how many seconds, and what their condition says. */
+  readonly unavailableApis?: readonly {
+    readonly name: string;
+    readonly age: number;
+    readonly why: string;
+  }[];
   /** Only there if the host was asked for it. */
   readonly keyReplacement?: KeyReplacementFacts;
   readonly etcd?: {

@@ -2,6 +2,7 @@ import { clusterProblems, runbookOf, type ClusterProblem } from "../clusterProbl
 import { endpointText, majorityOf, managedLoadBalancerOf } from "../../config/facts/topology";
 import { Failure } from "../failure";
 import { duration } from "../duration";
+import { unavailableApiServices } from "./apiServices";
 import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import type { Answers } from "./facts";
 import { kubernetesRules, restartingKubelets, unapprovedKubelets } from "./kubernetesProblems";
@@ -143,6 +144,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     const down = nodes.filter((one) => isDown(one) && !follows(one));
     return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
   },
+  ApiServiceUnavailable: unavailableApiServices,
   ContainerdDropInConflict: ({ waiting }) =>
     (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
       dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],

@@ -12,6 +12,7 @@ export interface Readings extends Pick<
   | "unplacedPods"
   | "kubeletStarts"
   | "unapprovedKubelets"
+  | "unavailableApis"
   | "keyReplacement"
 > {
   readonly leases: ReadonlyMap<Leader, LeaseFacts>;
@@ -72,6 +73,7 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     waitingPods: first("waitingPods"),
     kubeletStarts: first("kubeletStarts"),
     unapprovedKubelets: first("unapprovedKubelets"),
+    unavailableApis: first("unavailableApis"),
     keyReplacement: first("keyReplacement"),
   };
   const wasAsked = ({ name }: { readonly name: string }): boolean =>
@@ -85,6 +87,9 @@ export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Read
     "the kubelets' requests for certificates":
       readings.unapprovedKubelets !== undefined ||
       !witnesses.some(({ slow }) => slow?.includes("unapprovedKubelets")),
+    APIServices:
+      readings.unavailableApis !== undefined ||
+      !witnesses.some(({ slow }) => slow?.includes("unavailableApis")),
     "the replacement of keys":
       spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
     "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),

@@ -99,6 +99,8 @@ const pod = (metric: string, app: string, node: string): string =>
 const reachable = (node: string, host: string): string =>
   `kubeadm_ha_pods_reachable{node="${node}",host="${host}"}`;
 const pressure = 'kubeadm_ha_node_pressure{node="w1",condition="DiskPressure",host="cp1"}';
+const apiService = (host: string): string =>
+  `aggregator_unavailable_apiservice{job="apiserver",host="${host}",name="v1beta1.metrics.k8s.io"}`;
 const found = (problem: string): string => `kubeadm_ha_status_problem{problem="${problem}"}`;
 
 const healthy: Series = {
@@ -126,6 +128,8 @@ const healthy: Series = {
   [found("ProbeFailed")]: constant(0),
   [found("StatusIncomplete")]: constant(0),
   [pressure]: constant(0),
+  [apiService("cp1")]: constant(0),
+  [apiService("cp2")]: constant(0),
   [onHost("kubeadm_ha_pods_without_node")]: constant(0),
   [reachable("w1", "cp1")]: constant(1),
   [reachable("w1", "cp2")]: constant(0),
@@ -206,6 +210,7 @@ const faults: Readonly<Record<string, Series>> = {
   },
   PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
   NoNodeForPods: { [onHost("kubeadm_ha_pods_without_node")]: constant(3) },
+  ApiServiceUnavailable: { [apiService("cp2")]: constant(1) },
   ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),

@@ -89,6 +89,14 @@ read_leases() {
     /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 }
 
+# read_unavailable_apis: prints the APIServices that are not available, since when, and why.
+read_unavailable_apis() {
+  # shellcheck disable=SC2016 # This variable is jq's.
+  read_lists unavailableApis '{unavailableApis: map(.metadata.name as $name | .status.conditions[]? | select(.type == "Available" and .status != "True")
+    | {name: $name, age: (.lastTransitionTime | age // 0), why: (.message // .reason // "" | gsub("[^ -~]"; " ")[:300])})}' \
+    '/apis/apiregistration.k8s.io/v1/apiservices?resourceVersion=0'
+}
+
 # Each kubelet writes an event when it starts.
 read_kubelet_starts() {
   read_lists kubeletStarts '{kubeletStarts: group_by(.involvedObject.name)

@@ -24,6 +24,9 @@ const lease =
 const waiting =
   (age: number): Change =>
   () => ({ waitingPods: [{ name: "shop/web-1", age }] });
+const unavailable =
+  (age: number): Change =>
+  () => ({ unavailableApis: [{ name: "v1.shop", age, why: "no endpoints" }] });
 const crashing = {
   ready: false,
   waitsFor: "CrashLoopBackOff",
@@ -87,6 +90,16 @@ describe("a cluster whose Nodes are Ready is degraded", () => {
       "a scheduler that leads, and does nothing",
       stacked().read(waiting(180)),
       "PodsNotScheduled: the scheduler has not looked at pods for up to 3 min: shop/web-1",
+    ],
+    [
+      "an APIService that is unavailable",
+      stacked().read(unavailable(600)),
+      "ApiServiceUnavailable: the APIService v1.shop has been unavailable for 10 min, so no namespace can be deleted (no endpoints)",
+    ],
+    [
+      "APIServices that cannot be read in time",
+      stacked().slow("cp1", "unavailableApis"),
+      "StatusIncomplete: could not be read: APIServices",
     ],
     [
       "no CoreDNS pod",
@@ -169,6 +182,7 @@ describe("a cluster is healthy", () => {
       stacked().read(lease("kube-scheduler", 20)).read(waiting(20)),
     ],
     ["with a lease that holds for long", stacked().read(lease("kube-scheduler", 100, 120))],
+    ["while the pod of an APIService starts", stacked().read(unavailable(40))],
     ["with one CoreDNS pod", stacked().changePods("kube-dns", { ready: false }, "w2")],
     [
       "without flannel and kube-proxy if the pod network is the user's",

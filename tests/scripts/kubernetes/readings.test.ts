@@ -117,9 +117,22 @@ it("no pods are reported if one of their lists is missing", () => {
     "leases",
     "nodes",
     "podsReached",
+    "unavailableApis",
     "unplacedPods",
     "waitingPods",
   ]);
+});
+
+it("the APIServices that are not available are read, with a reason that is safe to print", () => {
+  const service = (name: string, status: string): object => ({
+    metadata: { name },
+    status: {
+      conditions: [{ type: "Available", status, lastTransitionTime: ago(2), message: "no\npods" }],
+    },
+  });
+  const fresh = { metadata: { name: "v1.new" }, status: {} };
+  list("apiservices", service("v1.apps", "True"), service("v1.shop", "False"), fresh);
+  expect(observed().unavailableApis).toEqual([{ name: "v1.shop", age: hours(2), why: "no pods" }]);
 });
 
 it("only pods that the scheduler should have looked at wait for it", () => {

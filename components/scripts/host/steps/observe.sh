@@ -26,7 +26,7 @@ kubernetes() {
   local lists
   mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
   cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES") \
-    <(read_unapproved) <(read_pod_paths)
+    <(read_unapproved) <(read_unavailable_apis) <(read_pod_paths)
 }
 
 # slow READING
