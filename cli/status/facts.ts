@@ -35,6 +35,8 @@ export interface HostFacts {
   readonly reachedOnlyByIpv4?: readonly string[];
   /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
+  /** How often systemd has started this host's kubelet again since its last deliberate start. Only there if the host was asked for it. */
+  readonly kubeletCrashes?: number;
   /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
   readonly kubelets?: Readonly<Record<string, number>>;
   /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */

@@ -96,7 +96,12 @@ export const kubernetesRules = {
 } satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
 
 /** The names of the nodes whose kubelets are in a restart loop, Ready or not. */
-export function restartingKubelets({ answers, cluster, readings }: Seen): ReadonlySet<string> {
+export function restartingKubelets({
+  answers,
+  cluster,
+  readings,
+  kubeletCrashes,
+}: Pick<Seen, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
   const codes = [...readings.kubelets.values()];
   const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
   const loops = ({ name, state }: Part): boolean =>
@@ -105,6 +110,7 @@ export function restartingKubelets({ answers, cluster, readings }: Seen): Readon
     kubeletLoops(
       starts.get(name) ?? [],
       codes.every((own) => reasonOf(own[name]) === undefined),
+      kubeletCrashes.get(name),
     );
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
 }

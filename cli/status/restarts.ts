@@ -13,11 +13,16 @@ const containerLoop = 60;
  *
  * @param starts how long ago it started, the newest first.
  * @param answers whether it answers now.
+ * @param crashes how many of its last starts have followed a crash. If its host does not say, all may have.
  */
-export function kubeletLoops(starts: readonly number[], answers: boolean): boolean {
+export function kubeletLoops(
+  starts: readonly number[],
+  answers: boolean,
+  crashes = Infinity,
+): boolean {
   const [age = Infinity, ...before] = starts.slice(0, 4);
   const lives = before.map((start, i) => start - (starts[i] ?? 0));
-  if (lives.length < 3 || Math.max(...lives) > kubeletLoop) return false;
+  if (Math.min(lives.length, crashes) < 3 || Math.max(...lives) > kubeletLoop) return false;
   // Each of these lives includes the ten seconds for which systemd waits.
   return age < (answers ? Math.min(...lives) : 2 * Math.max(...lives));
 }

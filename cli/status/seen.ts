@@ -1,6 +1,7 @@
 import type { Spec } from "../../config/schema/spec";
 import type { Cluster } from "./cluster";
 import type { Answers } from "./facts";
+import type { KubeletCrashes } from "./kubeletCrashes";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import type { Readings } from "./readings";
@@ -12,6 +13,7 @@ export interface Seen {
   readonly answers: Answers;
   readonly cluster: Cluster;
   readonly readings: Readings;
+  readonly kubeletCrashes: KubeletCrashes;
   /** The names of the DaemonSets in the user's manifest of the pod network. */
   readonly ownNetwork: readonly string[];
   readonly lastRun: LastRun | undefined;

@@ -3,6 +3,7 @@ import { endpointText } from "../../config/facts/topology";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
 import type { Answers } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
+import type { KubeletCrashes } from "./kubeletCrashes";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import { newestBackupOf, problemsIn, type Problem } from "./problems";
@@ -48,6 +49,7 @@ export interface Known {
   readonly newerPatch: string | undefined;
   /** The names of the DaemonSets in the user's manifest of the pod network. */
   readonly ownNetwork?: readonly string[];
+  readonly kubeletCrashes?: KubeletCrashes;
   /** Missing if there is none, or if it does not matter. */
   readonly lastRun?: LastRun | "unknown" | undefined;
   readonly probe?: Probe | undefined;
@@ -70,6 +72,7 @@ export function statusOf(known: Known): Status {
     answers,
     cluster,
     readings,
+    kubeletCrashes: known.kubeletCrashes ?? new Map(),
     ownNetwork,
     lastRun,
     unchecked,

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { StackHosts } from "../stackHosts";
 import type { Stack } from "../stack";
 import { isUp } from "./cluster";
+import { kubeletCrashesOf } from "./kubeletCrashes";
 import { lastRunOf } from "./lastRun";
 import { ownNetworkOf } from "./networkDaemons";
 import { newerPatchOf, observe, observeAgain } from "./observe";
@@ -43,7 +44,8 @@ export async function waitForHealth(
       newer,
       demands.lastRun ? lastRunOf(stack) : undefined,
     ]);
-    let known = { spec, answers, newerPatch, ownNetwork, lastRun, now: new Date() };
+    const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
+    let known = { spec, answers, kubeletCrashes, newerPatch, ownNetwork, lastRun, now: new Date() };
     let status = statusOf(known);
     const inDoubt = hostsInDoubt(status, answers);
     if (inDoubt.length > 0) {
@@ -51,7 +53,8 @@ export async function waitForHealth(
         observeAgain(spec, hosts, daemons, answers, inDoubt),
         lastRun === "unknown" ? lastRunOf(stack) : lastRun,
       ]);
-      known = { ...known, answers: both, lastRun: run, now: new Date() };
+      const crashes = new Map([...kubeletCrashes, ...(await kubeletCrashesOf(spec, hosts, both))]);
+      known = { ...known, answers: both, kubeletCrashes: crashes, lastRun: run, now: new Date() };
       status = statusOf(known);
     }
     const isOver = Date.now() >= deadline;

@@ -275,6 +275,9 @@ describe("alerts", () => {
     expectAlerts({ ...healthy, [logs]: rising(1) }, ["KubeletUnreachable"]);
   });
 
+  it("KubeletRestarting does not fire for deliberate restarts, which set systemd's count to 0", () =>
+    expectAlerts({ ...healthy, [kubeletRestarts]: `40x${end / 60 - 4} 0 0 1 0` }, []));
+
   it("about leaders do not fire without the API", () => {
     const none = { ...faults["SchedulerMissing"], ...faults["ControllerManagerMissing"] };
     expectAlerts({ ...healthy, ...none, ...faults["ApiUnavailable"] }, ["ApiUnavailable"]);

@@ -170,6 +170,17 @@ it("leases, the last starts of kubelets and their answers are read; no key is an
   expect(calls).not.toMatch(/the key|dGhlIGtleQ/);
 });
 
+it.each([
+  ["echo 7", '{"kubeletCrashes":7}\n'],
+  ["echo", ""],
+  ["exit 1", ""],
+])("a worker says how often its kubelet has crashed, if systemd knows: %s", (answer, stdout) => {
+  machine.stub("systemctl", `[[ $* == 'show -p NRestarts --value kubelet' ]] && ${answer}`);
+  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+  const outcome = machine.step("observe", { ...host, ...unused, PARTS: "kubelet" }, "worker");
+  expect(outcome).toEqual({ ...succeeded, stdout });
+});
+
 it("a control plane writes metrics about these pods", () => {
   list("kube-proxy", pod("a", ownedBy("DaemonSet", "kube-proxy"), crashing));
   machine.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp1\nrole=control-plane\n");

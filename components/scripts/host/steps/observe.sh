@@ -3,6 +3,7 @@
 # A part that runs, but has not answered in that time, is named as slow.
 # PARTS are load-balancer, control-plane, etcd, existing-etcd and key-replacement, separated by spaces. Or PARTS is `waiting`: then this host,
 # which may be a worker, only says what waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd.
+# Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${PARTS:?}" "${BACKEND?}" "${VIRTUAL_IP?}" "${NODE_NAMES?}" "${NETWORK_PODS?}"
@@ -15,6 +16,10 @@ export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
 main() {
   if [[ $PARTS == waiting ]]; then
     cat <(waiting) <(wrong_drop_ins)
+    return
+  fi
+  if [[ $PARTS == kubelet ]]; then
+    kubelet_crashes
     return
   fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
@@ -47,6 +52,13 @@ waiting() {
   updates=$(exempted_updates 3) && restarts=$(outdated_services) || return 0
   if reboot_needed; then reboot=true; fi
   printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
+}
+
+# kubelet_crashes: systemd counts only the starts that follow an exit of the service's own, and begins at 0 when somebody restarts it.
+kubelet_crashes() {
+  local count
+  count=$(systemctl show -p NRestarts --value kubelet 2>>"$LOG") || return 0
+  [[ $count != +([0-9]) ]] || printf '{"kubeletCrashes":%s}\n' "$count"
 }
 
 wrong_drop_ins() {
