@@ -117,9 +117,22 @@ it("no pods are reported if one of their lists is missing", () => {
     "leases",
     "nodes",
     "podsReached",
+    "unavailableApis",
     "unplacedPods",
     "waitingPods",
   ]);
+});
+
+it("the APIServices that are not available are read, with a reason that is safe to print", () => {
+  const service = (name: string, status: string): object => ({
+    metadata: { name },
+    status: {
+      conditions: [{ type: "Available", status, lastTransitionTime: ago(2), message: "no\npods" }],
+    },
+  });
+  const fresh = { metadata: { name: "v1.new" }, status: {} };
+  list("apiservices", service("v1.apps", "True"), service("v1.shop", "False"), fresh);
+  expect(observed().unavailableApis).toEqual([{ name: "v1.shop", age: hours(2), why: "no pods" }]);
 });
 
 it("only pods that the scheduler should have looked at wait for it", () => {
@@ -155,6 +168,17 @@ it("leases, the last starts of kubelets and their answers are read; no key is an
   const calls = machine.calls().join("\n");
   expect(calls).toContain(`${url}/{cp1,w1}/proxy/healthz`);
   expect(calls).not.toMatch(/the key|dGhlIGtleQ/);
+});
+
+it.each([
+  ["echo 7", '{"kubeletCrashes":7}\n'],
+  ["echo", ""],
+  ["exit 1", ""],
+])("a worker says how often its kubelet has crashed, if systemd knows: %s", (answer, stdout) => {
+  machine.stub("systemctl", `[[ $* == 'show -p NRestarts --value kubelet' ]] && ${answer}`);
+  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+  const outcome = machine.step("observe", { ...host, ...unused, PARTS: "kubelet" }, "worker");
+  expect(outcome).toEqual({ ...succeeded, stdout });
 });
 
 it("a control plane writes metrics about these pods", () => {
