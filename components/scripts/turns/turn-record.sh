@@ -12,6 +12,7 @@ TURN=kubeadm-ha/turn
 
 # jq's function `turn` reads the record of a Node. Earlier releases had an annotation for a removal, and another one for a conversion.
 # A user who uncordons the Node has returned it.
+# shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned | first(($all["kubeadm-ha/turn"] | strings | fromjson? | objects),
     ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),

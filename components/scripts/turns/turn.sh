@@ -79,7 +79,8 @@ await_clearance() {
     exec 8>&-
     [[ $state != clear ]] || return 0
     [[ $others == "$before" ]] || begin=$SECONDS before=$others
-    [[ $state == wait ]] && ((SECONDS - begin < limit)) ||
+    ((SECONDS - begin < limit)) || state=stop
+    [[ $state == wait ]] ||
       die "$(jq -r '.nodes | join(", ")' <<<"$1") cannot be taken out of service now, and no pod there was touched:"$'\n'"$(first_lines "$reasons")" \
         "${others:+let the turn of $others end; or }give each application a Ready pod on another node, or a node that takes its pods;\
  or accept the interruption: $(way_on "$blocked"); then $RUN_AGAIN"

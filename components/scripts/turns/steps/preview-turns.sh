@@ -9,7 +9,8 @@ main() {
   { survey nodes pods volumes owners budgets && before=$(pods_before); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
   # The question is too long for an argument in a large cluster.
-  SURVEY[question]=$(jq -c '{question: .}, (.joining[]? | {node: (. + {ready: true, cordoned: false})})' <<<"$QUESTION")
+  # shellcheck disable=SC2034 # ask_survey reads it.
+  SURVEY['question']=$(jq -c '{question: .}, (.joining[]? | {node: (. + {ready: true, cordoned: false})})' <<<"$QUESTION")
   # shellcheck disable=SC2016 # These variables are jq's.
   ask_survey "$JUDGEMENT"' $cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
     turns: [$question.turns[] | . as $turn | {nodes, kind, applications: [
