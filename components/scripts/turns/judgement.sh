@@ -13,6 +13,7 @@ JUDGEMENT='
   def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
   def is_whole: . == "drain" or . == "remove";
   def is_recent: now - ((.since | numbers) // 0) < 3600;
+  def is_count: type == "number" and . >= 0 and . < 1e6;
   def is_serving: .ready and (.ending | not);
   def is_starting: .ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600));
   def blocking_budgets: . as $pod | $cluster.budgets[] | select(.namespace == $pod.namespace and (.selector | selects($pod.labels // {}))).name;
@@ -82,11 +83,11 @@ JUDGEMENT='
   def ready_counts($name): [$cluster.nodes[].turn | select(. and is_recent).ready | objects] as $earlier
     | ($cluster.nodes[$name].turn.ready // {}) + ([$cluster.onNode[$name][]? | select(is_serving and (.role == "replica" or .role == "daemon"))
       | .application as $id | {($id): (if .role == "daemon" then 1
-        else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | numbers)] | max end)}] | add);
+        else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
 
   # The applications of a turn that have fewer Ready pods than before. `stuck` pods cannot start, and waiting does not change that.
   def behind($name): $cluster.nodes[$name] as $node | $node.turn.ready // {} | to_entries[]
-    | select((.key | test("^[a-z0-9][a-z0-9-]*/[A-Za-z][A-Za-z0-9.-]*/[a-z0-9][a-z0-9.-]*$")) and (.key | may_interrupt | not) and (.value | type) == "number")
+    | select((.key | test("^[a-z0-9][a-z0-9-]*/[A-Za-z][A-Za-z0-9.-]*/[a-z0-9][a-z0-9.-]*\\z")) and (.key | may_interrupt | not) and (.value | is_count))
     | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
     | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
     | {$id, before: (if $daemon then [.value, ($pods | length)] | min else .value | floor end), ready: ($pods | map(select(.ready)) | length),

@@ -14,7 +14,10 @@ TURN=kubeadm-ha/turn
 # A user who uncordons the Node has returned it.
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
-  def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned | [($all["kubeadm-ha/turn"] | strings | fromjson? | objects),
+  def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
+    disturbs: "array", drained: "boolean", undrainable: "array"}[.key]));
+  def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned
+    | [($all["kubeadm-ha/turn"] | strings | fromjson? | objects | well_typed),
     ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),
     ($all["kubeadm-ha/converting"] | strings | {kind: "drain", by: "kubeadm-ha convert", cordon: (. == "schedulable")})][0]
     | if (.cordon or .kind == "drain" or .kind == "remove") and ($cordoned | not) then {kind: "returned", by, since, ready} else . end;'
