@@ -11,13 +11,15 @@ run_user_commands() {
 
 # repeat_user_command JSON SETTING NODE KIND: keeps the command out of the list of processes, and its output out of the log.
 repeat_user_command() {
-  local begin=$SECONDS name limit status said='' output=/run/kubeadm-ha/turn-$3-output
+  local begin=$SECONDS name limit left status said='' output=/run/kubeadm-ha/turn-$3-output
   name=$(jq -r .name <<<"$1")
   limit=$(jq -r .timeoutSeconds <<<"$1")
   note "running the command $name of $2 for $3"
   while :; do
+    # For `timeout`, 0 would be no limit.
+    left=$((limit - (SECONDS - begin)))
     # In the background, so that a signal ends this step at once.
-    NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((limit - (SECONDS - begin))) \
+    NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((left > 0 ? left : 1)) \
       bash -e -o pipefail <(jq -r .run <<<"$1") >"$output" 2>&1 9>&- &
     status=0
     wait $! || status=$?
