@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
+import { Applications } from "./applications";
 import { stubBody, type Sandbox } from "./sandbox";
 
 /** Whether a Node is Ready. */
@@ -18,8 +19,11 @@ export interface FakeNode {
  * change it; they reject calls that they do not know. {@link FakeEtcd} is its etcd.
  */
 export class FakeCluster {
+  readonly applications: Applications;
+
   constructor(private readonly machine: Sandbox) {
-    machine.stub("kubectl", stubBody("kubectlProofs", "kubectl"));
+    this.applications = new Applications(machine);
+    machine.stub("kubectl", stubBody("kubectlProofs", "kubectlTurns", "kubectl"));
     machine.stub("curl", stubBody("curl"));
     machine.stub("kubeadm", stubBody("kubeadmPhases", "kubeadm"));
     machine.write("/cluster/applied", "");
@@ -122,6 +126,33 @@ export class FakeCluster {
   /** Sets a Node's labels (`key=value`) or taints (`key=value:effect`), as another user would. */
   setEntries(name: string, kind: "label" | "taint", entries: readonly string[]): void {
     this.machine.write(`/cluster/nodes/${name}/${kind}`, entries.map((e) => `${e}\n`).join(""));
+  }
+
+  /** Cordons a Node, as a user would. */
+  cordon(name: string): void {
+    this.machine.write(`/cluster/nodes/${name}/cordoned`, "");
+  }
+
+  /** The names of the Nodes that take no new pods. */
+  cordoned(): string[] {
+    return this.nodes().filter((name) => this.machine.has(`/cluster/nodes/${name}/cordoned`));
+  }
+
+  /** The record of a Node's turn, if it has one. */
+  turn(name: string): unknown {
+    const text = this.machine.read(`/cluster/nodes/${name}/kubeadm-ha-turn`);
+    return text === undefined ? undefined : JSON.parse(text);
+  }
+
+  /** Sets the annotation `kubeadm-ha/KEY` of a Node. */
+  annotate(name: string, key: string, value: string | object): void {
+    const text = typeof value === "string" ? value : JSON.stringify(value);
+    this.machine.write(`/cluster/nodes/${name}/kubeadm-ha-${key}`, text);
+  }
+
+  /** Lets a step make requests at the same time, which then see no half of each other's changes. */
+  servesInOrder(): void {
+    this.machine.write("/cluster/lock", "");
   }
 
   /** Sets the time when a Node's kubelet last renewed its lease. */

@@ -66,6 +66,9 @@ export class RunningNode extends Sandbox {
       this.etcd.add(one, addressOf(one));
     }
     this.cluster.setAlive(name);
+    // The pod returns at once, so that each drain evicts it.
+    this.cluster.applications.add("db", [name]);
+    this.cluster.applications.afterEviction("db-0", "db-0", name, "ready");
   }
 
   /** Lets the preparation have downloaded the kubelet's packages of a version. */
@@ -108,6 +111,11 @@ export class RunningNode extends Sandbox {
   /** Whether the node takes no new pods. */
   isCordoned(): boolean {
     return this.has(`/cluster/nodes/${this.name}/cordoned`);
+  }
+
+  /** How many times the eviction of the node's pod was requested. */
+  drains(): number {
+    return this.calls("kubectl").filter((call) => call.includes("/eviction ")).length;
   }
 
   /** How many times the kubelet was started again. */

@@ -31,10 +31,10 @@ beforeEach(() => {
   host.write("/command/kubelet", `${kubelet}--v\n2\n--cluster-dns=10.96.0.10\n`);
   host.write("/command/containerd", "/opt/bin/containerd\n");
   host.write("/offered", "1.7.24");
-  for (const name of ["ctr", "apt-mark", "sync"]) host.stub(name);
+  for (const name of ["ctr", "apt-mark", "sync", "journalctl"]) host.stub(name);
   host.stub(
     "systemctl",
-    `case $* in *FragmentPath*) echo ${units}/\${!#}.service ;; 'restart kubelet') echo >>/starts ;; esac`,
+    `case $* in *FragmentPath*) echo ${units}/\${!#}.service ;; 'restart kubelet') echo >>/starts ;; *ActiveState*) echo ActiveState=active ;; esac`,
   );
   // The stubs and the real machine's programs count as packaged.
   host.stub(
@@ -48,7 +48,7 @@ beforeEach(() => {
   );
   host.stub(
     "kubectl",
-    'if [[ $* == *lease* ]]; then echo 9999 40; else echo "a/agent True id$(cat /starts 2>/dev/null | wc -l)"; fi',
+    'if [[ $* == *lease* ]]; then echo $SRANDOM 40; else echo "a/agent True id$(cat /starts 2>/dev/null | wc -l)"; fi',
   );
 });
 afterEach(() => host.remove());
@@ -108,7 +108,7 @@ it.each([
     "[[ $1 != restart || -e /opt/bin/kubelet ]] || exit 1",
     "containerd does not start",
   ],
-  ["kubectl", "[[ -e /opt/bin/kubelet ]] || exit 1", "the kubelet does not report"],
+  ["kubectl", "[[ -e /opt/bin/kubelet ]] || exit 1", "the kubelet does not reach the API"],
   [
     "kubectl",
     "[[ -e /opt/bin/kubelet || $* == *lease* ]] || exec echo a/agent True id0",

@@ -49,23 +49,42 @@ describe("reach-endpoint", () => {
 });
 
 describe("use-endpoint", () => {
-  const lease = (year: number): void =>
-    machine.stub("kubectl", `echo ${year}-01-01T00:00:00.000000Z 40`);
+  /** Lets the kubelet renew its lease while its kubeconfig has one of these servers. */
+  function reportsAt(...servers: string[]): void {
+    machine.stub("systemctl", "[[ $1 != show ]] || echo ActiveState=active");
+    machine.stub("journalctl");
+    machine.stub(
+      "kubectl",
+      `[[ $* == *lease* ]] || exit 0
+      if grep -qE '${servers.join("|")}' ${conf("kubelet")}; then echo "$SRANDOM 40"; else echo 1 40; fi`,
+    );
+  }
+  const restarts = (): number => machine.calls().filter((call) => / restart /.test(call)).length;
 
-  it("changes only the server, and restarts the kubelet until that has reported", () => {
-    lease(2001);
-    expect(machine.step("use-endpoint", worker).stderr).toContain("the kubelet does not report");
+  it("changes only the server, and restarts the kubelet once", () => {
+    reportsAt(ENDPOINT);
+    expect(machine.step("use-endpoint", worker)).toEqual(succeeded);
     expect(machine.read(conf("kubelet"))).toBe(kubeconfig(ENDPOINT));
     expect(machine.mode(conf("kubelet"))).toBe("600");
-    lease(2999);
-    expect(machine.step("use-endpoint", worker)).toEqual(succeeded);
     // Now there is nothing left to do.
     expect(machine.step("use-endpoint", worker)).toEqual(succeeded);
-    expect(machine.calls("systemctl")).toEqual(Array(2).fill("systemctl restart kubelet"));
+    expect(restarts()).toBe(1);
+  });
+
+  it("gives a kubelet that does not report its former server back, and tries again in the next run", () => {
+    reportsAt(former);
+    machine.extendStub("kubectl", `[[ $* != *--raw* ]] || exec echo {}`);
+    expect(machine.step("use-endpoint", worker).stderr).toMatch(
+      /with the API at 192.168.1.9:8443: the kubelet does not reach the API.*\n {2}fix: .*former settings back/,
+    );
+    expect([machine.read(conf("kubelet")), restarts()]).toEqual([kubeconfig(former), 2]);
+    reportsAt(ENDPOINT);
+    expect(machine.step("use-endpoint", worker)).toEqual(succeeded);
+    expect([machine.read(conf("kubelet")), restarts()]).toEqual([kubeconfig(ENDPOINT), 3]);
   });
 
   it("gives a control plane's components its own API server, and restarts those that had another", () => {
-    lease(2999);
+    reportsAt(ADDRESS);
     answers(`${ADDRESS}:6443`);
     expect(machine.step("use-endpoint", controlPlane)).toEqual(succeeded);
     for (const name of ["admin", "super-admin"])
@@ -78,7 +97,7 @@ describe("use-endpoint", () => {
         .join()
         .match(/==kube-[sc][\w-]+r\b/g),
     ).toEqual(["==kube-scheduler"]);
-    expect(machine.calls("systemctl")).toEqual(["systemctl restart kubelet"]);
+    expect(restarts()).toBe(1);
   });
 });
 

@@ -271,7 +271,7 @@ describe("the cluster", () => {
     expect(changes()).toEqual([
       "-n kube-system delete --ignore-not-found rolebinding/kubeadm-ha:joiners:kubelet-config role/kubeadm-ha:probe clusterrole/kubeadm-ha:drain",
       "-n kube-system delete daemonsets,services,networkpolicies -l app=kubeadm-ha-verify --wait=false",
-      "annotate nodes --all kubeadm-ha/labels- kubeadm-ha/taints- kubeadm-ha/control-plane- kubeadm-ha/leaving- kubeadm-ha/pool-",
+      "annotate nodes --all kubeadm-ha/labels- kubeadm-ha/taints- kubeadm-ha/control-plane- kubeadm-ha/leaving- kubeadm-ha/pool- kubeadm-ha/turn-",
       "-n default annotate Namespace/kube-flannel kubeadm-ha/owner-",
       "-n kube-flannel annotate DaemonSet.apps/kube-flannel-ds kubeadm-ha/owner-",
       "-n shop annotate Widget.example.com/one kubeadm-ha/owner-",

@@ -26,6 +26,7 @@ beforeEach(() => {
     cluster.answers(`${addresses[name]}:6443`);
     etcd.add(name, addresses[name]);
   }
+  cluster.applications.add("db", ["cp1"]);
   etcd.setLeader("cp1");
   for (const port of [10257, 10259]) cluster.answers(`127.0.0.1:${port}`);
   for (const name of ["kube-controller-manager", "kube-scheduler"]) {
@@ -75,10 +76,10 @@ const nothing = { begun: false, asked: false, reboot: false, updates: 0, restart
 describe("a control plane", () => {
   it("is drained, hands over etcd's leadership, ends its API server first, and reboots after the step", () => {
     expect(begin()).toEqual({ code: 0, stdout: "rebooting\n", stderr: "" });
-    const parts = /drain cp1|move-leader id-cp2|stop kubelet|tasks ls|systemctl reboot/;
+    const parts = /eviction|move-leader id-cp2|stop kubelet|tasks ls|systemctl reboot/;
     const order = machine.calls().flatMap((call) => parts.exec(call) ?? []);
     expect([...new Set(order)]).toEqual([
-      ...["move-leader id-cp2", "drain cp1", "stop kubelet", "tasks ls", "systemctl reboot"],
+      ...["move-leader id-cp2", "eviction", "stop kubelet", "tasks ls", "systemctl reboot"],
     ]);
     expect(plan()).toEqual({ ...nothing, begun: true, asked: true });
   });
@@ -139,7 +140,7 @@ describe("a control plane", () => {
     const { code, stderr } = begin();
     expect(code).toBe(1);
     expect(stderr).toContain("then run `kubeadm-ha maintenance` again; nothing was restarted");
-    expect(machine.calls("kubectl").filter((call) => call.includes("drain"))).toEqual([]);
+    expect(machine.calls("kubectl").filter((call) => call.includes("eviction"))).toEqual([]);
     expect(plan()).toEqual(nothing);
   });
 
@@ -161,11 +162,10 @@ describe("a control plane", () => {
   });
 
   it("that cannot be drained does not reboot, and accepts pods again", () => {
-    machine.write("/cluster/nodes/cp1/undrainable", "");
-    for (const file of ["pods", "budgets"]) machine.write(`/cluster/${file}`, '{"items":[]}');
-    const { code, stderr } = begin();
+    cluster.applications.refuseEviction("db-0");
+    const { code, stderr } = begin({ DRAIN_SECONDS: "20" });
     expect(code).toBe(1);
-    expect(stderr).toContain("cp1 could not be drained in 300 s");
+    expect(stderr).toContain("cp1 could not be drained in 20 s");
     expect(stderr).toContain("then run `kubeadm-ha maintenance` again");
     expect(isCordoned()).toBe(false);
     expect(machine.calls("systemd-run")).toEqual([]);
@@ -266,8 +266,8 @@ describe("the operating system's updates", () => {
 
   it("are installed on a drained node, without a reboot if none needs it", () => {
     expect(begin({ PACKAGES: "yes", REBOOT: "no" })).toEqual(succeeded);
-    const calls = machine.calls().map((call) => call.split(" ").slice(0, 2).join(" "));
-    expect(calls.indexOf("kubectl drain")).toBeLessThan(calls.indexOf("apt-get -q"));
+    const order = machine.calls().flatMap((call) => /eviction|^apt-get -q/.exec(call) ?? []);
+    expect([...new Set(order)]).toEqual(["eviction", "apt-get -q"]);
     expect(machine.calls("systemd-run")).toEqual([]);
     expect(plan()).toEqual({ ...nothing, begun: true });
   });
@@ -334,9 +334,9 @@ describe("what the system has held back", () => {
     offerUpdates(machine, ["libc6", "containerd"]);
     runWithReplacedFiles(machine, ["keepalived", "haproxy", "containerd"]);
     expect(begin({ ...held, VIRTUAL_IP: "192.168.1.9" })).toEqual(succeeded);
-    const parts = /drain cp1|move-leader|stop keepalived|--only-upgrade.*|restart .*|reboot/;
+    const parts = /eviction|move-leader|stop keepalived|--only-upgrade.*|restart .*|reboot/;
     expect([...new Set(machine.calls().flatMap((call) => parts.exec(call) ?? []))]).toEqual([
-      ...["move-leader", "drain cp1", "stop keepalived", "--only-upgrade --no-remove containerd"],
+      ...["move-leader", "eviction", "stop keepalived", "--only-upgrade --no-remove containerd"],
       ...["restart containerd", "restart haproxy"],
     ]);
     expect(plan({ PACKAGES: "held" })).toEqual({ ...nothing, begun: true });
@@ -344,7 +344,7 @@ describe("what the system has held back", () => {
 
   it("is not restarted if etcd has lost a member during the drain", () => {
     runWithReplacedFiles(machine, ["containerd"]);
-    machine.extendStub("kubectl", "[[ $* != *drain* ]] || touch /drained");
+    machine.extendStub("kubectl", "[[ $* != *eviction* ]] || touch /drained");
     machine.extendStub("etcdctl", "[[ ! -e /drained ]] || exit 1");
     expect(begin(held).stderr).toContain("no other etcd member serves");
     expect(restarts()).toEqual([]);

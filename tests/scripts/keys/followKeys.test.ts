@@ -46,6 +46,22 @@ describe("a control plane", () => {
     expect(host.read("/etc/kubernetes/admin.conf")).toContain(btoa(bundle(old, next)));
   });
 
+  it.each([
+    ["trust", [old], [old, next]],
+    ["drop", [old, next], [old]],
+  ])("starts its kubelet only once in the phase %s", (_, before, after) => {
+    host.write(`${used}/ca.crt`, bundle(...before));
+    host.write("/etc/kubernetes/kubelet.conf", kubeconfig(bundle(...before)));
+    host.write("/var/lib/kubelet/pki/kubelet-client-current.pem", leaf(old));
+    give({ "ca.crt": bundle(...after) });
+    expect(update()).toEqual(succeeded);
+    expect(host.step("kubelet-keys", { HOST_NAME: "cp1" })).toEqual(succeeded);
+    expect(host.calls("systemctl").filter((call) => /(stop|restart) kubelet$/.test(call))).toEqual([
+      "systemctl stop kubelet",
+    ]);
+    expect(host.read("/etc/kubernetes/kubelet.conf")).toBe(kubeconfig(bundle(...after)));
+  });
+
   it("gets the certificates again that the signing CA has not issued", () => {
     give({ "ca.crt": bundle(next, old), "signer.crt": bundle(next) });
     host.write(`${used}/apiserver-kubelet-client.crt`, leaf(next));
@@ -138,6 +154,18 @@ describe("a worker", () => {
     expect([update(bundle(old, next)), update(bundle(old, next))]).toEqual([succeeded, succeeded]);
     expect(host.kubeletRestarts()).toBe(1);
     expect(host.read("/etc/kubernetes/kubelet.conf")).toBe(kubeconfig(bundle(old, next)));
+  });
+
+  it("gets its former CAs back if its kubelet does not reach the API with the new ones", () => {
+    host.extendStub(
+      "kubectl",
+      `[[ $* != *lease* ]] || (($(grep -c BEGIN ${used}/ca.crt) == 1)) || exit 1`,
+    );
+    expect(update(bundle(old, next)).stderr).toMatch(
+      /with the cluster's new keys: the kubelet does not reach the API.*\n {2}fix: .*former settings back/,
+    );
+    expect([host.read(`${used}/ca.crt`), host.kubeletRestarts()]).toEqual([bundle(old), 2]);
+    expect(host.read("/etc/kubernetes/kubelet.conf")).toBe(kubeconfig(bundle(old)));
   });
 
   it("restarts its kubelet for new tokens", () => {

@@ -48,7 +48,7 @@ const check = (members: string, more = {}): Outcome =>
     ...more,
   });
 const changes = (): string[] => [
-  ...machine.calls("kubectl").filter((call) => /delete|patch|drain|apply/.test(call)),
+  ...machine.calls("kubectl").filter((call) => /delete|patch|eviction|apply/.test(call)),
   ...etcd.changes(),
 ];
 const expectRefused = (outcome: Outcome, message: string): void => {
@@ -223,6 +223,13 @@ describe("a replaced machine", () => {
     expect(check(cp(1) + cp(2) + cp(3) + w(1, "new/1"))).toEqual(checked);
     expect(machine.calls("etcdctl")).toEqual([]);
     expect(cluster.nodes()).toEqual(["cp1", "cp2", "cp3"]);
+  });
+
+  it("only has the volumes named that were on its old disks", () => {
+    cluster.applications.addVolume("data", "w1");
+    const { code, stdout } = check(cp(1) + cp(2) + cp(3) + w(1, "new/1"));
+    expect(stdout).toMatch(/^warning .* loses the data of these claims: shop\/data .*\n\d{10}$/);
+    expect([code, cluster.nodes()]).toEqual([0, ["cp1", "cp2", "cp3"]]);
   });
 
   it("may be the first control plane: another member of etcd is asked", () => {

@@ -29,7 +29,7 @@ beforeEach(() => {
   cluster.setRecord("clusterId", "c1");
   cluster.setRecord("settings", "name=prod\n");
   cluster.setRecord("members", members);
-  machine.write("/cluster/budgets", '{"items":[]}');
+
   for (const name of controlPlanes) etcd.add(name, addressOf(name));
   etcd.countEntries(30_000);
   running("1.36.3");
@@ -66,16 +66,8 @@ const problems = (more: Partial<StepParameters["check-members"]> = {}): string[]
 /** What the API servers report about a request for an API that a release has removed. */
 const request = (release: string, resource: string): string =>
   `apiserver_requested_deprecated_apis{group="apps",removed_release="${release}",resource="${resource}",subresource="",version="v1beta1"} 1\n`;
-const budget = (name: string, expectedPods: number): object => ({
-  metadata: { namespace: "shop", name },
-  status: { expectedPods, disruptionsAllowed: 0 },
-});
 const removedApis = (): void =>
   machine.write("/cluster/metrics", request("1.37", "things") + request("1.38", "others"));
-const blockingBudget = (): void => {
-  const items = [budget("db", 1), budget("unused", 0)];
-  machine.write("/cluster/budgets", JSON.stringify({ items }));
-};
 
 it("asks nothing if the nodes have the version already", () => {
   running("1.37.2");
@@ -84,7 +76,9 @@ it("asks nothing if the nodes have the version already", () => {
   expect([...machine.calls("curl"), ...machine.calls("etcdctl")]).toEqual([]);
 });
 
-it("accepts the upgrade of a healthy cluster", () => {
+it("accepts the upgrade of a healthy cluster, also beside a budget that allows no eviction at rest", () => {
+  cluster.applications.add("db", ["w1"]);
+  cluster.applications.addBudget("db", { matchLabels: { app: "db" } });
   expect(check()).toEqual(checked);
 });
 
@@ -113,7 +107,6 @@ it("lists all that prevents an upgrade at once", () => {
   machine.write("/etcd/alarms", "memberID:1 alarm:NOSPACE\n");
   for (const name of controlPlanes) machine.write(`/etcd/version/${addressOf(name)}`, "3.6.8");
   removedApis();
-  blockingBudget();
   expect(problems()).toEqual([
     "cp2: its API server is not ready",
     "cp3: the node is not Ready",
@@ -125,23 +118,19 @@ it("lists all that prevents an upgrade at once", () => {
     expect.stringMatching(
       /^clients have used things in apps\/v1beta1 since .*, and 1\.37 has removed it /,
     ),
-    expect.stringMatching(/^the PodDisruptionBudget shop\/db allows no eviction now /),
   ]);
 });
 
 describe("of these checks", () => {
-  beforeEach(() => {
-    removedApis();
-    blockingBudget();
-  });
+  beforeEach(removedApis);
 
-  it("the stack file can ignore two", () => {
-    expect(problems({ IGNORED_CHECKS: "Swap RemovedAPIs" })).toHaveLength(1);
+  it("the stack file can ignore that of removed APIs", () => {
+    expect(problems({ IGNORED_CHECKS: "Swap" })).toHaveLength(1);
     expect(check({ IGNORED_CHECKS: "removedapis PodDisruptionBudgets" })).toEqual(checked);
     expect(check({ IGNORED_CHECKS: "all" })).toEqual(checked);
   });
 
-  it("those do not apply to a patch, which removes no API and drains no node", () => {
+  it("that one does not apply to a patch, which removes no API", () => {
     running("1.37.1");
     expect(check()).toEqual(checked);
     // Nor if an upgrade has left out a node in maintenance.

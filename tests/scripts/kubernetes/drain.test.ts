@@ -12,10 +12,9 @@ beforeEach(() => {
     "members",
     "cp1 192.168.1.21 k control-plane\nw1 192.168.1.101 k worker\nw2 192.168.1.102 k worker",
   );
-  for (const name of ["cp1", "w1", "w2"]) {
-    cluster.addNode(name);
-    cluster.setAlive(name);
-  }
+  cluster.servesInOrder();
+  cluster.addNode("cp1");
+  ["w1", "w2"].forEach(addWorker);
 });
 afterEach(() => machine.remove());
 
@@ -25,22 +24,35 @@ const reconcile = (more = {}): Outcome =>
     HOST_NAME: "cp1",
     ETCD_TOPOLOGY: "stacked",
     CONTROL_PLANES: "cp1 dedicated\n",
-    DRAIN_SECONDS: "600",
+    DRAIN_SECONDS: "20",
     NODES: "cp1 uid - -\n",
     ...more,
   });
-const drains = (): string[] =>
-  machine.calls("kubectl").filter((call) => call.startsWith("kubectl drain"));
+const evicted = (): string[] => cluster.applications.evicted();
+/** What was done to the workers, in this order. */
+const changes = (): string[] =>
+  machine.calls("kubectl").flatMap((call) => {
+    const [, cordoned] = /^kubectl patch node (\w+) .*"kind\\":\\"leaving/.exec(call) ?? [];
+    const [, drained] = /\/pods\/on-(\w+)-0\/eviction/.exec(call) ?? [];
+    if (cordoned ?? drained) return cordoned ? `cordon ${cordoned}` : `drain ${drained}`;
+    return /delete node \w+/.exec(call) ?? [];
+  });
+
+/** Adds a worker, with an application whose other pod is on cp1. */
+function addWorker(name: string): void {
+  cluster.addNode(name);
+  cluster.setAlive(name);
+  cluster.applications.add(`on-${name}`, [name, "cp1"]);
+  cluster.applications.afterEviction(`on-${name}-0`, `on-${name}-2`, "cp1", "ready");
+}
 
 it("gives pods their own grace period, within the time of the stack file", () => {
+  machine.extendStub("kubectl", "[[ $* != */eviction* ]] || exec < <(tee -a /requests)");
   expect(reconcile()).toEqual(succeeded);
-  expect(drains().sort()).toEqual(
-    ["w1", "w2"].map(
-      (name) =>
-        `kubectl drain ${name} --ignore-daemonsets --delete-emptydir-data --force --timeout=600s`,
-    ),
-  );
-  expect(cluster.nodes()).toEqual(["cp1"]);
+  expect(JSON.parse(machine.read("/requests")?.split("\n")[0] ?? "").deleteOptions).toEqual({
+    preconditions: { uid: "old-on-w1-0" },
+  });
+  expect([evicted(), cluster.nodes()]).toEqual([["on-w1-0", "on-w2-0"], ["cp1"]]);
 });
 
 it.each([
@@ -50,21 +62,23 @@ it.each([
   // With two at a time, neither drain ends before both have begun.
   machine.extendStub(
     "kubectl",
-    `if [[ $* == *" drain "* ]]; then
-      until (($(grep -c ' drain ' /stubs/calls) >= ${WORKERS_AT_ONCE})); do /usr/bin/sleep 0.1; done
+    `if [[ $* == */eviction* ]]; then
+      until (($(grep -c /eviction /stubs/calls) >= ${WORKERS_AT_ONCE})); do /usr/bin/sleep 0.1; done
     fi`,
   );
   expect(reconcile({ WORKERS_AT_ONCE })).toEqual(succeeded);
-  const order = machine
-    .calls("kubectl")
-    .flatMap((call) => /^kubectl ((?:cordon|drain|delete node) w\d)/.exec(call)?.[1] ?? []);
+  const order = changes();
   const together = order.splice(2, Number(WORKERS_AT_ONCE)).sort();
   expect(order.toSpliced(2, 0, ...together)).toEqual(["cordon w1", "cordon w2", ...expected]);
 });
 
-it("ends the cordon of an interrupted removal if the node is in the stack file again", () => {
-  for (const file of ["w1/cordoned", "w2/cordoned"]) machine.write(`/cluster/nodes/${file}`, "");
-  machine.write("/cluster/nodes/w1/kubeadm-ha-leaving", "yes");
+it.each([
+  ["turn", { kind: "remove", by: "pulumi up", cordon: true, ready: {} }],
+  // Earlier releases have written this one.
+  ["leaving", "yes"],
+])("ends the cordon of an interrupted removal if the node is in the stack file again (%s)", (key, value) => {
+  for (const name of ["w1", "w2"]) cluster.cordon(name);
+  cluster.annotate("w1", key, value);
   expect(reconcile({ NODES: "cp1 uid - -\nw1 uid - -\nw2 uid - -\n" })).toEqual(succeeded);
   expect(machine.list("/cluster/nodes/w1")).toEqual(["ready", "uid", "version"]);
   expect(machine.has("/cluster/nodes/w2/cordoned")).toBe(true);
@@ -75,7 +89,7 @@ it("drains a node whose kubelet renews its lease only every 30 s, as the lease's
   cluster.setLease("w1", new Date());
   cluster.setAlive("w1", 4);
   expect(reconcile()).toEqual(succeeded);
-  expect(drains()).toHaveLength(2);
+  expect(evicted()).toHaveLength(2);
 });
 
 it("deletes a Node only when its volumes are detached; other nodes would get them minutes later", () => {
@@ -93,47 +107,28 @@ it("deletes a Node only when its volumes are detached; other nodes would get the
 });
 
 describe("a node that cannot be drained in time", () => {
-  const pod = (name: string, more: object = {}, owner = "ReplicaSet"): object => ({
-    metadata: {
-      namespace: "shop",
-      name,
-      labels: { app: name },
-      ownerReferences: [{ kind: owner }],
-      ...more,
-    },
-    spec: { terminationGracePeriodSeconds: 900 },
-    status: { phase: "Running" },
-  });
-  const budget = (name: string, app: string, disruptionsAllowed: number): object => ({
-    metadata: { namespace: "shop", name },
-    spec: { selector: { matchLabels: { app } } },
-    status: { disruptionsAllowed },
-  });
   beforeEach(() => {
-    machine.write("/cluster/nodes/w1/undrainable", "");
-    const pods = [
-      pod("db"),
-      pod("slow", { deletionTimestamp: "2026-12-17T00:00:00Z" }),
-      pod("kube-proxy", {}, "DaemonSet"),
-    ];
-    machine.write("/cluster/pods", JSON.stringify({ items: pods }));
-    const budgets = [budget("db-budget", "db", 0), budget("slow-budget", "slow", 1)];
-    machine.write("/cluster/budgets", JSON.stringify({ items: budgets }));
+    const { applications } = cluster;
+    applications.refuseEviction("on-w1-0");
+    applications.addBudget("db-budget", { matchLabels: { app: "on-w1" } });
+    applications.add("slow", ["w1"], { spec: { terminationGracePeriodSeconds: 900 } });
+    applications.setPod("slow-0", "w1", "ending");
+    applications.addBudget("slow-budget", { matchLabels: { app: "slow" } }, 1);
+    applications.add("kube-proxy", ["w1"], { kind: "DaemonSet" });
   });
 
   it("accepts pods again; its pods are reported, with the budget that prevents an eviction", () => {
     const { code, stderr } = reconcile();
     expect(code).toBe(1);
-    expect(stderr).toBe(
-      "cp1: reconcile-members: w1 could not be drained in 600 s:\n" +
-        "    shop/db: the PodDisruptionBudget db-budget allows no eviction now\n" +
-        "    shop/slow: has 900 s to end\n" +
-        "  fix: let these pods run elsewhere (more replicas, other nodes), give them more time " +
-        "(kubernetes.rollout.drainSeconds), or delete their PodDisruptionBudget for now; then run `pulumi up` again\n",
+    expect(stderr.replace(/^waiting for .*\n/gm, "")).toBe(
+      "cp1: reconcile-members: w1 could not be drained in 20 s:\n" +
+        "    shop/on-w1-0: the eviction is refused by the PodDisruptionBudget db-budget\n" +
+        "    shop/slow-0: has 900 s to end\n" +
+        "  fix: let these pods run elsewhere (more replicas, other nodes), or delete their PodDisruptionBudget for now; " +
+        "if more time helps, raise kubernetes.rollout.drainSeconds; then run `pulumi up` again\n",
     );
-    expect(machine.has("/cluster/nodes/w1/cordoned")).toBe(false);
     // The next one was not drained, and accepts pods again, too.
-    expect(drains()).toHaveLength(1);
+    expect([evicted(), cluster.cordoned()]).toEqual([[], []]);
     expect(machine.list("/cluster/nodes/w2")).toEqual(["ready", "uid", "version"]);
   });
 
@@ -149,9 +144,11 @@ describe("a node that cannot be drained in time", () => {
     expect(machine.has("/cluster/nodes/w1/cordoned")).toBe(true);
   });
 
-  it("is reported with kubectl's message if its pods cannot be listed", () => {
-    machine.write("/cluster/pods", "");
-    expect(reconcile().stderr).toContain("600 s:\n    error: Cannot evict pod");
+  it("is reported if its pods cannot be listed any more", () => {
+    machine.extendStub("kubectl", `[[ $* != *pods\\?* || ! -e /begun ]] || exit 1
+      [[ $* != *patch*remove* ]] || touch /begun`);
+    expect(reconcile().stderr).toContain("20 s:\n    the API does not list the pods\n");
+    expect(cluster.nodes()).toEqual(["cp1", "w1", "w2"]);
   });
 });
 
@@ -162,8 +159,7 @@ describe("with pools", () => {
   beforeEach(() => {
     const workers = ["w1", "w2", "w3"].map((name, i) => `${name} 192.168.1.10${i + 1} k worker`);
     cluster.setRecord("members", ["cp1 192.168.1.21 k control-plane", ...workers].join("\n"));
-    cluster.addNode("w3");
-    cluster.setAlive("w3");
+    addWorker("w3");
   });
 
   it("each Node has its pool in an annotation, until it leaves the pool", () => {
@@ -187,12 +183,12 @@ describe("with pools", () => {
   ])("a removal keeps to %s", (_, recorded, POOLS, order) => {
     for (const name of ["w1", "w2"]) machine.write(annotation(name), recorded);
     expect(reconcile({ POOLS, WORKERS_AT_ONCE: "2" })).toEqual(succeeded);
-    const calls = machine.calls("kubectl");
-    const deleted = calls.flatMap((call) => /^kubectl delete node (w\d)/.exec(call)?.[1] ?? []);
+    const calls = changes();
+    const deleted = calls.flatMap((call) => /^delete node (w\d)/.exec(call)?.[1] ?? []);
     expect(deleted.join(" ")).toBe(order);
     const at = (call: string): number => calls.findIndex((one) => one.startsWith(call));
-    expect(at(`kubectl drain ${deleted[2]}`)).toBeGreaterThan(
-      at(`kubectl delete node ${deleted[1]}`),
+    expect(at(`drain ${deleted[2]}`)).toBeGreaterThan(
+      at(`delete node ${deleted[1]}`),
     );
   });
 });

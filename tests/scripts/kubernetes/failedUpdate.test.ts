@@ -142,7 +142,7 @@ describe("the kubelet", () => {
     host.extendStub("kubectl", `if [[ $* == *kubeletVersion* && -e /late ]]; then ${error}; fi`);
     host.extendStub("kubeadm", "if [[ $* == *upload-config* ]]; then touch /late; fi");
     expect(host.update().code).toBe(1);
-    expect(host.calls("kubectl").filter((call) => / drain /.test(call))).toEqual([]);
+    expect(host.drains()).toBe(0);
     expect(host.calls("apt-get")).toEqual([]);
   });
 });

@@ -63,7 +63,7 @@ const changes = (): string[] =>
     .calls()
     .map((call) => call.replace(/^etcdctl (--\S+ )*/, ""))
     .filter((call) =>
-      /^(member remove|move-leader|kubectl.* (label|taint|annotate|delete|drain|patch|restart) )/.test(
+      /^(member remove|move-leader|kubectl.* (label|taint|annotate|delete|create|patch|restart) )/.test(
         call,
       ),
     );
@@ -211,22 +211,27 @@ describe("a host whose Node was deleted", () => {
 describe("a removed node", () => {
   const withoutWorker = all.slice(0, 2);
   const withoutCp2 = [{ name: "cp1" }, { name: "w1" }];
-  beforeEach(() => ["cp2", "w1"].forEach((name) => cluster.setAlive(name)));
+  beforeEach(() => {
+    for (const name of ["cp2", "w1"]) cluster.setAlive(name);
+    cluster.applications.add("web", ["cp1", "cp2", "w1"]);
+    cluster.applications.afterEviction("web-1", "web-3", "cp1", "ready");
+    cluster.applications.afterEviction("web-2", "web-3", "cp1", "ready");
+  });
 
   it("is drained and deleted; a worker does not concern etcd", () => {
     expect(reconcile(withoutWorker)).toEqual(succeeded);
     expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
     expect(machine.calls("etcdctl")).toEqual([]);
     expect(cluster.record("members")).toBe(members.slice(0, 2).join("\n"));
-    expect(changes()[1]).toMatch(/^kubectl drain w1 /);
+    expect(cluster.applications.evicted()).toEqual(["web-2"]);
   });
 
   it("that is a control plane leaves etcd before its Node is deleted", () => {
     expect(reconcile(withoutCp2)).toEqual(succeeded);
     expect(etcd.voters()).toEqual(["cp1"]);
     expect(cluster.nodes()).toEqual(["cp1", "w1"]);
-    const order = changes().map((call) => /drain|member remove|delete node|patch/.exec(call)?.[0]);
-    expect(order.filter(Boolean)).toEqual(["drain", "member remove", "delete node", "patch"]);
+    const order = changes().flatMap((call) => /eviction|member remove|delete node|configmap/.exec(call) ?? []);
+    expect(order).toEqual(["eviction", "member remove", "delete node", "configmap"]);
   });
 
   it("that is etcd's leader hands over the leadership before it leaves etcd", () => {
@@ -238,7 +243,7 @@ describe("a removed node", () => {
   it("that is down is deleted without a drain, which would wait for its pods", () => {
     cluster.addNode("w1", { ready: "Unknown" });
     expect(reconcile(withoutWorker)).toEqual(succeeded);
-    expect(changes().some((call) => call.includes("drain"))).toBe(false);
+    expect(cluster.applications.evicted()).toEqual([]);
     expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
   });
 
@@ -246,7 +251,7 @@ describe("a removed node", () => {
     machine.delete("/cluster/alive/w1");
     cluster.setLease("w1", new Date());
     expect(reconcile(withoutWorker)).toEqual(succeeded);
-    expect(changes().some((call) => call.includes("drain"))).toBe(false);
+    expect(cluster.applications.evicted()).toEqual([]);
     expect(cluster.nodes()).toEqual(["cp1", "cp2"]);
   });
 

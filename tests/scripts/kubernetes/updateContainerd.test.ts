@@ -11,7 +11,7 @@ const update = (more: Partial<StepParameters["update-worker"]> = {}): Outcome =>
     HOST_NAME: "w1",
     KUBERNETES_VERSION: "1.37.2",
     KUBELET_ARGUMENTS: "",
-    DRAIN_SECONDS: "300",
+    DRAIN_SECONDS: "20",
     CONTAINERD_PACKAGE: "containerd",
     OPEN_FILES: "1048576",
     ...more,
@@ -87,15 +87,15 @@ describe("another package of containerd", () => {
       .calls()
       .flatMap(
         (call) =>
-          / drain |\/new\/|--purge|(enable|restart) containerd|uncordon/.exec(call)?.[0] ?? [],
+          /eviction|\/new\/|--purge|(enable|restart) containerd|"unschedulable":null/.exec(call)?.[0] ?? [],
       );
     expect(order).toEqual([
-      " drain ",
+      "eviction",
       "/new/",
       "--purge",
       "enable containerd",
       "restart containerd",
-      "uncordon",
+      '"unschedulable":null',
     ]);
     expect([installed(), host.read("/host/containerd"), host.has(folder)]).toEqual([
       "containerd.io",
@@ -131,7 +131,7 @@ describe("another package of containerd", () => {
   });
 
   it("is not installed on a node that cannot be drained", () => {
-    host.write("/cluster/nodes/w1/undrainable", "");
+    host.cluster.applications.refuseEviction("db-0");
     expect(update(docker).stderr).toContain("w1 could not be drained");
     expect([installed(), host.isCordoned()]).toEqual(["containerd", false]);
   });
@@ -150,6 +150,6 @@ describe("another package of containerd", () => {
     host.download("1.38.0");
     expect(update({ ...docker, KUBERNETES_VERSION: "1.38.0" })).toEqual(succeeded);
     expect([installed(), host.version()]).toEqual(["containerd.io", "v1.38.0"]);
-    expect(host.calls("kubectl").filter((call) => / drain /.test(call))).toHaveLength(1);
+    expect(host.drains()).toBe(1);
   });
 });

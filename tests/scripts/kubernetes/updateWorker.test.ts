@@ -10,12 +10,11 @@ const update = (version = "1.37.2", kubeletArguments = ""): Outcome =>
     HOST_NAME: "w1",
     KUBERNETES_VERSION: version,
     KUBELET_ARGUMENTS: kubeletArguments,
-    DRAIN_SECONDS: "300",
+    DRAIN_SECONDS: "20",
     CONTAINERD_PACKAGE: "containerd",
     OPEN_FILES: "1048576",
   });
 const config = "/var/lib/kubelet/config.yaml";
-const drains = (): string[] => host.calls("kubectl").filter((call) => / drain /.test(call));
 
 it("tells a worker whose Node was deleted how to join again", () => {
   host.cluster.deleteNode("w1");
@@ -35,7 +34,7 @@ describe("the kubelet's settings", () => {
     expect(update()).toEqual(succeeded);
     expect(host.kubeletRestarts()).toBe(1);
     expect(host.read(config)).toBe("maxPods: 200\n");
-    expect(drains()).toEqual([]);
+    expect(host.drains()).toBe(0);
     expect(host.list("/etc/kubernetes/tmp")).toEqual([]);
   });
 
@@ -104,15 +103,26 @@ describe("the kubelet's settings", () => {
   });
 
   it("are taken back if the kubelet ends pods that ran, and not for those that had failed before", () => {
-    host.write("/cluster/own-pods", "Failed shop/old OutOfcpu\n");
+    host.write("/cluster/own-pods", "Failed shop/old a OutOfcpu\nRunning shop/db b \n");
     host.write("/cluster/kubelet-config", "maxPods: 200\n");
     expect(update()).toEqual(succeeded);
     host.write("/cluster/kubelet-config", "maxPods: 300\n");
     host.extendStub(
       "systemctl",
-      "[[ $1 != restart ]] || echo 'Failed shop/db OutOfcpu' >/cluster/own-pods",
+      "[[ $1 != restart ]] || echo 'Failed shop/db b OutOfcpu' >/cluster/own-pods",
     );
     expect(update().stderr).toContain("has ended a pod that ran before: shop/db OutOfcpu\n  fix");
+  });
+
+  it.each([
+    ["whatever the reason", "Failed shop/db old-db NodeAffinity", "before: shop/db NodeAffinity\n"],
+    ["but not at its own deadline", "Failed shop/db old-db DeadlineExceeded", /^$/],
+    ["but not if its container has failed", "Failed shop/db old-db ", /^$/],
+    ["but not for a new pod with its name", "Failed shop/db new-db OutOfcpu", /^$/],
+  ])("are taken back if the kubelet ends a pod, %s", (_, pod, error) => {
+    host.write("/cluster/kubelet-config", "maxPods: 200\n");
+    host.extendStub("systemctl", `[[ $1 != restart ]] || echo '${pod}' >/cluster/own-pods`);
+    expect(update().stderr).toMatch(error);
   });
 
   it("reach a node that was full before, where a test pod would displace one of the user's", () => {
@@ -145,10 +155,10 @@ describe("another policy of the CPU manager", () => {
   const checkpoint = (): string | undefined => host.read("/var/lib/kubelet/cpu_manager_state");
 
   it("drains the node with a kubelet that runs, and starts without the checkpoint", () => {
-    host.extendStub("kubectl", '[[ $* != *" drain "* || ! -e /host/crashes ]] || exit 1');
+    host.extendStub("kubectl", '[[ $* != */eviction* || ! -e /host/crashes ]] || exit 1');
     host.write("/cluster/kubelet-config", policy);
     expect(update()).toEqual(succeeded);
-    expect(drains()).toHaveLength(1);
+    expect(host.drains()).toBe(1);
     expect([host.read(config), checkpoint(), host.isCordoned()]).toEqual([
       policy,
       "static\n",
@@ -167,7 +177,7 @@ describe("another policy of the CPU manager", () => {
   });
 
   it("leaves the node working as it was if it cannot be drained", () => {
-    host.write("/cluster/nodes/w1/undrainable", "");
+    host.cluster.applications.refuseEviction("db-0");
     host.write("/cluster/kubelet-config", policy);
     expect(update().stderr).toContain("w1 could not be drained");
     expect([checkpoint(), host.isCordoned(), host.has("/host/crashes")]).toEqual([
@@ -240,7 +250,7 @@ describe("a new version of the kubelet", () => {
     host.download("1.37.3");
     expect(update("1.37.3")).toEqual(succeeded);
     expect(host.version()).toBe("v1.37.3");
-    expect(drains()).toEqual([]);
+    expect(host.drains()).toBe(0);
     expect(host.calls("kubeadm")).toEqual([
       "kubeadm upgrade node --help",
       "kubeadm upgrade node --skip-phases=preflight,control-plane,addon",
@@ -296,11 +306,48 @@ describe("a new minor version", () => {
 
   it("drains the node first, which then takes pods again", () => {
     expect(update("1.38.0")).toEqual(succeeded);
-    expect(drains()).toHaveLength(1);
-    const calls = host.calls().filter((call) => / drain |^apt-get .* install /.test(call));
-    expect(calls[0]).toContain(" drain w1 ");
+    expect(host.drains()).toBe(1);
+    const calls = host.calls().filter((call) => /eviction|^apt-get .* install /.test(call));
+    expect(calls[0]).toContain("/eviction");
     expect(host.version()).toBe("v1.38.0");
     expect(host.isCordoned()).toBe(false);
+  });
+
+  it("does not drain a node again that its turn has drained, and leaves the wait to that turn", () => {
+    const turn = { by: "pulumi up", since: 1, ready: { "shop/Deployment.apps/db": 1 } };
+    host.cluster.cordon("w1");
+    host.cluster.annotate("w1", "turn", { ...turn, kind: "drain", cordon: true, drained: true });
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect([host.drains(), host.isCordoned()]).toEqual([0, false]);
+    expect(host.cluster.turn("w1")).toEqual({ ...turn, kind: "returned" });
+  });
+
+  it("does not drain a node whose turn has found that an application would be interrupted", () => {
+    host.cluster.annotate("w1", "turn", { kind: "restart", undrainable: ["shop/db"] });
+    expect(update("1.38.0").stderr).toMatch(/without a Ready pod: shop\/db\n {2}fix: .*mayInterrupt/);
+    expect([host.drains(), host.isCordoned(), host.version()]).toEqual([0, false, "v1.37.2"]);
+  });
+
+  it("ends the cordon that an earlier release has recorded in a file", () => {
+    host.cluster.cordon("w1");
+    host.write("/var/lib/kubeadm-ha/cordoned", "yes\n");
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect([host.isCordoned(), host.has("/var/lib/kubeadm-ha/cordoned")]).toEqual([false, false]);
+    expect(host.cluster.turn("w1")).toBeUndefined();
+  });
+
+  it("evicts no pod of a DaemonSet and no static one, and retries a refused eviction and uncordon", () => {
+    const { applications } = host.cluster;
+    applications.add("agent", ["w1"], { kind: "DaemonSet" });
+    applications.add("static", ["w1"], { kind: "Node" });
+    applications.refuseEviction("db-0", "Error from server (Forbidden): not yet", 1);
+    host.extendStub(
+      "kubectl",
+      `if [[ $* == *'"unschedulable":null'* ]] && mkdir /refused 2>/dev/null; then exit 1; fi`,
+    );
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect([applications.evicted(), host.drains()]).toEqual([["db-0"], 2]);
+    expect([host.has("/refused"), host.isCordoned()]).toEqual([true, false]);
   });
 
   it("leaves a node unschedulable that the user has made so", () => {
@@ -311,7 +358,7 @@ describe("a new minor version", () => {
   });
 
   it.each([
-    ["the drain", "kubectl", " drain w1"],
+    ["the drain", "kubectl", "/eviction"],
     ["the installation", "apt-get", " install "],
     ["the restart", "systemctl", "restart kubelet"],
   ])("ends our own cordon also if the step was killed after %s", (_, program, call) => {
@@ -325,28 +372,17 @@ describe("a new minor version", () => {
 });
 
 describe("a drain that fails", () => {
-  const pod = {
-    metadata: { namespace: "shop", name: "db", labels: { app: "db" } },
-    spec: { terminationGracePeriodSeconds: 30 },
-    status: { phase: "Running" },
-  };
-  const budget = {
-    metadata: { namespace: "shop", name: "db-budget" },
-    spec: { selector: { matchLabels: { app: "db" } } },
-    status: { disruptionsAllowed: 0 },
-  };
   beforeEach(() => {
     host.download("1.38.0");
-    host.write("/cluster/pods", JSON.stringify({ items: [pod] }));
-    host.write("/cluster/budgets", JSON.stringify({ items: [budget] }));
-    host.write("/cluster/nodes/w1/undrainable", "");
+    host.cluster.applications.addBudget("db-budget", { matchLabels: { app: "db" } });
+    host.cluster.applications.refuseEviction("db-0");
   });
 
   it("leaves the node as it was, and names the pod and its budget", () => {
     const { code, stderr } = update("1.38.0");
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /^w1: update-worker: w1 could not be drained in 300 s:\n {4}shop\/db: the PodDisruptionBudget db-budget allows no eviction now\n {2}fix: [^\n]*\n$/,
+      /^w1: update-worker: w1 could not be drained in 20 s:\n {4}shop\/db-0: the eviction is refused by the PodDisruptionBudget db-budget\n {2}fix: [^\n]*\n$/,
     );
     expect(host.isCordoned()).toBe(false);
     expect(host.version()).toBe("v1.37.2");
@@ -354,7 +390,7 @@ describe("a drain that fails", () => {
   });
 
   it("ends our own cordon of an interrupted run, too, and no other", () => {
-    host.killAfter("kubectl", " drain w1");
+    host.killAfter("kubectl", "/eviction");
     update("1.38.0");
     expect(host.isCordoned()).toBe(true);
     expect(update("1.38.0").code).toBe(1);

@@ -78,7 +78,7 @@ describe("an API that does not answer a question", () => {
 
   it("does not make a kubelet count as dead, whose node would go without a drain", () => {
     host.extendStub("kubectl", `[[ $* != ${lease} ]] || mkdir /asked 2>/dev/null || exit 1`);
-    expectStopped(run("drain w1"), "whether the kubelet of w1 runs");
+    expectStopped(run("can_end_pods w1"), "whether the kubelet of w1 runs");
   });
 
   it("does not make an old lease count as renewed", () => {

@@ -5,7 +5,8 @@
 
 reads=yes input=''
 for argument; do
-  if [[ -f $argument || -p $argument || $argument == *@(now|env|ENV|local|stderr|debug)* ]]; then exec /usr/bin/jq "$@"; fi
+  # A pattern with alternatives would take seconds for a long filter.
+  if [[ -f $argument || -p $argument || $argument =~ now|env|ENV|local|stderr|debug ]]; then exec /usr/bin/jq "$@"; fi
   if [[ $argument == @(--null-input|-*([a-zA-Z])n*([a-zA-Z])) && $* != *input* ]]; then reads=no; fi
 done
 [[ $reads == no ]] || read -rN 1000000000 input

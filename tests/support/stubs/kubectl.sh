@@ -3,7 +3,6 @@
 #   /cluster/record/FIELD    the cluster's record           /cluster/nodes/NAME/…    uid, ready, version, labels, annotations …
 #   /cluster/leases/NAME     when the lease was renewed     /cluster/lease-seconds   how long leases hold. Default: 40
 #   /cluster/alive/NAME      its kubelet renews the lease after the lease was read so many times
-#   /cluster/pods            `get pods -A -o json`          /cluster/budgets         `get poddisruptionbudgets -A -o json`
 #   /cluster/daemons/NAMESPACE/NAME   a DaemonSet: a line `NODE True|False` for each of its pods
 #   /cluster/cilium          Cilium's DaemonSet in JSON; cilium-config/KEY: its settings; cilium-operators: how many are ready
 #   /cluster/coredns         the nodes of CoreDNS's pods
@@ -76,6 +75,7 @@ write_record() {
 }
 
 answer_proof "$@"
+answer_turn "$@"
 case "$namespace $*" in
   *' get configmap kubeadm-ha -o go-template='*)
     field=${*: -1}
@@ -108,20 +108,12 @@ case "$namespace $*" in
       *kubeletVersion*) printf %s "$(<"/cluster/nodes/$name/version")" ;;
       *'@.type=="Ready"'*) printf %s "$(<"/cluster/nodes/$name/ready")" ;;
       *volumesInUse*) ! countdown "/cluster/nodes/$name/volumes" || echo '["a-volume"]' ;;
-      *unschedulable*) [[ ! -e /cluster/nodes/$name/cordoned ]] || echo true ;;
       *metadata.labels*) show "/cluster/nodes/$name/label" ;;
       *spec.taints*) sed -E 's/=[^:]*//' "/cluster/nodes/$name/taint" 2>/dev/null || true ;;
       *) fail "unexpected call: kubectl $*" ;;
     esac
     ;;
   *' delete node '*) rm -rf "/cluster/nodes/$3" "/cluster/leases/$3" ;;
-  *' drain '*)
-    has_node "$2" || not_found nodes "$2"
-    touch "/cluster/nodes/$2/cordoned"
-    [[ ! -e /cluster/nodes/$2/undrainable ]] || fail "error: Cannot evict pod as it would violate the pod's disruption budget."
-    ;;
-  *' cordon '*) touch "/cluster/nodes/$2/cordoned" ;;
-  *' uncordon '*) rm -f "/cluster/nodes/$2/cordoned" ;;
   *' label node '* | *' taint node '*) set_entries "$3" "$1" "${@:5}" ;;
   *' annotate node '*)
     entry=${*: -1}
@@ -156,13 +148,6 @@ case "$namespace $*" in
   *' get nodes --field-selector spec.unschedulable=true '*)
     for node in /cluster/nodes/*; do [[ ! -e $node/cordoned ]] || echo "${node##*/}"; done
     ;;
-  *' get nodes -o json')
-    for node in /cluster/nodes/*; do
-      for file in "$node"/kubeadm-ha-*; do
-        [[ ! -e $file ]] || jq -Rs --arg key "${file##*/kubeadm-ha-}" '{"kubeadm-ha/\($key)": .}' <"$file"
-      done | jq -s --arg name "${node##*/}" '{metadata: {name: $name, annotations: add}}'
-    done | jq -s '{items: .}'
-    ;;
   *' get nodes -o jsonpath='*kubeletVersion*)
     for node in /cluster/nodes/*; do printf '%s %s\n' "${node##*/}" "$(<"$node/version")"; done
     ;;
@@ -185,8 +170,6 @@ case "$namespace $*" in
   *' get pods -o jsonpath='*' {.spec.nodeName} '*)
     for daemon in "/cluster/daemons/$namespace"/*; do sed "s|^|${daemon##*/}-x |" "$daemon"; done
     ;;
-  *' get pods -A --field-selector spec.nodeName='*' -o json') cat /cluster/pods ;;
-  *' get poddisruptionbudgets -A -o json') cat /cluster/budgets ;;
   *' delete daemonset '* | *' patch daemonset '*) ;;
   *' get pods -l k8s-app=kube-dns '*metadata.name*) echo coredns-1 ;;
   *' get pods -l k8s-app=kube-dns '*) show /cluster/coredns ;;

@@ -64,7 +64,7 @@ answer_proof() {
     *' get pods -l run='*podIP*)
       ! holds /etc/kubernetes/manifests/kubeadm-ha-probe.yaml "\"${4#run=}\"" || holds /host/containerd no_network || printf 127.0.0.1
       ;;
-    *' get pods -A --field-selector spec.nodeName='*reason*) show /cluster/own-pods $'Running shop/db \n' ;;
+    *' get pods -A --field-selector spec.nodeName='*reason*) show /cluster/own-pods $'Running shop/db old-db \n' ;;
     *' get node '*allocatable.pods*) setting maxPods && echo "${value:-110}" ;;
     *' get node '*'{.message}'*) setting pressure && if [[ -n $value ]]; then echo "DiskPressure=True ($value)"; fi ;;
     *' logs kubeadm-ha-probe-'*) setting unreachable && if [[ -n $value ]]; then fail "$value"; fi ;;
