@@ -27,7 +27,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   proxy: everyHost,
   ports: everyHost,
   versions: [...nodes, "etcd"],
-  records: etcdMembers,
+  records: [...nodes, "etcd"],
   members: etcdMembers,
   schedule: everyHost,
   certificates: [...nodes, "etcd"],
