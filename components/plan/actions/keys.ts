@@ -2,6 +2,7 @@
 import { keysInWords, type ReplaceableKey } from "../../../config/facts/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
 import type { Replacement } from "../../pki/keyState";
+import { tokenParameters } from "../../pki/parameters";
 import { namesOf } from "../members";
 import { action, onHosts, type Action, type Service } from "../plan";
 import type { Situation } from "../situation";
@@ -36,7 +37,7 @@ function change(situation: Situation): Action[] {
   const changing = keys.filter(
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
-  const touchesKubelets = keys.includes("ca") || (keys.includes("sa") && phase === "switch");
+  const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   return [restarting(situation, phaseText(replacement), changing, touchesKubelets)];
 }
 
