@@ -117,6 +117,9 @@ const controlPlaneTaint = {
 
 function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[] {
   const { state, wanted, kept, nodes, lost, replaced } = situation;
+  // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
+  const isVerified = state.applied("verify") !== undefined;
+  if (!isVerified && wanted.spec.adopt === undefined) return [];
   // The API servers restart for the replacement of a dead host, which is a repair.
   const isRepair = lost.length + replaced.length > 0;
   const kubeletsIn = (all: readonly Action[]): string[] =>
