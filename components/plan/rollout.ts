@@ -116,7 +116,7 @@ const controlPlaneTaint = {
 } as const;
 
 function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[] {
-  const { state, wanted, kept, nodes, lost, replaced } = situation;
+  const { state, wanted, kept, added, nodes, lost, replaced } = situation;
   // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
   const isVerified = state.applied("verify") !== undefined;
   if (!isVerified && wanted.spec.adopt === undefined) return [];
@@ -126,7 +126,14 @@ function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[
     all
       .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
       .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
-  const planes = namesOf(kept, "control-plane");
+  // The nodes of a cluster that is taken over run pods before the stack has any step of theirs.
+  const running = isVerified ? kept : [...kept, ...added];
+  const planes = namesOf(running, "control-plane");
+  const adoptees = isVerified ? [] : namesOf(running, "control-plane", "worker");
+  const lacks =
+    (step: DisturbingStep) =>
+    (name: string): boolean =>
+      state.applied(`${name}-${step}`) === undefined;
   const { stage } = wanted.keys.next;
   const lacksKeys =
     (step: DisturbingStep) =>
@@ -136,19 +143,25 @@ function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[
   const rekeyed = actions.keys.some(({ kind }) => kind === "restart")
     ? kubeletsIn(actions.keys)
     : nodes;
-  const beginsToVerify = (name: string): boolean =>
-    wanted.kubeadm.verifiesKubelets === true &&
-    state.applied(`${name}-verify-kubelets`) === undefined;
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
     "use-endpoint": kubeletsIn(actions["use-endpoint"]),
     "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
-    update: [...kubeletsIn(actions.update), ...[...planes, ...rekeyed].filter(lacksKeys("update"))],
-    encrypt: kubeletsIn(actions.encrypt),
+    update: [
+      ...kubeletsIn(actions.update),
+      ...adoptees.filter(lacks("update")),
+      ...[...planes, ...rekeyed].filter(lacksKeys("update")),
+    ],
+    encrypt: [
+      ...kubeletsIn(actions.encrypt),
+      ...(wanted.encryptsSecrets && !isVerified ? planes.filter(lacks("encrypt")) : []),
+    ],
     "kubelet-keys": planes
       .filter((name) => rekeyed.includes(name))
       .filter(lacksKeys("kubelet-keys")),
-    "verify-kubelets": planes.filter(beginsToVerify),
+    "verify-kubelets": wanted.kubeadm.verifiesKubelets
+      ? planes.filter(lacks("verify-kubelets"))
+      : [],
   };
   return disturbingSteps.flatMap((step) => {
     const names = new Set(disturbed[step]);
