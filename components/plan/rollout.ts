@@ -134,15 +134,15 @@ function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[
     (step: DisturbingStep) =>
     (name: string): boolean =>
       state.applied(`${name}-${step}`) === undefined;
-  const { stage } = wanted.keys.next;
-  const lacksKeys =
-    (step: DisturbingStep) =>
-    (name: string): boolean =>
-      stage > 0 && state.applied(`${name}-${step}`)?.["KEYS_STAGE"] !== String(stage);
+  const { former, next, hasEnded } = wanted.keys;
+  const reached = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
   // A node that returns from maintenance may have missed a change of keys, which is then in no action.
-  const rekeyed = actions.keys.some(({ kind }) => kind === "restart")
-    ? kubeletsIn(actions.keys)
-    : nodes;
+  const rekeyed = (step: DisturbingStep, all: readonly string[], due: string[]): string[] =>
+    all.filter((name) => {
+      const stage = Number(state.applied(`${name}-${step}`)?.["KEYS_STAGE"] ?? 0);
+      return stage < (due.includes(name) ? next.stage : reached);
+    });
+  const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
     "use-endpoint": kubeletsIn(actions["use-endpoint"]),
@@ -150,15 +150,13 @@ function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[
     update: [
       ...kubeletsIn(actions.update),
       ...adoptees.filter(lacks("update")),
-      ...[...planes, ...rekeyed].filter(lacksKeys("update")),
+      ...rekeyed("update", nodes, restartedForKeys),
     ],
     encrypt: [
       ...kubeletsIn(actions.encrypt),
       ...(wanted.encryptsSecrets && !isVerified ? planes.filter(lacks("encrypt")) : []),
     ],
-    "kubelet-keys": planes
-      .filter((name) => rekeyed.includes(name))
-      .filter(lacksKeys("kubelet-keys")),
+    "kubelet-keys": rekeyed("kubelet-keys", planes, kubeletsIn(actions.keys)),
     "verify-kubelets": wanted.kubeadm.verifiesKubelets
       ? planes.filter(lacks("verify-kubelets"))
       : [],
