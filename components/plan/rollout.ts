@@ -85,7 +85,7 @@ export function rolloutOf(
   const joining = new Set(namesOf(added, "worker", "control-plane"));
   const skipped = new Set(repaired);
   return {
-    turns: turnsOf(situation, actions).filter(({ node }) => !skipped.has(node)),
+    turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !skipped.has(node)),
     repaired,
     leaving: erased.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
     lost: [
@@ -115,7 +115,11 @@ const controlPlaneTaint = {
   effect: "NoSchedule",
 } as const;
 
-function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[] {
+function turnsOf(
+  situation: Situation,
+  actions: DisturbingActions,
+  unfinished: Unfinished,
+): PlannedTurn[] {
   const { state, wanted, kept, added, nodes, lost, replaced } = situation;
   // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
   const isVerified = state.applied("verify") !== undefined;
@@ -143,12 +147,17 @@ function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[
       return stage < (due.includes(name) ? next.stage : reached);
     });
   const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
+  // A repetition stays in the plan until a run ends, also for the nodes that have had it.
+  const isRepetition = ({ kind }: Action): boolean => kind === "repeat";
+  const hasToRepeat = (name: string): boolean =>
+    state.applied(`${name}-update`)?.["REPEATED"] !== String(unfinished.next.begun.repeats[name]);
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
     "use-endpoint": kubeletsIn(actions["use-endpoint"]),
     "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
     update: [
-      ...kubeletsIn(actions.update),
+      ...kubeletsIn(actions.update.filter((one) => !isRepetition(one))),
+      ...kubeletsIn(actions.update.filter(isRepetition)).filter(hasToRepeat),
       ...adoptees.filter(lacks("update")),
       ...rekeyed("update", nodes, restartedForKeys),
     ],
