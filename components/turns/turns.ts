@@ -62,9 +62,11 @@ export class Turns {
     const hasEnded = formerParameter(endName, "TURN_NUMBER") === number;
     const { rollout } = this.spec.kubernetes;
     const { host, secretsInstalled } = this.judge();
+    // Without a turn, `pulumi up --replace` still runs these steps, and must not drain the node for an upgrade of long ago.
+    const KIND: TurnKind = turn?.kind ?? "restart";
+    const isLeftOver = turn === undefined && !hasEnded;
     const shared = {
       NODE: node.name,
-      KIND: turn?.kind ?? (formerParameter(beginName, "KIND") as TurnKind),
       CALLER: "pulumi up",
       ...rulesParameter(rulesOf(this.spec)),
     };
@@ -83,6 +85,7 @@ export class Turns {
       host.target,
       {
         ...shared,
+        KIND,
         DRAIN_SECONDS: String(rollout.drainSeconds),
         ...(turn?.kubelet && { KUBELET: JSON.stringify(turn.kubelet) }),
         ...beforeParameter(rollout),
@@ -96,6 +99,7 @@ export class Turns {
       host.target,
       {
         ...shared,
+        KIND: isLeftOver ? (formerParameter(beginName, "KIND") as TurnKind) : KIND,
         TURN_BEGUN: isCalledOff && !turn ? "no" : begin.stdout.apply(hasBegun),
         ...afterParameter(rollout),
       },
