@@ -222,12 +222,12 @@ export interface KubernetesRolloutArgs {
    * Commands that must pass before a node's kubelet restarts, and before a node is drained. Editing them restarts
    * nothing.
    */
-  readonly beforeNode?: readonly KubernetesRolloutBeforeNode[]Args[];
+  readonly beforeNode?: readonly NodeCommandArgs[];
   /**
    * Commands that must pass after a node's applications are Ready again, before the next node is disturbed. Editing
    * them restarts nothing.
    */
-  readonly afterNode?: readonly KubernetesRolloutAfterNode[]Args[];
+  readonly afterNode?: readonly NodeCommandArgs[];
   /**
    * Applications that may lose their last Ready pod, and that no node waits for. Each is the namespace and the name of
    * a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.
@@ -246,22 +246,8 @@ export interface KubernetesRolloutArgs {
   readonly emergency?: boolean;
 }
 
-/**  */
-export interface KubernetesRolloutBeforeNode[]Args {
-  /** What messages call the command. */
-  readonly name: string;
-  /**
-   * A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's
-   * rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. The
-   * script is not secret, and its last lines of output appear in messages.
-   */
-  readonly run: string;
-  /** For how long the script is repeated before the run stops, in seconds. Default: `300`. */
-  readonly timeoutSeconds?: number;
-}
-
-/**  */
-export interface KubernetesRolloutAfterNode[]Args {
+/** A command of your own for the turn of each node. */
+export interface NodeCommandArgs {
   /** What messages call the command. */
   readonly name: string;
   /**

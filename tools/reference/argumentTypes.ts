@@ -53,6 +53,7 @@ const ownNames: readonly (readonly [RegExp, name: string, description?: string])
   [/^staticPods\[\]$/, "StaticPod", "A static pod of your own."],
   [/^staticPods\[\]\.files\[\]$/, "StaticPodFile", "A file that a static pod mounts."],
   [/^registries\[\]$/, "Registry", "An image registry."],
+  [/\.(before|after)Node\[\]$/, "NodeCommand", "A command of your own for the turn of each node."],
 ];
 
 const lateText: ValueType = { kind: "string", isLate: true };
