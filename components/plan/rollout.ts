@@ -5,6 +5,7 @@ import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
+import { endpointMoveOf } from "../endpoint/move";
 import { nodeLabels } from "../kubernetes/render/nodeMetadata";
 import { rulesOf, type TurnRules } from "../turns/rules";
 import { namesOf } from "./members";
@@ -151,9 +152,13 @@ function turnsOf(
   const isRepetition = ({ kind }: Action): boolean => kind === "repeat";
   const hasToRepeat = (name: string): boolean =>
     state.applied(`${name}-update`)?.["REPEATED"] !== String(unfinished.next.begun.repeats[name]);
+  // So does a move of the endpoint.
+  const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
+  const hasToMove = (name: string): boolean =>
+    state.applied(`${name}-use-endpoint`)?.["MOVE"] !== move;
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
-    "use-endpoint": kubeletsIn(actions["use-endpoint"]),
+    "use-endpoint": kubeletsIn(actions["use-endpoint"]).filter(hasToMove),
     "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
     update: [
       ...kubeletsIn(actions.update.filter((one) => !isRepetition(one))),
