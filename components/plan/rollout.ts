@@ -5,6 +5,7 @@ import { minor } from "semver";
 
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
+import { endpointMoveOf } from "../endpoint/move";
 import { nodeLabels } from "../kubernetes/render/nodeMetadata";
 import { rulesOf, type TurnRules } from "../turns/rules";
 import { namesOf } from "./members";
@@ -85,7 +86,7 @@ export function rolloutOf(
   const joining = new Set(namesOf(added, "worker", "control-plane"));
   const skipped = new Set(repaired);
   return {
-    turns: turnsOf(situation, actions).filter(({ node }) => !skipped.has(node)),
+    turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !skipped.has(node)),
     repaired,
     leaving: erased.filter((host) => isNode(host) && host.isMember).map(({ name }) => name),
     lost: [
@@ -115,37 +116,64 @@ const controlPlaneTaint = {
   effect: "NoSchedule",
 } as const;
 
-function turnsOf(situation: Situation, actions: DisturbingActions): PlannedTurn[] {
-  const { state, wanted, kept, nodes, lost, replaced } = situation;
+function turnsOf(
+  situation: Situation,
+  actions: DisturbingActions,
+  unfinished: Unfinished,
+): PlannedTurn[] {
+  const { state, wanted, kept, added, nodes, lost, replaced } = situation;
+  // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
+  const isVerified = state.applied("verify") !== undefined;
+  if (!isVerified && wanted.spec.adopt === undefined) return [];
   // The API servers restart for the replacement of a dead host, which is a repair.
   const isRepair = lost.length + replaced.length > 0;
   const kubeletsIn = (all: readonly Action[]): string[] =>
     all
       .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))
       .flatMap(({ host, service }) => (service === "kubelet" ? host : []));
-  const planes = namesOf(kept, "control-plane");
-  const { stage } = wanted.keys.next;
-  const lacksKeys =
+  // The nodes of a cluster that is taken over run pods before the stack has any step of theirs.
+  const running = isVerified ? kept : [...kept, ...added];
+  const planes = namesOf(running, "control-plane");
+  const adoptees = isVerified ? [] : namesOf(running, "control-plane", "worker");
+  const lacks =
     (step: DisturbingStep) =>
     (name: string): boolean =>
-      stage > 0 && state.applied(`${name}-${step}`)?.["KEYS_STAGE"] !== String(stage);
+      state.applied(`${name}-${step}`) === undefined;
+  const { former, next, hasEnded } = wanted.keys;
+  const reached = next.stage === former.stage && hasEnded ? next.stage : next.stage - 1;
   // A node that returns from maintenance may have missed a change of keys, which is then in no action.
-  const rekeyed = actions.keys.some(({ kind }) => kind === "restart")
-    ? kubeletsIn(actions.keys)
-    : nodes;
-  const beginsToVerify = (name: string): boolean =>
-    wanted.kubeadm.verifiesKubelets === true &&
-    state.applied(`${name}-verify-kubelets`) === undefined;
+  const rekeyed = (step: DisturbingStep, all: readonly string[], due: string[]): string[] =>
+    all.filter((name) => {
+      const stage = Number(state.applied(`${name}-${step}`)?.["KEYS_STAGE"] ?? 0);
+      return stage < (due.includes(name) ? next.stage : reached);
+    });
+  const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
+  // A repetition stays in the plan until a run ends, also for the nodes that have had it.
+  const isRepetition = ({ kind }: Action): boolean => kind === "repeat";
+  const hasToRepeat = (name: string): boolean =>
+    state.applied(`${name}-update`)?.["REPEATED"] !== String(unfinished.next.begun.repeats[name]);
+  // So does a move of the endpoint.
+  const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
+  const hasToMove = (name: string): boolean =>
+    state.applied(`${name}-use-endpoint`)?.["MOVE"] !== move;
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
-    "use-endpoint": kubeletsIn(actions["use-endpoint"]),
+    "use-endpoint": kubeletsIn(actions["use-endpoint"]).filter(hasToMove),
     "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
-    update: [...kubeletsIn(actions.update), ...[...planes, ...rekeyed].filter(lacksKeys("update"))],
-    encrypt: kubeletsIn(actions.encrypt),
-    "kubelet-keys": planes
-      .filter((name) => rekeyed.includes(name))
-      .filter(lacksKeys("kubelet-keys")),
-    "verify-kubelets": planes.filter(beginsToVerify),
+    update: [
+      ...kubeletsIn(actions.update.filter((one) => !isRepetition(one))),
+      ...kubeletsIn(actions.update.filter(isRepetition)).filter(hasToRepeat),
+      ...adoptees.filter(lacks("update")),
+      ...rekeyed("update", nodes, restartedForKeys),
+    ],
+    encrypt: [
+      ...kubeletsIn(actions.encrypt),
+      ...(wanted.encryptsSecrets && !isVerified ? planes.filter(lacks("encrypt")) : []),
+    ],
+    "kubelet-keys": rekeyed("kubelet-keys", planes, kubeletsIn(actions.keys)),
+    "verify-kubelets": wanted.kubeadm.verifiesKubelets
+      ? planes.filter(lacks("verify-kubelets"))
+      : [],
   };
   return disturbingSteps.flatMap((step) => {
     const names = new Set(disturbed[step]);
