@@ -1,6 +1,7 @@
 import { isBuilt, type Recipe } from "./recipe";
 import { addedPackages } from "./recipes/addedPackages";
 import { ciliumImages } from "./recipes/ciliumImages";
+import { cloudNativePgImages } from "./recipes/cloudNativePg";
 import { conformanceImages } from "./recipes/conformanceImages";
 import { containerdIoPackage } from "./recipes/containerdPackages";
 import { flannelChartImage } from "./recipes/flannelChart";
@@ -19,6 +20,7 @@ const optionalImages = {
   keepalived: keepalivedImage,
   metallb: metallbImages,
   "local-path": localPathImages,
+  "cloudnative-pg": cloudNativePgImages,
   "flannel-chart": flannelChartImage,
   conformance: conformanceImages,
 };

@@ -92,10 +92,11 @@ func TestRedirect(t *testing.T) {
 func TestImagesAreWhereUpstreamHasThem(t *testing.T) {
 	registry := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	for path, owner := range map[string]string{
-		"/v2/pause/manifests/3.10.2":                "registry.k8s.io",
-		"/v2/flannel-io/flannel/manifests/v0.28.10": "ghcr.io",
-		"/v2/cilium/cilium/manifests/v1.20.5":       "quay.io",
-		"/v2/metallb/speaker/manifests/v0.16.2":     "quay.io",
+		"/v2/pause/manifests/3.10.2":                         "registry.k8s.io",
+		"/v2/flannel-io/flannel/manifests/v0.28.10":          "ghcr.io",
+		"/v2/cloudnative-pg/cloudnative-pg/manifests/1.30.2": "ghcr.io",
+		"/v2/cilium/cilium/manifests/v1.20.5":                "quay.io",
+		"/v2/metallb/speaker/manifests/v0.16.2":              "quay.io",
 	} {
 		for _, name := range []string{"registry.k8s.io", "ghcr.io", "quay.io"} {
 			found := get(t, imagesAt(name, registry), "https://"+name+path).StatusCode == http.StatusOK
