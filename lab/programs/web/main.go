@@ -2,10 +2,13 @@
 //
 //	web serve       answers every request on :8080 with the pod's name and the client's address
 //	web get URL     asks once, within 5 s, and prints the answer; fails unless the status is 2xx
+//	web admit       is an admission webhook on :8443, with the PEM texts in $CERTIFICATE and $KEY; only refuses the name "forbidden"
 //	web wait        does nothing until it is ended: a pod to run "web get" in
 package main
 
 import (
+	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,6 +29,8 @@ func run(args []string) error {
 	switch {
 	case len(args) == 1 && args[0] == "serve":
 		return serve()
+	case len(args) == 1 && args[0] == "admit":
+		return admit()
 	case len(args) == 2 && args[0] == "get":
 		return get(args[1])
 	case len(args) == 1 && args[0] == "wait":
@@ -34,7 +39,7 @@ func run(args []string) error {
 		<-end
 		return nil
 	default:
-		return fmt.Errorf("usage: web serve | web get URL | web wait")
+		return fmt.Errorf("usage: web serve | web admit | web get URL | web wait")
 	}
 }
 
@@ -46,6 +51,35 @@ func serve() error {
 	answer := func(w http.ResponseWriter, r *http.Request) { fmt.Fprintln(w, name, r.RemoteAddr) }
 	server := &http.Server{Addr: ":8080", Handler: http.HandlerFunc(answer), ReadHeaderTimeout: 5 * time.Second}
 	return server.ListenAndServe()
+}
+
+func admit() error {
+	pair, err := tls.X509KeyPair([]byte(os.Getenv("CERTIFICATE")), []byte(os.Getenv("KEY")))
+	if err != nil {
+		return err
+	}
+	server := &http.Server{
+		Addr:              ":8443",
+		Handler:           http.HandlerFunc(review),
+		TLSConfig:         &tls.Config{Certificates: []tls.Certificate{pair}},
+		ReadHeaderTimeout: 5 * time.Second,
+	}
+	return server.ListenAndServeTLS("", "")
+}
+
+// review answers an AdmissionReview. A GET is the kubelet's probe.
+func review(w http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodGet {
+		return
+	}
+	var asked struct{ Request struct{ UID, Name string } }
+	if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	const answer = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":%q,"allowed":%t}}`
+	fmt.Fprintf(w, answer, asked.Request.UID, asked.Request.Name != "forbidden")
 }
 
 func get(url string) error {

@@ -174,7 +174,7 @@ beforeEach(async () => {
   // Kept hosts also get today's scripts.
   if (!isWhole) await up("succeeds");
   await eventually(120, async () => expect(await readyNodes(small)).toEqual(smallNodes));
-  pods = await watchPods(small, "default");
+  pods = await watchPods(small, "fieldSelector=metadata.namespace%3Ddefault");
   watchers.push(pods);
 });
 

@@ -3,6 +3,7 @@ import os from "node:os";
 import path from "node:path";
 
 import { clusterStatus } from "../../../lab/pulumi";
+import { settleInhabitants, type Inhabitants } from "../support/applications/inhabitants";
 import { nodes } from "../support/cluster/nodes";
 import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
@@ -35,15 +36,25 @@ const grown: Edit = (stack) => {
   stack.config["kubeadm-ha:workers"].push(stacked.hostEntry("w2", 22));
 };
 
+const tuned: Edit = (stack) => {
+  grown(stack);
+  Object.assign(stack.config["kubeadm-ha:workers"][0] ?? {}, { kubelet: { maxPods: 100 } });
+};
+
 /** The first control plane is permanently lost, and a new one replaces it. */
 const firstLost: Edit = (stack) => {
-  grown(stack);
+  tuned(stack);
   const entries = stack.config["kubeadm-ha:controlPlanes"];
   Object.assign(entries[0] ?? {}, { gone: true });
   entries.push(stacked.hostEntry("cp4", 14));
 };
 
-afterAll(() => stacked.removeHosts());
+let inhabitants: Inhabitants | undefined;
+
+afterAll(async () => {
+  await inhabitants?.watcher.stop();
+  await stacked.removeHosts();
+});
 
 describe("pulumi up on new hosts", () => {
   it("creates a verified cluster of three control planes and a worker", async () => {
@@ -194,6 +205,11 @@ describe("without a change", () => {
   });
 });
 
+it("applications move in, and the API asks their webhook", async () => {
+  inhabitants = await settleInhabitants(stacked);
+  expect(await inhabitants.problems()).toEqual([]);
+});
+
 describe("a new worker whose SSH server has no SFTP", () => {
   it("joins without an upload; apart from its own steps only those for the whole cluster run", async () => {
     const others = ["lb", "cp2", "cp3", "w1"];
@@ -221,6 +237,23 @@ describe("a new worker whose SSH server has no SFTP", () => {
   });
 });
 
+// A kubelet of this version that starts reports each pod with a probe as not Ready.
+it("a worker's kubelet gets a setting in a turn, and each application keeps a Ready pod", async () => {
+  const begin = Date.now();
+  stacked.writeStackFile(tuned);
+  const run = await stacked.pulumiUp();
+  const history = await inhabitants?.watcher.caughtUp();
+  console.log(`a setting of w1: ${run.seconds.toFixed(1)} s\n${history?.toString(begin) ?? ""}`);
+  expect(
+    run.changed.filter((line) => line.includes("update-") || line.endsWith("-update")),
+  ).toEqual(["created begin-update-w1", "updated w1-update", "created end-update-w1"]);
+  expect(history?.outages()).toEqual([]);
+  expect(await inhabitants?.problems(10)).toEqual([]);
+  const state = "get node w1 -o jsonpath='{.status.capacity.pods} {.spec.unschedulable}'";
+  expect(await stacked.kubectl(state)).toBe("100");
+});
+
+// The applications stay, but this is no planned change, so they may lose their last Ready pod.
 describe("the first control plane, permanently lost", () => {
   it("costs no acknowledged write, and the API recovers quickly", async () => {
     const writer = await startWriter(stacked, { on: "w1" });

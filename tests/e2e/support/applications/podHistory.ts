@@ -39,7 +39,7 @@ const isReady = (pod: Pod): boolean =>
   !isEnded(pod) &&
   (pod.status.conditions ?? []).some(({ type, status }) => type === "Ready" && status === "True");
 
-/** What has become of the pods of a namespace. A pod that is ending does not count as Ready. */
+/** What has become of some pods. A pod that is ending does not count as Ready. */
 export class PodHistory {
   readonly moments: Moment[] = [];
   /** The pods that were evicted, deleted or ended by their kubelet, in that order of time. */

@@ -8,7 +8,7 @@ import { eventually } from "../eventually";
 import type { Suite } from "../suite/suite";
 import { PodHistory, type Pod } from "./podHistory";
 
-/** Follows the pods of a namespace from this machine, through the cluster's endpoint. */
+/** Follows pods from this machine, through the cluster's endpoint. */
 export interface PodWatcher {
   readonly history: PodHistory;
   /** Waits until an application has so many Ready pods. @param seconds the time limit. Default: 180. */
@@ -28,8 +28,12 @@ interface Kubeconfig {
   readonly users: readonly [{ readonly user: Readonly<Record<string, string>> }];
 }
 
-/** Starts a watch. After a lost connection it goes on at the last event, so it misses no change. */
-export async function watchPods(suite: Suite, namespace: string): Promise<PodWatcher> {
+/**
+ * Starts a watch. After a lost connection it goes on at the last event, if the API server still knows that.
+ *
+ * @param selector a parameter of the API's list, such as `labelSelector=app`.
+ */
+export async function watchPods(suite: Suite, selector: string): Promise<PodWatcher> {
   const kubeconfig = yaml.load(await suite.stackOutput<string>("kubeconfig")) as Kubeconfig;
   const [[{ cluster }], [{ user }]] = [kubeconfig.clusters, kubeconfig.users];
   const decoded = (text = ""): Buffer => Buffer.from(text, "base64");
@@ -43,7 +47,7 @@ export async function watchPods(suite: Suite, namespace: string): Promise<PodWat
 
   /** The lines of the API's answer. A server that has lost power says nothing, so there is a time limit. */
   async function* ask(query: string): AsyncGenerator<string> {
-    const url = `${cluster["server"]}/api/v1/namespaces/${namespace}/pods?${query}`;
+    const url = `${cluster["server"]}/api/v1/pods?${selector}&${query}`;
     const request = get(url, { ...access, agent: false, timeout: 15_000 });
     state.requests.add(request.on("timeout", () => request.destroy()));
     try {
@@ -105,7 +109,7 @@ export async function watchPods(suite: Suite, namespace: string): Promise<PodWat
     caughtUp: () =>
       eventually(90, async () => {
         if (history.has((await list()).items)) return history;
-        throw new Error(`the watch of the pods in ${namespace} is behind the API`);
+        throw new Error(`the watch of the pods with ${selector} is behind the API`);
       }),
     async stop() {
       state.stopped = true;
