@@ -1,6 +1,7 @@
 import { appendFileSync } from "node:fs";
 import path from "node:path";
 
+import { settleInhabitants } from "../support/applications/inhabitants";
 import { LabSite } from "../support/operator/labSite";
 import { Log } from "../support/operator/log";
 import { Operator } from "../support/operator/operator";
@@ -35,9 +36,11 @@ beforeAll(async () => {
 it(
   `with the seed ${seed}, each run is green, is refused, or has a way out`,
   async () => {
+    const inhabitants = await settleInhabitants(stacked);
     // No round touches the load balancer's machine.
     const writer = await startWriter(stacked, { on: balancer });
-    const site = new LabSite(stacked, writer, path.join(stacked.lab.directory, `operator-${seed}`));
+    const folder = path.join(stacked.lab.directory, `operator-${seed}`);
+    const site = new LabSite(stacked, writer, inhabitants, folder);
     const log = new Log(seed, print);
     const end = Date.now() + minutes * 60_000;
     try {
@@ -48,6 +51,7 @@ it(
     } catch (error) {
       log.find([`the story ends here: ${error instanceof Error ? error.message : String(error)}`]);
       await writer.remove();
+      await inhabitants.watcher.stop();
     }
     const story = log.end();
     if (log.findings.length > 0) throw new Error(`KUBEADM_HA_SEED=${seed} has findings:\n${story}`);

@@ -1,6 +1,6 @@
 import { validate } from "../../../config/checks/validate";
 import { drawRound, type Round } from "../../e2e/support/operator/draw";
-import { settings } from "../../e2e/support/operator/settings";
+import { mayInterrupt, settings } from "../../e2e/support/operator/settings";
 import {
   corrected,
   editFor,
@@ -8,6 +8,7 @@ import {
   isSame,
   memberAt,
   towardsHome,
+  withInterruptible,
   withMembers,
   withRole,
   withSetting,
@@ -50,6 +51,7 @@ describe("a drawn round", () => {
     ["a restore beside a setting", ({ wish }) => wish.restore && "API server" in wish.settings],
     ["a restore while a worker is down", ({ wish, down }) => wish.restore && down?.name === "w1"],
     ["a new name at an old address", ({ edits }) => edits.includes("reinstall cp1 as cp1b")],
+    ["a reboot of the worker", ({ rebooted }) => rebooted?.name === "w1"],
     ["no worker left", ({ wish }) => withRole(wish, "worker").length === 0],
     ["an interrupted bad value", (r) => r.interruption && r.edits.join().includes("bad value")],
     [
@@ -63,7 +65,9 @@ describe("a drawn round", () => {
 });
 
 describe("the operator's stack files", () => {
-  it.each(Object.entries(settings))("are valid with each value of %s", (name, { good, bad }) => {
+  const drawn = Object.entries(settings).filter(([name]) => name !== mayInterrupt);
+
+  it.each(drawn)("are valid with each value of %s", (name, { good, bad }) => {
     // A bad value that the schema refuses would never reach a host.
     for (const value of good.concat(bad ?? [])) {
       expect(problemsOf(withSetting(home, name, value))).toEqual([]);
@@ -73,6 +77,10 @@ describe("the operator's stack files", () => {
   it("are valid with labels and maintenance, and invalid with two control planes", () => {
     expect(problemsOf(withMembers(home, [11], { maintenance: true, rack: "a" }))).toEqual([]);
     expect(problemsOf({ ...home, members: home.members.slice(1) })).not.toEqual([]);
+  });
+
+  it("are valid with applications that may be interrupted", () => {
+    expect(problemsOf(withInterruptible(home, ["gate/gate", "inhabitants/shop"]))).toEqual([]);
   });
 
   it("lose only their bad values when they are corrected", () => {

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import type { Action, Service } from "../../../components/plan/plan";
 import {
   judgeGap,
+  judgeOutages,
   judgeOutcome,
   judgeRestarts,
   judgeSettings,
@@ -10,7 +11,13 @@ import {
   type Restarts,
 } from "../../e2e/support/operator/judge";
 import { hostLookIn, lookScript, objectsIn } from "../../e2e/support/operator/look";
-import { home, memberAt, withMembers, withSetting } from "../../e2e/support/operator/wish";
+import {
+  home,
+  memberAt,
+  withInterruptible,
+  withMembers,
+  withSetting,
+} from "../../e2e/support/operator/wish";
 
 describe("the outcome", () => {
   const plan = { cluster: "x", actions: [], warnings: [], refusals: [{ problem: "p", fix: "f" }] };
@@ -30,6 +37,35 @@ describe("the outcome", () => {
       "the run has written no plan",
       "green with a bad value of scheduler",
     ]);
+  });
+
+  it("of a green run has ended each turn that it has begun", () => {
+    const output = ["begin-update-cp1", "end-update-cp1", "begin-update-w1"]
+      .map((name) => ` +  command:remote:Command cluster-${name} creating (0s)`)
+      .join("\n");
+    expect(
+      judgeOutcome({ ...run, code: 0, output, plan: { ...plan, refusals: [] } }, home),
+    ).toEqual(["green, but the turn of begin-update-w1 has not ended"]);
+  });
+});
+
+describe("an application without a Ready pod", () => {
+  const outages = [{ application: "a/shop", from: 1000, until: 3500 }];
+  const text = "a/shop had no Ready pod for 2.5 s from 00:00:01 UTC";
+  const notice = "in the turn of w1, the Deployment a/shop pauses";
+
+  it("is a finding, unless the file allows it", () => {
+    expect(judgeOutages(outages, [home], "").findings).toEqual([text]);
+    expect(judgeOutages(outages, [withInterruptible(home, ["a/shop"])], "").findings).toEqual([]);
+  });
+
+  it("is a note after a notice, but only with a single node for pods", () => {
+    expect(judgeOutages(outages, [home], notice)).toEqual({
+      findings: [],
+      notes: [`${text}, after a notice`],
+    });
+    const grown = { ...home, members: [...home.members, memberAt(22)] };
+    expect(judgeOutages(outages, [grown], notice).findings).toEqual([text]);
   });
 });
 
@@ -117,6 +153,15 @@ describe("the running settings", () => {
     expect(
       judgeSettings(withMembers(wish, [11], { maintenance: true }), look, objects(), []),
     ).toEqual([]);
+  });
+
+  it.each([
+    { spec: { unschedulable: true } },
+    { metadata: { name: "cp1", annotations: { "kubeadm-ha/turn": "{}" } } },
+  ])("leave no Node with %j", (more) => {
+    expect(judgeSettings(wish, look, objects({ ...node("cp1"), ...more }), [])).toContain(
+      "cp1 is still cordoned, or in a turn",
+    );
   });
 
   it("are read by a valid script", () => {

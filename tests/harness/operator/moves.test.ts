@@ -1,7 +1,13 @@
 import { connectionFailure } from "../../../components/engine/connectionFailure";
 import { decide, type Situation, type Try } from "../../e2e/support/operator/moves";
 import { adviceOf, outcomeOf, type Run } from "../../e2e/support/operator/run";
-import { home, withSetting, type Wish } from "../../e2e/support/operator/wish";
+import {
+  home,
+  interruptible,
+  withInterruptible,
+  withSetting,
+  type Wish,
+} from "../../e2e/support/operator/wish";
 
 const edited = withSetting(home, "kubelet", "100");
 const calm: Situation = {
@@ -88,6 +94,22 @@ describe("after a failed run, the operator", () => {
     ];
     expect(decide(tries, calm).move?.wish).toEqual(edited);
     expect(decide(tries, { ...calm, way: "former" }).move?.wish).toEqual(home);
+  });
+
+  it("adds the applications that block a turn to those that may be interrupted", () => {
+    const run = runOf(
+      "    waiting for another Ready pod of inhabitants/shop",
+      "    cp1: begin-turn: w1 cannot be taken out of service now, and no pod there was touched:",
+      "        the Deployment inhabitants/shop: shop-1 is its last Ready pod",
+      "      fix: give each application a Ready pod on another node; or accept the interruption: set kubernetes.rollout.mayInterrupt: [inhabitants/shop, inhabitants/store]; then run `pulumi up` again",
+    );
+    const last = { ...failed(withInterruptible(edited, ["gate/gate"]), ""), advice: adviceOf(run) };
+    const { move } = decide([last], { ...calm, down: 11 });
+    expect(interruptible(move?.wish ?? home)).toEqual([
+      "gate/gate",
+      "inhabitants/shop",
+      "inhabitants/store",
+    ]);
   });
 
   it("reports a fix that it does not understand, and takes the former file", () => {

@@ -1,4 +1,5 @@
-import type { Interruption } from "../../e2e/support/operator/draw";
+import type { Outage } from "../../e2e/support/applications/podHistory";
+import { drawRound, type Interruption } from "../../e2e/support/operator/draw";
 import { Log } from "../../e2e/support/operator/log";
 import type { Look, Objects } from "../../e2e/support/operator/look";
 import { Operator } from "../../e2e/support/operator/operator";
@@ -7,6 +8,7 @@ import type { Site } from "../../e2e/support/operator/site";
 import {
   badSettings,
   home,
+  interruptible,
   isSame,
   withRole,
   type Member,
@@ -33,6 +35,9 @@ class Model implements Site {
   patiently = (check: () => Promise<readonly string[]>) => check();
   writes = async () => [];
   steady = async () => undefined;
+  maintain = async () => ({ code: 0, output: "" });
+  outages = (): Outage[] => [];
+  inhabitantProblems = async () => [];
   stored = async () => new Set<string>();
   problems = async () => [...this.off, ...this.withoutNode].map((one) => `${one} does not work`);
 
@@ -116,6 +121,49 @@ it("a product that keeps its promises gets no finding, and each story ends as it
     ]);
     for (const { at, name } of home.members) expect(site.installed.get(at)).toBe(name);
   }
+});
+
+it("an application that blocks is allowed to pause, but only until the end of its round", async () => {
+  const site = new Model();
+  const up = site.up.bind(site);
+  site.up = async (...args) => {
+    const { file, applied } = site;
+    const disturbs = file.settings["kubelet"] !== applied.settings["kubelet"];
+    if (!disturbs || interruptible(file).length > 0) return up(...args);
+    const plan = { cluster: "x", actions: [], warnings: [], refusals: [] };
+    const output = "Diagnostics:\nerror: no\nfix: set kubernetes.rollout.mayInterrupt: [a/shop]";
+    return { code: 1, plan, interrupted: false, output };
+  };
+  const seed = Array.from({ length: 999 }, (_, i) => String(i)).find((one) => {
+    const { edits, way, reverts, ...round } = drawRound(one, 1, home);
+    const isPlain = way === "fix" && !reverts && !round.down && !round.deletedNode;
+    return isPlain && !round.interruption && /^kubelet: unset → 1\d0$/.test(edits.join());
+  });
+  const log = new Log("", () => undefined);
+  await new Operator(site, log).play(seed ?? "", (round) => round === 1);
+  expect(log.end()).toMatch(/the fix: interrupt a\/shop[^]*all hosts back at work[^]*the end/);
+  expect([log.findings, isSame(site.applied, home)]).toEqual([[], true]);
+});
+
+it("an outage is found in a run and in a maintenance, but not while a host is down", async () => {
+  const found = async (when: (site: Model, isMaintenance: boolean) => boolean) => {
+    const site = new Model();
+    const [up, outages] = [site.up.bind(site), [] as Outage[]];
+    const work = (isMaintenance: boolean): void => {
+      if (when(site, isMaintenance)) outages.push({ application: "a/shop", from: 0, until: 1 });
+    };
+    site.outages = () => outages.splice(0);
+    site.up = (...args) => (work(false), up(...args));
+    site.maintain = async () => (work(true), { code: 0, output: "" });
+    const log = await play(1, site);
+    expect(log.end()).toMatch(
+      / is down[^]*kubeadm-ha maintenance|kubeadm-ha maintenance[^]* is down/,
+    );
+    return log.findings.join();
+  };
+  expect(await found((_, isMaintenance) => !isMaintenance)).toContain("a/shop had no Ready pod");
+  expect(await found((_, isMaintenance) => isMaintenance)).toContain("a/shop had no Ready pod");
+  expect(await found(({ off }) => off.size > 0)).toBe("");
 });
 
 it("a setting that stays after it has left the file is found, with the seed and the steps", async () => {

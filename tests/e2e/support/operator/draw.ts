@@ -26,6 +26,8 @@ export interface Round {
   readonly way: "fix" | "maintenance" | "former";
   /** Whether it sets the file back when the edits are applied. */
   readonly reverts: boolean;
+  /** The node that `kubeadm-ha maintenance` reboots in the end, if it is a member then. */
+  readonly rebooted?: Member;
 }
 
 /** A round while its edits are drawn. */
@@ -218,6 +220,7 @@ export function drawRound(seed: string, number: number, former: Wish): Round {
     ...(dice.chance(0.2) && { interruption }),
     way: dice.pick(["fix", "maintenance", "former", "former"] as const),
     reverts: dice.chance(0.2),
+    ...(dice.chance(0.25) && { rebooted: pickMember(draft, wish.members) }),
   };
 }
 

@@ -1,10 +1,11 @@
 // The promises that hold after each run. Each function returns the findings: a sentence for each promise that is broken.
 import type { Action, Plan, Service } from "../../../../components/plan/plan";
+import type { Outage } from "../applications/podHistory";
 import { acknowledged, longestGap, type Write } from "../writes/writes";
 import type { Look, Objects } from "./look";
 import { outcomeOf, stepsOf, type Run } from "./run";
 import { settings } from "./settings";
-import { badSettings, type Wish } from "./wish";
+import { badSettings, interruptible, withRole, type Wish } from "./wish";
 
 /** Whether the outcome agrees with the plan. */
 export function judgeOutcome(run: Run, wish: Wish): readonly string[] {
@@ -19,6 +20,10 @@ export function judgeOutcome(run: Run, wish: Wish): readonly string[] {
   if (run.plan === undefined && !refuses) findings.push("the run has written no plan");
   if (outcome === "green") {
     findings.push(...badSettings(wish).map((name) => `green with a bad value of ${name}`));
+    const open = steps.filter(
+      (step) => step.startsWith("begin-") && !steps.includes(step.replace("begin", "end")),
+    );
+    findings.push(...open.map((step) => `green, but the turn of ${step} has not ended`));
   }
   return findings;
 }
@@ -106,6 +111,7 @@ export function judgeSettings(
     const node = objects.nodes[name];
     if (node === undefined) findings.push(`${name} has no Node`);
     else compare(`the label of ${name}`, node.rack, rack);
+    if (node?.isInTurn === true) findings.push(`${name} is still cordoned, or in a turn`);
   }
   for (const [setting, { seen }] of Object.entries(settings)) {
     if (seen === undefined) continue;
@@ -137,6 +143,34 @@ export function judgeGap(writes: readonly Write[], from: number, to: number): re
   if (seconds < gapLimit) return [];
   const time = new Date(since).toISOString().slice(11, 19);
   return [`the API was away for ${seconds.toFixed(0)} s from ${time} UTC, unannounced`];
+}
+
+/**
+ * Whether each application has kept a Ready pod in a period without a fault and without a restore. A run that stops first causes no outage.
+ *
+ * @param outages with the applications as `namespace/name`.
+ * @param files the stack files of the period.
+ * @param output what the product has printed in it.
+ */
+export function judgeOutages(
+  outages: readonly Outage[],
+  files: readonly Wish[],
+  output: string,
+): { readonly findings: readonly string[]; readonly notes: readonly string[] } {
+  const allowed = files.flatMap(interruptible);
+  // The operator's control planes take no pods without tolerations, and a file with a single node for pods only gets a notice.
+  const isAlone = files.some((file) => withRole(file, "worker").length <= 1);
+  const isAnnounced = ({ application }: Outage): boolean =>
+    isAlone && output.includes(` ${application} pauses`);
+  const text = ({ application, from, until }: Outage): string => {
+    const span = until === undefined ? "" : ` for ${((until - from) / 1000).toFixed(1)} s`;
+    return `${application} had no Ready pod${span} from ${new Date(from).toISOString().slice(11, 19)} UTC`;
+  };
+  const unasked = outages.filter(({ application }) => !allowed.includes(application));
+  return {
+    findings: unasked.filter((one) => !isAnnounced(one)).map(text),
+    notes: unasked.filter(isAnnounced).map((one) => `${text(one)}, after a notice`),
+  };
 }
 
 /** A restore that a run may have made. Times are milliseconds since 1970. */

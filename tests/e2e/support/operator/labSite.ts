@@ -10,13 +10,16 @@ import { powerOff, removeHost } from "../../../../lab/hosts/machine";
 import { podman } from "../../../../lab/hosts/podman";
 import { machineOf, readMachines } from "../../../../lab/machines";
 import { lines } from "../../../../lab/output";
-import { clusterStatus } from "../../../../lab/pulumi";
+import { clusterStatus, maintenance } from "../../../../lab/pulumi";
 import { readStack, type WantedHost } from "../../../../lab/stack";
 import { lockHolders } from "../../../../lab/state";
+import type { Inhabitants } from "../applications/inhabitants";
+import type { Outage } from "../applications/podHistory";
 import { membersIn } from "../cluster/etcd";
 import { etcdctlInPod } from "../cluster/stackedEtcd";
 import { eventually } from "../eventually";
 import { killPulumi, pressCtrlC } from "../faults/interruption";
+import { whileHostsReboot } from "../faults/maintenance";
 import { createSnapshot, restoring } from "../restore/backup";
 import { runPulumi } from "../suite/pulumiRun";
 import type { Suite } from "../suite/suite";
@@ -41,6 +44,7 @@ export class LabSite implements Site {
   constructor(
     private readonly suite: Suite,
     private readonly writer: Writer,
+    private readonly inhabitants: Inhabitants,
     private readonly folder: string,
   ) {
     rmSync(folder, { recursive: true, force: true });
@@ -147,6 +151,25 @@ export class LabSite implements Site {
     return { code, output: `${stdout}${stderr}`, plan, interrupted };
   }
 
+  async maintain(name: string): Promise<Pick<Run, "code" | "output">> {
+    const { code, stdout, stderr } = await whileHostsReboot(this.suite, () =>
+      maintenance(this.suite.lab, ["--reboot", "always", name], {}),
+    );
+    const output = `${stdout}${stderr}`;
+    writeFileSync(path.join(this.folder, `maintenance-after-run-${this.runs}.log`), output);
+    return { code, output };
+  }
+
+  outages(since: number): readonly Outage[] {
+    const { inhabitants } = this;
+    writeFileSync(path.join(this.folder, "pods.log"), inhabitants.watcher.history.toString());
+    return inhabitants.outages(since);
+  }
+
+  inhabitantProblems(): Promise<readonly string[]> {
+    return this.inhabitants.problems(240);
+  }
+
   async look(): Promise<Look> {
     const looks = (await this.running()).map(async ({ address, host }) => {
       const text = await this.suite.outputOf(host, lookScript);
@@ -200,10 +223,11 @@ export class LabSite implements Site {
     return new Set([...text.matchAll(/"key":"(w-\d+)"/g)].map(([, key = ""]) => key));
   }
 
-  /** Removes the client with its keys, and the machines that the stack file does not have. */
+  /** Removes the client with its keys, the inhabitants, and the machines that the stack file does not have. */
   async tidy(): Promise<void> {
     await this.writer.remove();
     await this.kubectl(`delete namespace ${this.writer.namespace} --wait=false`);
+    await this.inhabitants.remove();
     await this.suite.removeSurplus();
   }
 

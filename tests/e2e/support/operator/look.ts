@@ -18,9 +18,17 @@ export interface HostLook {
 /** The hosts that are switched on, by the last part of their addresses. */
 export type Look = Readonly<Record<number, HostLook>>;
 
+/** What the API has of a node. */
+export interface NodeLook {
+  readonly maxPods: string;
+  readonly rack?: string;
+  /** Whether it is cordoned, or has the record of a turn. The operator itself cordons no node. */
+  readonly isInTurn?: boolean;
+}
+
 /** What the API has. */
 export interface Objects {
-  readonly nodes: Readonly<Record<string, { readonly maxPods: string; readonly rack?: string }>>;
+  readonly nodes: Readonly<Record<string, NodeLook>>;
   /** The values of the add-ons' ConfigMaps, by name. */
   readonly addons: Readonly<Record<string, string>>;
 }
@@ -67,7 +75,12 @@ export function hostLookIn(text: string): HostLook {
 
 interface Item {
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly labels?: Record<string, string> };
+  readonly metadata: {
+    readonly name: string;
+    readonly labels?: Record<string, string>;
+    readonly annotations?: Record<string, string>;
+  };
+  readonly spec?: { readonly unschedulable?: boolean };
   readonly status?: { readonly capacity?: { readonly pods?: string } };
   readonly data?: { readonly value?: string };
 }
@@ -77,9 +90,12 @@ export function objectsIn(json: string): Objects {
   const { items } = JSON.parse(json) as { items: Item[] };
   const nodes: Record<string, Objects["nodes"][string]> = {};
   const addons: Record<string, string> = {};
-  for (const { kind, metadata, status, data } of items) {
+  for (const { kind, metadata, spec, status, data } of items) {
     const maxPods = status?.capacity?.pods ?? "";
-    if (kind === "Node") nodes[metadata.name] = { maxPods, rack: metadata.labels?.[rackLabel] };
+    const isInTurn =
+      spec?.unschedulable === true || "kubeadm-ha/turn" in (metadata.annotations ?? {});
+    if (kind === "Node")
+      nodes[metadata.name] = { maxPods, rack: metadata.labels?.[rackLabel], isInTurn };
     else if (data?.value !== undefined) addons[metadata.name] = data.value;
   }
   return { nodes, addons };

@@ -1,7 +1,16 @@
 // What the operator does after a run that is not green.
 import type { Round } from "./draw";
 import type { Advice, Outcome } from "./run";
-import { badSettings, corrected, isSame, withMembers, withoutMaintenance, type Wish } from "./wish";
+import {
+  badSettings,
+  corrected,
+  interruptible,
+  isSame,
+  withInterruptible,
+  withMembers,
+  withoutMaintenance,
+  type Wish,
+} from "./wish";
 
 /** The next run. */
 export interface Move {
@@ -66,6 +75,11 @@ export function understand(advice: Advice, last: Move, situation: Situation): Mo
   }
   if (restore !== undefined && wish.restore === undefined && /\bput the section\b/.test(fix)) {
     return follow("put the restore back", { wish: { ...wish, restore } });
+  }
+  const applications = /\bset kubernetes\.rollout\.mayInterrupt: \[(.+?)\]/.exec(fix)?.[1];
+  if (applications !== undefined) {
+    const all = [...interruptible(wish), ...applications.split(", ")];
+    return follow(`interrupt ${applications}`, { wish: withInterruptible(wish, all) });
   }
   const isAway = wish.members.some(({ maintenance }) => maintenance === true);
   if (isAway && /\b(remove|take) `maintenance: true`/.test(fix)) {

@@ -4,6 +4,7 @@ import { balancer } from "../suite/stackedCluster";
 import { drawRound, faultsOf, type Interruption, type Round } from "./draw";
 import {
   judgeGap,
+  judgeOutages,
   judgeOutcome,
   judgeRestarts,
   judgeSettings,
@@ -21,14 +22,15 @@ import {
   home,
   isSame,
   towardsHome,
+  withInterruptible,
   withoutMaintenance,
   withRole,
   type Member,
   type Wish,
 } from "./wish";
 
-/** How many runs may be needed for a green one. Two faults and a bad value each take one. */
-const mostRuns = 7;
+/** How many runs may be needed for a green one. Two faults, a bad value and an application that blocks each take one. */
+const mostRuns = 9;
 
 /** What has happened since the last green run. */
 interface Unfinished {
@@ -70,6 +72,8 @@ export class Operator {
   private readonly missing = new Set<string>();
   /** Up to this time the client's gaps are judged. */
   private watchedUntil = 0;
+  /** Up to this time the inhabitants' outages are judged. */
+  private inhabitedUntil = 0;
 
   constructor(
     private readonly site: Site,
@@ -85,6 +89,7 @@ export class Operator {
   async play(seed: string, goesOn: (round: number) => boolean): Promise<void> {
     await this.snapshot("start");
     this.watchedUntil = this.site.now();
+    this.inhabitedUntil = this.site.now();
     for (let number = 1; goesOn(number); number++) {
       await this.round(`round ${number}`, drawRound(seed, number, this.settled));
     }
@@ -106,9 +111,9 @@ export class Operator {
     await this.prepare(round);
     await this.reach({ why: "the edits", wish: round.wish, replace: [] }, round);
 
-    // Each round ends with all hosts at work, and one run both mends and reverts.
+    // Each round ends with all hosts at work and all applications protected, and one run both mends and reverts.
     await this.switchOn();
-    const wish = round.reverts ? former : withoutMaintenance(this.settled);
+    const wish = round.reverts ? former : withInterruptible(withoutMaintenance(this.settled), []);
     const rejoining = wish.members.filter(({ name }) => name === this.deletedNode?.name);
     const replace = rejoining.map(({ name }) => allStepsOf(name));
     if (replace.length > 0 || !isSame(wish, this.settled)) {
@@ -121,7 +126,24 @@ export class Operator {
     await this.expectWorking(former);
     this.deletedNode = undefined;
     this.disturbed.clear();
+    await this.reboot(round.rebooted);
     log.say(`${place} took ${this.secondsSince(begin)} s`);
+  }
+
+  /** Reboots a node with `kubeadm-ha maintenance`, if the API and the webhook have another node. */
+  private async reboot(drawn: Member | undefined): Promise<void> {
+    const { site, log, settled } = this;
+    const member = settled.members.find(({ name }) => name === drawn?.name);
+    const isNeeded = member?.role === "controlPlane" && withRole(settled, member.role).length === 1;
+    if (member === undefined || isNeeded || !this.lastRunIsGreen) return;
+    log.say(`kubeadm-ha maintenance --reboot always ${member.name}`);
+    const { code, output } = await site.maintain(member.name);
+    log.say(output.trimEnd().slice(-1500).replace(/^/gm, "    "));
+    const isRefused = /no pod there was touched[^]*--may-interrupt /.test(output);
+    if (code !== 0 && isRefused) log.note(["the maintenance was refused without a fault"]);
+    else if (code !== 0) log.find([`the maintenance of ${member.name} has failed`]);
+    this.watchInhabitants([settled], output);
+    await this.expectWorking(settled);
   }
 
   /** Does all that comes before the first run of a round. */
@@ -211,6 +233,7 @@ export class Operator {
       }),
     );
     await this.watchApi();
+    this.watchInhabitants(files, run.output);
     if (outcome === "interrupted") unfinished.lingering.push(...actions);
     if (outcome === "green") {
       this.settled = { members: wish.members, settings: wish.settings };
@@ -275,6 +298,16 @@ export class Operator {
     if (!this.unfinished.apiMayBeAway) this.log.find(judgeGap(await this.site.writes(), from, to));
   }
 
+  /** Faults and restores are the exceptions, until the end of their round. */
+  private watchInhabitants(files: readonly Wish[], output = ""): void {
+    const outages = this.site.outages(this.inhabitedUntil);
+    this.inhabitedUntil = this.site.now();
+    if (this.disturbed.size > 0 || this.rewind !== undefined) return;
+    const { findings, notes } = judgeOutages(outages, files, output);
+    this.log.find(findings);
+    this.log.note(notes);
+  }
+
   /** Judges the cluster while no fault is left. @param former the file before the round. @throws if the cluster does not work. */
   private async expectWorking(former: Wish): Promise<void> {
     const { site, log, settled } = this;
@@ -289,6 +322,8 @@ export class Operator {
       // A host that was down has not been judged yet.
       if (hasFault) log.find(await this.settingsFindings(settled));
     }
+    log.find(await site.inhabitantProblems());
+    this.watchInhabitants([settled]);
     await this.watchApi();
     const writes = (await site.writes()).filter(({ key }) => !this.missing.has(key));
     const { findings, missing } = judgeWrites(writes, await site.stored(), this.rewind);

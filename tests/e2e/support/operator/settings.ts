@@ -5,7 +5,7 @@ type Config = StackFile["config"];
 
 /** A setting that the operator edits. */
 export interface Setting {
-  /** Values that must work. None if the setting cannot change. */
+  /** Values that must work. None if the setting cannot change, or is not drawn. */
   readonly good: readonly string[];
   /** A value with which no run may become green. */
   readonly bad?: string;
@@ -64,6 +64,9 @@ function fixed(path: string, bad: string): Setting {
   return { good: [], bad, write: (config, value) => put(config, path, value) };
 }
 
+/** The applications that may lose their last Ready pod, with commas between them. No round draws it; only a printed fix sets it. */
+export const mayInterrupt = "mayInterrupt";
+
 /** The settings that the operator edits, by the names in its log. */
 export const settings: Readonly<Record<string, Setting>> = {
   "API server": argument("apiServer", "kube-apiserver", "event-ttl", ["2h", "3h"]),
@@ -115,6 +118,10 @@ export const settings: Readonly<Record<string, Setting>> = {
   },
   "add-on notes": addon("notes"),
   "add-on prices": addon("prices"),
+  [mayInterrupt]: {
+    good: [],
+    write: (config, value) => put(config, "kubernetes.rollout.mayInterrupt", value.split(",")),
+  },
   dnsDomain: fixed("network.dnsDomain", "other.local"),
   serviceSubnet: fixed("network.serviceSubnet", "10.112.0.0/16"),
 };

@@ -1,3 +1,4 @@
+import type { Outage } from "../applications/podHistory";
 import type { Write } from "../writes/writes";
 import type { Interruption } from "./draw";
 import type { Look, Objects } from "./look";
@@ -22,12 +23,18 @@ export interface Site {
   write(wish: Wish): Promise<void>;
   /** Runs `pulumi up`. @param replace patterns for `--replace`. */
   up(replace: readonly string[], interruption?: Interruption): Promise<Run>;
+  /** Reboots a node with `kubeadm-ha maintenance`. */
+  maintain(name: string): Promise<Pick<Run, "code" | "output">>;
   look(): Promise<Look>;
   objects(): Promise<Objects>;
   /** Repeats a check for a while, until it finds nothing. @returns its last findings, or its error as a finding. */
   patiently(check: () => Promise<readonly string[]>): Promise<readonly string[]>;
   /** Waits until the cluster is healthy. @param probes whether test pods prove it. @returns the problems that remain. */
   problems(wish: Wish, probes: boolean): Promise<readonly string[]>;
+  /** When inhabitants, as `namespace/name`, have lost their last Ready pod since then. */
+  outages(since: number): readonly Outage[];
+  /** Waits until all pods of the inhabitants are Ready. @returns the problems that remain. */
+  inhabitantProblems(): Promise<readonly string[]>;
   /** The client's writes so far. */
   writes(): Promise<readonly Write[]>;
   /** Waits until the client's writes succeed. @throws if they do not. */

@@ -1,6 +1,6 @@
 import type { Edit, HostEntry } from "../suite/stackFile";
 import { rackLabel } from "./look";
-import { settings } from "./settings";
+import { mayInterrupt, settings } from "./settings";
 
 /** A node's entry. */
 export interface Member {
@@ -74,6 +74,16 @@ export function withSetting(wish: Wish, name: string, value: string | undefined)
 /** Takes all hosts out of maintenance. */
 export function withoutMaintenance(wish: Wish): Wish {
   return { ...wish, members: wish.members.map((one) => ({ ...one, maintenance: false })) };
+}
+
+/** The applications that the file allows to lose their last Ready pod. */
+export function interruptible(wish: Wish): readonly string[] {
+  return wish.settings[mayInterrupt]?.split(",") ?? [];
+}
+
+/** Sets these applications. */
+export function withInterruptible(wish: Wish, names: readonly string[]): Wish {
+  return withSetting(wish, mayInterrupt, [...new Set(names)].sort().join() || undefined);
 }
 
 /** The names of the settings that have their bad value. */
