@@ -1,5 +1,7 @@
-import { nodes } from "../support/cluster/nodes";
+import { nodes, readyNodes } from "../support/cluster/nodes";
+import { eventually } from "../support/eventually";
 import { disturbUp, logged } from "../support/faults/disturbedRun";
+import { expectAvailable } from "../support/restore/workload";
 import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 import {
@@ -26,12 +28,21 @@ afterAll(() => cluster.removeHosts());
 
 describe("an upgrade to the next minor versions of Kubernetes and etcd", () => {
   it("is refused while something stands against it, before any node is changed", async () => {
+    const signal = (name: string) =>
+      cluster.outputOf("w1", `kill -${name} "$(systemctl show --value -p MainPID kubelet)"`);
     await cluster.kubectl("create poddisruptionbudget web --selector=app=web --min-available=2");
-    const output = await cluster
-      .failingUp()
-      .finally(() => cluster.kubectl("delete poddisruptionbudget web"));
+    await signal("STOP");
+    const output = await eventually(120, async () =>
+      expect(await readyNodes(cluster)).not.toContain("w1"),
+    )
+      .then(() => cluster.failingUp())
+      .finally(() => Promise.all([signal("CONT"), cluster.kubectl("delete pdb web")]));
+    await stackedCluster(cluster).healthy();
+    await expectAvailable(cluster, "web");
     expect(output).toContain("these prevent the upgrade from Kubernetes 1.36.7 to 1.37.2:");
-    expect(output).toContain("the PodDisruptionBudget default/web allows no eviction now");
+    expect(output).toContain("w1: the node is not Ready");
+    // The eviction API decides about budgets, when a node is drained.
+    expect(output).not.toContain("PodDisruptionBudget");
     for (const { version } of (await nodes(cluster)).values()) expect(version).toBe("v1.36.7");
   });
 
