@@ -1,14 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** How often memory is looked at, in milliseconds. */
-const interval = 200;
-
 /**
  * Watches the memory of all processes below this one: Pulumi's engine, the program and the plugins.
  *
+ * @param interval how often memory is looked at, in milliseconds.
  * @returns a function that ends the watch, and returns the highest sum that was seen, in bytes.
  */
-export function watchMemory(): () => number {
+export function watchMemory(interval: number = 200): () => number {
   let peak = 0;
   const timer = setInterval(() => (peak = Math.max(peak, residentBelow(process.pid))), interval);
   return () => {

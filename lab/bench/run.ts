@@ -15,6 +15,7 @@ interface Options {
   readonly workers: readonly number[];
   readonly trials: number;
   readonly beside?: string;
+  readonly kubernetes?: string;
 }
 
 function counts(text: string): number[] {
@@ -44,9 +45,9 @@ async function main(names: readonly string[], options: Options): Promise<void> {
   if (circumstances.disturbance !== "") {
     report.line(`these numbers will be worse than the machine's: ${circumstances.disturbance}`);
   }
-  const { workers, trials, beside } = options;
+  const { workers, trials, beside, kubernetes } = options;
   const measure = async (subject: Subject): Promise<Measurement[]> => {
-    const shared = { ...subject, workers, trials };
+    const shared = { ...subject, workers, trials, kubernetes };
     const all: Measurement[] = [];
     try {
       for (const name of chosen) {
@@ -62,7 +63,8 @@ async function main(names: readonly string[], options: Options): Promise<void> {
       return all;
     } finally {
       const isKept = options.keep === true && subject === current;
-      if (!isKept && chosen.some((name) => name !== "scale")) await subject.suite.removeHosts();
+      const hasHosts = chosen.some((name) => name !== "scale" && name !== "judgement");
+      if (!isKept && hasHosts) await subject.suite.removeHosts();
     }
   };
   // The checkout comes last, because `--keep` keeps its hosts.
@@ -77,7 +79,13 @@ new Command("npm run bench --")
   .option("--write", "also into docs/performance.md")
   .option("--keep", "leave the hosts as they are at the end")
   .option("--workers <counts>", "the sizes of the part scale", counts, [10, 100, 400])
-  .option("--trials <count>", "how often the parts create and worker measure", count, 3)
+  .option(
+    "--trials <count>",
+    "how often the parts create, worker, setting and judgement measure",
+    count,
+    3,
+  )
+  .option("--kubernetes <version>", "the version of Kubernetes in the part setting")
   .option("--beside <commit>", "also measure this commit, and compare")
   .action(main)
   .parseAsync()

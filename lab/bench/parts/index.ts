@@ -2,7 +2,9 @@ import type { Progress } from "../../output";
 import type { PartResult } from "../report";
 import { create } from "./create";
 import { gaps } from "./gaps";
+import { judgement } from "./judgement";
 import { scale } from "./scale";
+import { setting } from "./setting";
 import type { Shared } from "./shared";
 import { unchanged } from "./unchanged";
 import { worker } from "./worker";
@@ -20,6 +22,8 @@ export const parts = {
   worker: { title: "A worker is added", run: worker },
   scale: { title: "Many workers", run: scale },
   gaps: { title: "Gaps in the API while something fails", run: gaps },
+  setting: { title: "A kubelet setting, beside the last release", run: setting },
+  judgement: { title: "Judging the applications of a large cluster", run: judgement },
 } as const satisfies Record<string, Part>;
 
 /** A part's word on the command line. */

@@ -4,8 +4,10 @@ import type { Subject } from "../subject";
 export interface Shared extends Subject {
   /** The numbers of workers that the part `scale` measures, in ascending order. */
   readonly workers: readonly number[];
-  /** How often the parts `create` and `worker` repeat their measurement. */
+  /** How often the parts `create`, `worker`, `setting` and `judgement` repeat their measurement. */
   readonly trials: number;
+  /** The version of Kubernetes in the part `setting`. Default: that of the other parts. */
+  readonly kubernetes?: string | undefined;
   /** Whether the part `create` has left a cluster. */
   hasCluster?: boolean;
 }
