@@ -5,6 +5,7 @@ import { workersIn } from "../../config/facts/pools";
 import { nodesOf } from "../../config/facts/topology";
 import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
+import { formerParameter } from "../engine/formerParameters";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import { memberLines, nodeMetadataLines, poolLines, schedulingLines } from "../steps/records";
 import { afterParameter, beforeParameter, rulesOf, rulesParameter } from "../turns/rules";
@@ -127,7 +128,7 @@ export function reconcileMembers(
   const { first, nodes } = members;
   const { rollout } = spec.kubernetes;
   const { drainSeconds, workersAtOnce } = rollout;
-  const lost = cluster.config.lostHosts.map(({ host }) => host.name);
+  const lost = lostNodes(cluster);
   const away = nodes.flatMap(({ host }) => (host.mode === "maintenance" ? [host.name] : []));
   const pools = (spec.pools ?? []).map((pool) => ({
     name: pool.name,
@@ -173,4 +174,14 @@ export function reconcileMembers(
       showsProgress: true,
     },
   );
+}
+
+/** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */
+function lostNodes({ name, spec, config }: Cluster): string[] {
+  const former = formerParameter(`${name}-reconcile-members`, "LOST_HOSTS")?.split(" ") ?? [];
+  const gone = config.lostHosts.flatMap(({ host, role }) =>
+    role === "worker" || role === "control-plane" ? host.name : [],
+  );
+  const wanted = new Set(nodesOf(spec).map((node) => node.name));
+  return [...new Set([...former, ...gone])].filter((one) => !wanted.has(one)).sort();
 }

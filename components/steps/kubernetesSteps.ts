@@ -225,7 +225,7 @@ export interface KubernetesSteps {
     POOLS?: string;
     /** The names of the nodes in maintenance, separated by spaces. */
     NODES_IN_MAINTENANCE?: string;
-    /** The names of the hosts with `gone: true`, separated by spaces. */
+    /** The names of the nodes that were given up with `gone: true`, separated by spaces. */
     LOST_HOSTS?: string;
     /** As in `begin-turn`. */
     BEFORE_NODE?: string;
