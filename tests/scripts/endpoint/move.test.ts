@@ -55,7 +55,9 @@ describe("use-endpoint", () => {
     machine.stub("journalctl");
     machine.stub(
       "kubectl",
-      `[[ $* == *lease* ]] || exit 0
+      `[[ $* != *allocatable* ]] || exec echo 110
+      [[ $* != *--raw* ]] || exec echo {}
+      [[ $* == *lease* ]] || exit 0
       if grep -qE '${servers.join("|")}' ${conf("kubelet")}; then echo "$SRANDOM 40"; else echo 1 40; fi`,
     );
   }
@@ -73,7 +75,6 @@ describe("use-endpoint", () => {
 
   it("gives a kubelet that does not report its former server back, and tries again in the next run", () => {
     reportsAt(former);
-    machine.extendStub("kubectl", `[[ $* != *--raw* ]] || exec echo {}`);
     expect(machine.step("use-endpoint", worker).stderr).toMatch(
       /with the API at 192.168.1.9:8443: the kubelet does not reach the API.*\n {2}fix: .*former settings back/,
     );

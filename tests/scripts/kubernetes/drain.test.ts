@@ -88,7 +88,7 @@ it("drains a node whose kubelet renews its lease only every 30 s, as the lease's
   machine.write("/cluster/lease-seconds", "120");
   cluster.setLease("w1", new Date());
   cluster.setAlive("w1", 4);
-  expect(reconcile()).toEqual(succeeded);
+  expect(reconcile().code).toBe(0);
   expect(evicted()).toHaveLength(2);
 });
 

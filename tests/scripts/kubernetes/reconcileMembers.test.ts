@@ -324,13 +324,14 @@ describe("CoreDNS", () => {
   });
 });
 
+// From the sixth on they are for the lists that a removal is judged by, and those are read again.
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "if request %i fails, the step fails, and the next run completes the change",
+  "if request %i fails, the step fails or repeats it, and the change is completed",
   (nth) => {
     cluster.failsAt(nth);
     const [first, , worker] = all as [Wanted, Wanted, Wanted];
     const wanted = [first, { ...worker, taints: "dedicated=db:NoSchedule" }];
-    expect(reconcile(wanted).code).toBe(1);
+    if (nth < 6) expect(reconcile(wanted).code).toBe(1);
     expect(reconcile(wanted).code).toBe(0);
     expect(cluster.record("members")).toBe(`${members[0]}\n${members[2]}`);
     expect(cluster.nodes()).toEqual(["cp1", "w1"]);
