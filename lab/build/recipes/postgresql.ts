@@ -38,7 +38,8 @@ export const postgresql: Recipe = {
       cpSync(path.join(root, folder), path.join(context.out, folder), {
         recursive: true,
         verbatimSymlinks: true,
-        filter: (file) => !/\/(bitcode|llvmjit.*)$/.test(file),
+        // zoneinfo/posix only has links to folders, which the listing for a layer would follow.
+        filter: (file) => !/\/(bitcode|llvmjit.*|zoneinfo\/posix)$/.test(file),
       });
     }
     const ldd = `ldd ${postgresqlPrograms}/* ${own}/lib/*.so`;
