@@ -6,7 +6,8 @@ import { readExistingResources } from "../../components/engine/existingResources
 import { encryptsSecrets } from "../../components/kubernetes/encryption";
 import { keyChangeIn } from "../../components/pki/keyRecord";
 import { announcePlan } from "../../components/plan/announce";
-import { planFileVariable, type Plan } from "../../components/plan/plan";
+import { planFileVariable, type Plan, type WrittenPlan } from "../../components/plan/plan";
+import type { Rollout } from "../../components/plan/rollout";
 import type { Unfinished } from "../../components/plan/unfinished";
 import { fullName } from "../../lab/resourceNames";
 import { loadConfig } from "./loadConfig";
@@ -22,7 +23,11 @@ export async function stateAfter(
   file: any,
   run: Parameters<typeof register>[1] = {},
 ): Promise<State> {
-  const { commands } = await register(file, run);
+  return stateOf(await register(file, run));
+}
+
+/** The state in which all these Commands have run. */
+export function stateOf({ commands }: Awaited<ReturnType<typeof register>>): State {
   // The mocks' certificates have a fixed end, which would make their renewal due one day.
   const lasting = (stdin: unknown) =>
     String(stdin).replace(/^CERTIFICATES_UNTIL='\d+/m, "CERTIFICATES_UNTIL='2999");
@@ -35,7 +40,7 @@ export async function stateAfter(
 }
 
 /** The plan that a program writes, also if it then refuses the run. */
-export async function planWritten(program: () => Promise<unknown>): Promise<Plan> {
+export async function planWritten(program: () => Promise<unknown>): Promise<WrittenPlan> {
   const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
   const file = (process.env[planFileVariable] = join(folder, "plans"));
   try {
@@ -47,12 +52,12 @@ export async function planWritten(program: () => Promise<unknown>): Promise<Plan
   }
 }
 
-/** The beginning of a run: its plan, and what it will record or the error with which it ends. */
+/** The beginning of a run: its plan, its turns, and what it will record or the error with which it ends. */
 export async function beginRun(
   state: State,
   file: any,
   { secrets, preview = true }: { secrets?: Record<string, string>; preview?: boolean } = {},
-): Promise<{ plan: Plan; next?: Unfinished["next"]; error?: Error }> {
+): Promise<{ plan: Plan; rollout: Rollout; next?: Unfinished["next"]; error?: Error }> {
   setConfig(file, secrets);
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const outputsInState = Object.fromEntries(
@@ -70,10 +75,10 @@ export async function beginRun(
     );
   };
   const run = { project: projectName, stack: stackName, inState: Object.keys(outputsInState) };
-  const plan = await planWritten(() =>
+  const { run: written, ...plan } = await planWritten(() =>
     registrations(program, () => ({}), { ...run, outputsInState, preview }),
   );
-  return { plan, ...outcome };
+  return { plan, rollout: written.rollout, ...outcome };
 }
 
 /** A copy of a stack file with an edit. */
