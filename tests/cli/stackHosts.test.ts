@@ -87,6 +87,41 @@ it("an error names the host, and has what a step has printed", async () => {
   await expect(run(older)).rejects.toThrow("cp1: has the scripts of an older kubeadm-ha");
 });
 
+describe("what a step waits for", () => {
+  let shown: jest.SpyInstance;
+  beforeEach(() => (shown = jest.spyOn(process.stderr, "write").mockReturnValue(true)));
+  afterEach(() => shown.mockRestore());
+
+  it("is shown while the step runs", async () => {
+    const seen = path.join(temporary, "seen");
+    shown.mockImplementation(() => (writeFileSync(seen, ""), true));
+    const waits = `echo 'waiting for shop' >&2; until [[ -e "${seen}" ]]; do sleep 0.05; done`;
+    expect(await run(`${waits}; echo done`)).toBe("done\n");
+    expect(shown.mock.calls).toEqual([["waiting for shop\n"]]);
+  });
+
+  it("is shown in whole lines, and is no part of an error", async () => {
+    const program = [
+      "printf 'waiting for a\\nwaiting f'; sleep 0.2; echo 'or b'",
+      "echo 'cp1: end-turn: tired of waiting for b'; exit 1",
+    ].join("; ");
+    await expect(run(`exec >&2; ${program}`)).rejects.toThrow(
+      /^cp1: end-turn: tired of waiting for b$/,
+    );
+    expect(shown.mock.calls).toEqual([["waiting for a\n"], ["waiting for b\n"]]);
+  });
+});
+
+it("a step of a turn brings its program, so it works with the scripts of an earlier release", async () => {
+  const program = 'echo kubeadm-ha:begin; echo "${@: -1}"; sed -n "1,3p;\\$p"';
+  jest
+    .mocked(spawn)
+    .mockImplementation((name, args) => start("bash", ["-c", program, name, ...args]));
+  expect(await hosts.runTurnStep("preview-turns", { HOST_NAME: "cp2", QUESTION: "{}" })).toMatch(
+    /bash -s\nLC_ALL=C\nHOST_NAME='cp2'\nQUESTION='\{\}'\nrun_step preview-turns\n$/,
+  );
+});
+
 it("a host that does not answer is reported when its time is over", async () => {
   const message = "cp1: cannot connect by SSH: no answer within 1 s";
   jest.mocked(spawn).mockImplementation(() => start("sleep", ["9"]));

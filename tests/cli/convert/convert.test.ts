@@ -14,6 +14,7 @@ let configuration: Record<string, string>;
 let failing: string;
 let calls: Map<string, object>;
 let said: string;
+let warning: string;
 
 beforeEach(() => {
   nodes = ["cp1", "cp2", "cp3", "w1"].map((name, i) => ({
@@ -23,7 +24,7 @@ beforeEach(() => {
     role: name === "w1" ? "worker" : "control-plane",
   }));
   layouts = { cp1: "part containerd\n", cp2: "package containerd.io\n", w1: "part kubernetes\n" };
-  [configuration, failing, calls, said] = [{}, "", new Map(), ""];
+  [configuration, failing, calls, said, warning] = [{}, "", new Map(), "", ""];
 });
 
 function record(call: string, parameters: object = {}): Promise<void> {
@@ -37,7 +38,7 @@ const on =
     if (step === "read-layout") return layouts[name] ?? "";
     const { NODE, STAGE } = parameters as Record<string, string>;
     await record([name, STAGE ?? step, NODE].join(" ").trim(), parameters);
-    return "";
+    return step === "drain-node" ? warning : "";
   };
 
 const cluster: Cluster = {
@@ -74,14 +75,58 @@ it("converts the nodes that need it, workers first, and drains each from another
   expect(said).not.toContain("API to be down");
 });
 
-it.each(["confirm", "cp1 stage-conversion", "cp1 drain-node w1", "w1 convert-node"])(
-  "does nothing more after %s has failed",
-  async (call) => {
-    failing = call;
-    await expect(run()).rejects.toThrow("it failed");
-    expect(order().at(-1)).toBe(call);
-  },
-);
+it.each([
+  ...["confirm", "cp1 stage-conversion"],
+  ...["cp1 drain-node w1", "w1 convert-node", "cp1 return-node w1"],
+])("does nothing more after %s has failed", async (call) => {
+  failing = call;
+  await expect(run()).rejects.toThrow("it failed");
+  expect(order().at(-1)).toBe(call);
+});
+
+describe("a node's turn", () => {
+  const steps = () => ["cp1 drain-node w1", "cp1 return-node w1"].map((call) => calls.get(call));
+  const taint = (name: string, key: string, effect = "NoSchedule") =>
+    change(name, { node: { spec: { taints: [{ key, effect }] } } });
+
+  it("drains it, and has no rules without options", async () => {
+    await run();
+    expect(steps()).toMatchObject([{ KIND: "drain" }, { KIND: "drain" }]);
+    for (const step of steps()) expect(step).not.toHaveProperty("RULES");
+  });
+
+  it("gets the options in both steps", async () => {
+    await run({ mayInterrupt: ["default/shop"], emergency: true });
+    const RULES = '{"mayInterrupt":["default/shop"],"emergency":true}';
+    expect(steps()).toMatchObject([{ RULES }, { RULES }]);
+  });
+
+  it.each([
+    ["node-role.kubernetes.io/control-plane", "NoSchedule", '{"alone":true}'],
+    ["node-role.kubernetes.io/control-plane", "PreferNoSchedule", undefined],
+    ["node.kubernetes.io/unschedulable", "NoSchedule", undefined],
+  ])("beside control planes with the taint %s:%s has the rules %s", async (key, effect, rules) => {
+    for (const name of ["cp1", "cp2", "cp3"]) taint(name, key, effect);
+    await run();
+    expect(steps().map((step: any) => step.RULES)).toEqual([rules, rules]);
+  });
+
+  it("shows its warnings", async () => {
+    warning = "warning shop pauses\tgive it two replicas\n";
+    await run();
+    expect(said).toContain("warning: shop pauses\n  fix: give it two replicas");
+  });
+
+  it.each([
+    ["kubeadm-ha convert", "cp1 drain-node cp3"],
+    ["pulumi up", "cp1 drain-node w1"],
+  ])("that %s has begun makes %s the first", async (by, first) => {
+    const annotations = { "kubeadm-ha/turn": JSON.stringify({ kind: "drain", by }) };
+    change("cp3", { node: { metadata: { annotations } } });
+    await run();
+    expect(order().find((call) => call.includes("drain"))).toBe(first);
+  });
+});
 
 it("a dry run only checks, and warns of the outage of a single control plane", async () => {
   nodes.splice(1, 2);
@@ -95,8 +140,14 @@ it("moves no node before all certificates have the endpoint, and drains none for
   await run({ endpoint: "api.test:443" });
   expect(order().slice(5)).toEqual([
     ...["confirm", "cp1 certify", "cp2 certify", "cp3 certify"],
-    ...["cp1 use", "cp2 use", "cp3 use", "w1 use", "cp1 convert-records"],
+    ...["cp2 drain-node cp1", "cp1 use", "cp2 return-node cp1"],
+    ...["cp1 drain-node cp2", "cp2 use", "cp1 return-node cp2"],
+    ...["cp1 drain-node cp3", "cp3 use", "cp1 return-node cp3"],
+    ...["cp1 drain-node w1", "w1 use", "cp1 return-node w1"],
+    "cp1 convert-records",
   ]);
+  const kinds = [...calls.values()].flatMap(({ KIND }: any) => KIND ?? []);
+  expect(kinds).toEqual(Array(8).fill("restart"));
 });
 
 it.each(["local.test", "10.0.0.2", "cp3"])("refuses the endpoint %s", async (host) => {

@@ -1,5 +1,3 @@
-import { Failure, Unreachable } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
 import { maintain, type MaintenanceOptions } from "../../../cli/maintenance/maintain";
 import {
   chosenHosts,
@@ -7,7 +5,9 @@ import {
   parametersOf,
   maintainedHostsOf,
 } from "../../../cli/maintenance/hosts";
+import { NodeTurns } from "../../../cli/turns/nodeTurns";
 import type { Spec } from "../../../config/schema/spec";
+import { FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { hosts, stackFile } from "../../support/stackFile";
 
@@ -50,58 +50,6 @@ describe("the hosts of a stack", () => {
   });
 });
 
-/** Hosts that remember what the steps on them would. */
-class FakeHosts {
-  readonly asked = new Set<string>();
-  readonly begun = new Set<string>();
-  /** How often a host does not answer after its reboot. */
-  readonly down = new Map<string, number>();
-  readonly broken = new Map<string, string>();
-  /** What the system has held back. */
-  readonly held = new Map<string, { updates?: number; restarts?: string[] }>();
-  /** The parameter PACKAGES of each host that has left service without a reboot. */
-  readonly updated: string[] = [];
-  readonly rebooted: string[] = [];
-  readonly calls: string[] = [];
-
-  readonly run = ((name: string, step: string, parameters: Record<string, string>) => {
-    this.calls.push(`${name} ${step}`);
-    return Promise.resolve().then(() => this.answer(name, step, parameters));
-  }) as StackHosts["run"];
-
-  private answer(name: string, step: string, parameters: Record<string, string>): string {
-    const left = this.down.get(name) ?? 0;
-    if (left > 0) {
-      this.down.set(name, left - 1);
-      throw new Unreachable(`${name}: cannot connect by SSH`);
-    }
-    if (step === "begin-maintenance") this.begun.add(name);
-    const failure = this.broken.get(`${name} ${step}`);
-    if (failure !== undefined) throw new Failure(failure);
-    switch (step) {
-      case "plan-maintenance": {
-        if (parameters["REBOOT"] === "ask") this.asked.add(name);
-        const reboot = parameters["REBOOT"] !== "needed" && this.asked.has(name);
-        const [begun, asked] = [this.begun.has(name), this.asked.has(name)];
-        const held = parameters["PACKAGES"] === "no" ? {} : this.held.get(name);
-        return JSON.stringify({ begun, asked: begun || asked, reboot, updates: 0, ...held });
-      }
-      case "begin-maintenance":
-        if (this.held.delete(name)) {
-          this.updated.push(`${name} ${parameters["PACKAGES"]}`);
-          return "";
-        }
-        this.asked.delete(name);
-        this.rebooted.push(name);
-        this.down.set(name, 2);
-        return "rebooting\n";
-      case "end-maintenance":
-        this.begun.delete(name);
-    }
-    return "";
-  }
-}
-
 describe("a round", () => {
   const spec = specOf(stackFile());
   const order = ["w1", "w2", "cp1", "cp2", "cp3", "lb1"];
@@ -111,12 +59,15 @@ describe("a round", () => {
     fleet = new FakeHosts();
     printed = [];
   });
+  const print = (line: string) => void printed.push(line);
+  const turns = () => new NodeTurns(spec, fleet, "kubeadm-ha maintenance", {}, print);
   const round = (options: Partial<MaintenanceOptions> = {}): Promise<void> =>
     maintain(
       spec,
       { names: [], packages: false, always: true, ...options },
       fleet,
-      (line) => printed.push(line),
+      turns(),
+      print,
       { limit: 1000, pause: 0 },
     );
 
@@ -184,7 +135,7 @@ describe("a round", () => {
   it("returns a host to service if its maintenance fails, and names the reason", async () => {
     fleet.broken.set("w1 begin-maintenance", "w1 could not be drained");
     await expect(round({ names: ["w1"] })).rejects.toThrow("w1 could not be drained");
-    expect(fleet.begun.size).toBe(0);
+    expect([fleet.begun.size, fleet.inTurn.size]).toEqual([0, 0]);
     expect(fleet.rebooted).toEqual([]);
   });
 
@@ -194,6 +145,7 @@ describe("a round", () => {
       ...order.map((name) => `${name}: nothing to do`),
       "the probe has passed",
     ]);
+    expect(fleet.calls.filter((call) => call.includes("-turn "))).toEqual([]);
   });
 
   it("fails if test pods do not work after the last host", async () => {
@@ -216,11 +168,59 @@ describe("a round", () => {
     expect(fleet.rebooted).toEqual(["w1", "cp2"]);
   });
 
+  const changes = () => fleet.calls.filter((call) => / (begin|end)-/.test(call));
+
+  it("gives each node a turn from another control plane, and other hosts none", async () => {
+    await round({ names: ["lb1", "cp1", "w1"] });
+    expect(changes()).toEqual([
+      ...["cp1 begin-turn w1", "w1 begin-maintenance", "w1 end-maintenance", "cp1 end-turn w1"],
+      ...["cp2 begin-turn cp1", "cp1 begin-maintenance", "cp1 end-maintenance", "cp2 end-turn cp1"],
+      ...["lb1 begin-maintenance", "lb1 end-maintenance"],
+    ]);
+    expect(fleet.given.get("cp1 begin-turn w1")).toMatchObject({ KIND: "drain" });
+    expect(fleet.given.get("cp1 end-turn w1")).toMatchObject({ KIND: "drain", TURN_BEGUN: "yes" });
+  });
+
+  it("touches no host whose turn is refused", async () => {
+    fleet.broken.set("cp1 begin-turn w2", "default/shop would lose its last Ready pod");
+    await expect(round()).rejects.toThrow(
+      "last Ready pod\nstopped; the same command continues here. Not done: w2, cp1, cp2, cp3, lb1",
+    );
+    expect([changes().at(-1), fleet.rebooted]).toEqual(["cp1 begin-turn w2", ["w1"]]);
+  });
+
+  it("drains no other node until the applications of the last one are back", async () => {
+    fleet.broken.set("cp1 end-turn w1", "default/shop: 1 of 2 pods are Ready");
+    await expect(round()).rejects.toThrow("1 of 2 pods");
+    fleet.calls.length = 0;
+    await expect(round({ names: ["w2"] })).rejects.toThrow("1 of 2 pods");
+    expect(changes()).toEqual(["cp1 end-turn w1"]);
+    fleet.broken.clear();
+    await round();
+    expect(changes().slice(1, 3)).toEqual(["cp1 end-turn w1", "cp1 begin-turn w2"]);
+    expect(fleet.rebooted).toEqual(order);
+  });
+
+  it("returns a node that an interrupted call has only drained, and leaves the turns of others", async () => {
+    fleet.inTurn.set("w1", "pulumi up").set("w2", "kubeadm-ha maintenance");
+    await round({ always: false });
+    expect(changes()).toEqual(["cp1 end-turn w2"]);
+    expect(printed[0]).toBe("w2: an earlier call was interrupted here");
+  });
+
+  it("returns an interrupted host although the API cannot say which turns have begun", async () => {
+    fleet.begun.add("cp1");
+    for (const name of ["cp1", "cp2", "cp3"]) fleet.broken.set(`${name} preview-turns`, "no API");
+    await round({ always: false });
+    expect(changes()).toEqual(["cp1 end-maintenance", "cp2 end-turn cp1"]);
+  });
+
   it("gives up a host that does not come back", async () => {
     const run = maintain(
       spec,
       { names: ["w1"], packages: false, always: true },
       fleet,
+      turns(),
       (line) => void (line === "w1: rebooting" && fleet.down.set("w1", 1e6)),
       { limit: 20, pause: 5 },
     );
