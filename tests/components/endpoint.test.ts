@@ -42,10 +42,17 @@ describe("the steps", () => {
       `${name}-configure`,
     ]);
     expect(run.edges("w2-reach-endpoint")).toEqual([...needed, "w2-prepare"]);
-    expect(run.edges("cp1-use-endpoint")).toEqual(nodes.map((name) => `${name}-reach-endpoint`));
-    for (const [i, name] of nodes.slice(1).entries())
-      expect(run.edges(`${name}-use-endpoint`)).toEqual([`${nodes[i]}-use-endpoint`]);
-    expect(run.edges("publish-endpoint")).toContain("w2-use-endpoint");
+    for (const [i, name] of nodes.entries()) {
+      const earlier =
+        i === 0
+          ? nodes.map((one) => `${one}-reach-endpoint`)
+          : [`end-use-endpoint-${nodes[i - 1]}`];
+      const [begin, step] = [`begin-use-endpoint-${name}`, `${name}-use-endpoint`];
+      expect(run.edges(begin)).toEqual(["cp1-certificates", ...earlier]);
+      expect(run.edges(step)).toEqual([begin, ...earlier]);
+      expect(run.edges(`end-use-endpoint-${name}`)).toEqual([begin, step]);
+    }
+    expect(run.edges("publish-endpoint")).toContain("end-use-endpoint-w2");
     expect(run.edges("check-members")).toContain("publish-endpoint");
     const { CERTIFICATE_NAMES = "" } = standardInput(
       run.command("cp1-certify-endpoint"),

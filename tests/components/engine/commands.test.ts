@@ -38,10 +38,11 @@ const isClaim = ({ name }: Registration): boolean => name.endsWith("-claim");
 const hasDelete = ({ inputs }: Registration): boolean => "delete" in inputs;
 
 describe("every Command", () => {
-  it("does not show its output live, and does not send its previous output as environment variables", () => {
-    expect(each(({ inputs }) => [inputs["logging"], inputs["addPreviousOutputInEnv"]])).toEqual(
-      same(["none", false]),
-    );
+  it("shows nothing live but what a removal waits for, and does not send its previous output as environment variables", () => {
+    expect(each(({ inputs }) => [inputs["logging"], inputs["addPreviousOutputInEnv"]])).toEqual({
+      ...same(["none", false]),
+      "reconcile-members": ["stderr", false],
+    });
   });
 
   it("has no triggers, no environment, and no other input of the plugin", () => {
@@ -181,10 +182,10 @@ describe("secrets", () => {
     );
   });
 
-  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, the check of members, and the time of workers' certificates", () => {
+  it("are all outputs but those of preflights, joins, verifications, backups, add-ons, the check and the removal of members, and the time of workers' certificates", () => {
     const isPublic = (name: string): boolean =>
       /(^|-)(preflight|join|verify|schedule-backups)$|^w\d-certificates$/.test(name) ||
-      ["check-members", "addons", "backups-check"].includes(name);
+      ["check-members", "reconcile-members", "addons", "backups-check"].includes(name);
     // The SDK adds the connection. The output of a deletion is never in the state.
     expect(each(({ options }) => [...options.additionalSecretOutputs].sort())).toEqual(
       each((command) => [

@@ -65,8 +65,10 @@ describe("a permanently lost host", () => {
       "etcd-check-members",
       "lb1-configure",
     ]) {
-      const text = JSON.stringify(standardInput(after.command(name)).parameters);
-      expect([name, /\b(cp1|w1|etcd1)\b/.exec(text)]).toEqual([name, null]);
+      const { LOST_HOSTS = "", ...others } = standardInput(after.command(name)).parameters;
+      expect([name, /\b(cp1|w1|etcd1)\b/.exec(JSON.stringify(others))]).toEqual([name, null]);
+      // The volumes of a lost node do not hold its removal up.
+      expect(LOST_HOSTS.split(" ").includes("w1")).toBe(name === "reconcile-members");
     }
     expect(after.outputs.etcdEndpoints).toEqual([
       "https://192.168.1.32:2379",

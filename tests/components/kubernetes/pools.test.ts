@@ -115,16 +115,13 @@ describe("a pool's limit", () => {
   const members = ["a", "a", "b", "b", "a"].map((pool) => ({ pool }));
   const file: any = withPools(pools, members, 3);
   const waits = [[], ["w1"], [], ["w1"], ["w2"]];
-  const turns = (run: Awaited<ReturnType<typeof register>>, step: string) =>
+  const turns = (run: Awaited<ReturnType<typeof register>>, step: string, awaited: RegExp) =>
     ["w1", "w2", "w3", "w4", "w5"].map((name) =>
-      run
-        .edges(`${name}-${step}`)
-        .filter((edge) => /^w\d-/.test(edge) && edge.endsWith(step))
-        .map((edge) => edge.slice(0, 2)),
+      run.edges(`${name}-${step}`).flatMap((edge) => awaited.exec(edge)?.[1] ?? []),
     );
 
   it("holds in updates, together with the limit for all workers", async () => {
-    expect(turns(await register(file), "update")).toEqual(waits);
+    expect(turns(await register(file), "update", /^(w\d)-update$/)).toEqual(waits);
   });
 
   it("holds when the endpoint moves", async () => {
@@ -134,7 +131,7 @@ describe("a pool's limit", () => {
       formerLoadBalancer: { ...file.loadBalancer, endpoint: "192.168.1.11" },
     };
     const run = await register(moving, { state: await stateAfter(file) });
-    expect(turns(run, "use-endpoint")).toEqual(waits);
+    expect(turns(run, "use-endpoint", /^end-use-endpoint-(w\d)$/)).toEqual(waits);
   });
 
   it("reaches the step that removes workers", async () => {

@@ -41,7 +41,7 @@ it("starts the pods before any node tries the new endpoint that they serve", asy
   const formerLoadBalancer = { ...single.loadBalancer, endpoint: "192.168.1.11" };
   const run = await plan({ ...file, formerLoadBalancer }, { state: await stateAfter(single) });
   for (const node of ["cp1", "w1"])
-    expect(run.edges(`${node}-reach-endpoint`)).toContain("cp3-static-pods");
+    expect(run.edges(`${node}-reach-endpoint`)).toContain("end-static-pods-cp3");
   expect(run.edges("check-members")).toContain("publish-endpoint");
 });
 

@@ -1,4 +1,4 @@
-import { beginRun, edited, stateAfter, type State } from "../../support/plans";
+import { beginRun, edited, stateAfter, stateOf, type State } from "../../support/plans";
 import { plan as register, standardInput } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 
@@ -25,8 +25,8 @@ describe("a stacked etcd", () => {
     expect(stepsIn(Object.keys(state))).toEqual([]);
     const run = await register(stacked("1.37.2"), { state });
     expect(run.edges("cp1-intermediate-etcd")).toContain("check-members");
-    expect(run.edges("cp2-intermediate-etcd")).toContain("cp1-intermediate-etcd");
-    expect(run.edges("cp1-update")).toContain("cp3-intermediate-etcd");
+    expect(run.edges("cp2-intermediate-etcd")).toContain("end-intermediate-etcd-cp1");
+    expect(run.edges("cp1-update")).toContain("end-intermediate-etcd-cp3");
     const parametersOf = (name: string) => standardInput(run.command(name)).parameters;
     expect(parametersOf("cp3-intermediate-etcd")["IMAGE"]).toBe("registry.k8s.io/etcd:3.6.11-0");
     expect(parametersOf("check-members")["INTERMEDIATE_ETCD"]).toBe("3.6.11");
@@ -34,8 +34,11 @@ describe("a stacked etcd", () => {
 
   it("the run after the upgrade changes nothing", async () => {
     const upgraded = await stateAfter(stacked("1.37.2"), { state });
-    const again = await stateAfter(stacked("1.37.2"), { state: upgraded });
-    const inputs = (one: State) => Object.entries(one).map(([name, { stdin }]) => [name, stdin]);
+    const run = await register(stacked("1.37.2"), { state: upgraded });
+    const again = stateOf(run);
+    const isIgnored = (name: string) => run.command(name).options.ignoreChanges.includes("*");
+    const inputs = (one: State) =>
+      Object.entries(one).map(([name, { stdin }]) => [name, isIgnored(name) || stdin]);
     expect(inputs(again).sort()).toEqual(inputs(upgraded).sort());
     expect((await beginRun(upgraded, stacked("1.37.2"))).plan.actions).toEqual([]);
   });

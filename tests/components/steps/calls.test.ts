@@ -28,6 +28,8 @@ function parse(input: string): { defines: string[]; calls: string[] } {
       const words = Args.map(({ Parts }) => (Parts.length === 1 ? (Parts[0]?.Value ?? "") : ""));
       // wait_until and others call one of their arguments. Unlike a program's argument, it has an underscore or follows a quoted text.
       for (const [i, word] of words.entries()) {
+        // In `ip "$1" rule`, the last word is an argument all the same.
+        if (words[i - 2] === "ip") continue;
         if (i === 0 || word.includes("_") || words[i - 1] === "") calls.add(word);
       }
     }
@@ -137,6 +139,16 @@ it("the comparison of objects brings every function that it calls, once", () => 
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });
+
+it.each(["begin-turn", "end-turn", "preview-turns"] as const)(
+  "a command brings %s every function that it calls",
+  (step) => {
+    const program = broughtProgram(step, "control-plane");
+    const brought = names.filter((name) => program.includes(scriptText(name)));
+    expect(brought).toContain(step);
+    expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
+  },
+);
 
 it.each([
   "read-layout",

@@ -48,14 +48,18 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "apply-manifests": ["prune"],
   verify: clusterProof,
   probe: clusterProof,
-  "reconcile-members": ["drain"],
+  "reconcile-members": ["drain", "turn"],
+  "begin-turn": ["turn"],
+  "end-turn": ["turn"],
+  "preview-turns": ["survey"],
   teardown: ["teardown-load-balancer", "teardown-etcd", "teardown-node", "teardown-control-plane"],
   preflight: ["peers", "preflight-warnings", "preflight-servers", "preflight-ipv6"],
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
   "begin-maintenance": ["drain"],
   "read-layout": ["layout"],
-  "drain-node": ["drain"],
+  "drain-node": ["drain", "turn"],
+  "return-node": ["turn"],
   "try-drop-ins": ["containerd-version"],
   "describe-host": ["log-files"],
   "hand-over": ["hand-over-files", "hand-over-records"],
@@ -122,6 +126,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       "preflight-ipv6",
       "preflight-servers",
       "preflight-warnings",
+      "preview-turns",
       "read-route",
       "sftp",
     ].sort(),
@@ -164,7 +169,9 @@ describe.each([...typed.keys()])("%s", (step) => {
       (found) => found[1] ?? "",
     );
     const own = [...scriptText(step).matchAll(/^([A-Z0-9_]+)=/gm)].map((found) => found[1] ?? "");
-    const known = new Set([...required, ...mayBeEmpty, ...own]);
+    // begin_turn leaves its result in the variable that end-turn gets as a parameter.
+    const results = /\bbegin_turn /.test(scriptText(step)) ? ["TURN_BEGUN"] : [];
+    const known = new Set([...required, ...mayBeEmpty, ...own, ...results]);
     expect(used.filter((name) => parameters.has(name) && !known.has(name))).toEqual([]);
   });
 });

@@ -29,7 +29,13 @@ const complete: SpecInput = {
     kubeletServingCertificates: true,
     kubeletArguments: { "cloud-provider": "external" },
     certificates: { validityHours: 9000, earlyRenewalHours: 100 },
-    rollout: { workersAtOnce: 2, drainSeconds: 60 },
+    rollout: {
+      ...{ workersAtOnce: 2, drainSeconds: 60, readySeconds: 90, emergency: true },
+      beforeNode: [{ name: "no-backup", run: "true", timeoutSeconds: 60 }],
+      afterNode: [{ name: "shop", run: "true", timeoutSeconds: 60 }],
+      mayInterrupt: ["default/shop"],
+      mayLoseVolumes: ["default/data-ledger-0"],
+    },
   },
   containerd: { package: "containerd.io", openFiles: 65_536 },
   serviceUpdates: "system",
@@ -200,10 +206,11 @@ const others: readonly SpecInput[] = [
 
 /**
  * Texts that are only used on the machine that runs Pulumi: paths, host keys, a restore's reason, of which hosts get a digest,
- * registries' users and the texts of static pods, which they get in Base64, and machines' ids, which no script reads.
+ * registries' users and the texts of static pods, which they get in Base64, machines' ids, which no script reads, and the
+ * user's own commands for turns, which they get in JSON.
  */
 const local =
-  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|.*\.chart\.(file|valuesFile)|restore\.reason|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
+  /^(ssh\.(knownHosts|privateKeyFile)|mirror\.apt\.keyFile|etcd\.checksumsFile|addons\.\d+\.file|.*\.chart\.(file|valuesFile)|restore\.reason|kubernetes\.rollout\.(before|after)Node\.\d+\.run|registries\.\d+\.(caFile|username)|staticPods\.\d+\.(manifest|files\.\d+\.text)|.*\.(hostKey|machineId|(values|staticPodValues)\.[^]+))$/;
 
 /** Directives of a systemd unit. They have their own test below. */
 const directive = /^etcd\.service\..*$/;

@@ -4,12 +4,6 @@ metadata:
   name: kubeadm-ha:drain
 rules:
   - apiGroups:
-      - apps
-    resources:
-      - daemonsets
-    verbs:
-      - get
-  - apiGroups:
       - policy
     resources:
       - poddisruptionbudgets
