@@ -35,10 +35,18 @@ export interface HostFacts {
   readonly reachedOnlyByIpv4?: readonly string[];
   /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
   readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
+  /** How often systemd has started this host's kubelet again since its last deliberate start. Only there if the host was asked for it. */
+  readonly kubeletCrashes?: number;
   /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
   readonly kubelets?: Readonly<Record<string, number>>;
   /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */
   readonly unapprovedKubelets?: readonly string[];
+  /** The APIServices that are not available, for how many seconds, and what their condition says. */
+  readonly unavailableApis?: readonly {
+    readonly name: string;
+    readonly age: number;
+    readonly why: string;
+  }[];
   /** Only there if the host was asked for it. */
   readonly keyReplacement?: KeyReplacementFacts;
   readonly etcd?: {

@@ -91,6 +91,8 @@ export interface HostSteps {
       KUBELET_REPOSITORY?: string;
       /** Only given to a worker that is held at another minor version. Default: kubeadm's. */
       SANDBOX_IMAGE?: string;
+      /** For how long the kubelet delays a shutdown. Only given if it has a grace period. */
+      SHUTDOWN_SECONDS?: string;
       /** The address of these repositories' key; empty with a mirror. */
       KUBERNETES_KEY: string;
       CONTAINERD_PACKAGE: string;

@@ -63,6 +63,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   containerd: nodes,
   kernel: nodes,
   ipv6: nodes,
+  "shutdown-delay": nodes,
   "adopted-node": nodes,
   "node-network": nodes,
   "node-packages": nodes,
@@ -155,6 +156,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "key-files": nodes,
   "kubelet-certificates": nodes,
   "control-plane-keys": controlPlanes,
+  "client-authorities": controlPlanes,
   "cluster-keys": controlPlanes,
   "restored-objects": etcdMembers,
 
