@@ -95,7 +95,7 @@ function isUnderWay({ node }: NodeFacts): boolean {
     textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
   // Earlier releases had an annotation of their own.
   return (
-    annotation("turn").includes('"by":"kubeadm-ha convert"') || annotation("converting") !== ""
+    /^(?!.*"kind":"restart").*"by":"kubeadm-ha convert"/.test(annotation("turn")) || annotation("converting") !== ""
   );
 }
 

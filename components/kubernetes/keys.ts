@@ -54,10 +54,10 @@ export function endKeyChange(
           `${host.resourceName}-kubelet-keys`,
           "kubelet-keys",
           host.target,
-          tokenParameters(keys),
+          { ...tokenParameters(keys), ...keysParameters(keys) },
           {
             parent,
-            runsAgainFor: { ...keysParameters(keys), JOINED_AS: uid },
+            runsAgainFor: { JOINED_AS: uid },
             dependsOn,
           },
         ),

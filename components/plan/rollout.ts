@@ -125,8 +125,8 @@ function turnsOf(
   // A new cluster has no applications, and the user's commands could wait for add-ons that come later.
   const isVerified = state.applied("verify") !== undefined;
   if (!isVerified && wanted.spec.adopt === undefined) return [];
-  // The API servers restart for the replacement of a dead host, which is a repair.
-  const isRepair = lost.length + replaced.length > 0;
+  // The API servers or the static pods restart for the replacement of a dead host that they name, which is a repair.
+  const isRepair = [...lost, ...replaced].some(({ role }) => role !== "worker");
   const kubeletsIn = (all: readonly Action[]): string[] =>
     all
       .flatMap(({ restarts, mayRestart }) => (isRepair ? restarts : [...restarts, ...mayRestart]))

@@ -77,9 +77,10 @@ export function unfinishedOf(
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const { cniManifest, addons, secretFiles } = wanted;
   const none = undefined;
-  // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop.
-  const { workersAtOnce, drainSeconds } = wanted.spec.kubernetes.rollout;
-  const kubernetes = { ...wanted.spec.kubernetes, rollout: { workersAtOnce, drainSeconds } };
+  // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop. The digests of
+  // earlier releases have `drainSeconds`, so its default stays in them.
+  const rollout = { workersAtOnce: wanted.spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
+  const kubernetes = { ...wanted.spec.kubernetes, rollout };
   const spec = { ...wanted.spec, kubernetes };
   const ofCluster = {
     ...spec,

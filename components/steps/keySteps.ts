@@ -38,7 +38,7 @@ export interface RestoredKeysParameters {
 /** The steps that only a change of keys needs. */
 export interface KeySteps {
   "publish-keys": { HOST_NAME: string };
-  "kubelet-keys": TokenParameters & { HOST_NAME: string };
+  "kubelet-keys": KeysParameters & TokenParameters & { HOST_NAME: string };
   "end-key-change": {
     HOST_NAME: string;
     KEYS_STAGE: string;

@@ -4,11 +4,14 @@
 KUBELET_SERVING_CERTIFICATE=/var/lib/kubelet/pki/kubelet-server-current.pem
 # This file says that the kubelet has to get a new serving certificate.
 AWAITS_SERVING_CERTIFICATE=$STATE/awaits-serving-certificate
+# This file has the change of keys for which the pods have last got new tokens.
+TOKENS_STAGE=$STATE/tokens-stage
 
-# follow_kubelet_keys NEW-TOKENS: restarts the kubelet if anything has changed, or if its pods need new tokens.
+# follow_kubelet_keys STAGE: restarts the kubelet if anything has changed. With a stage, its pods need new tokens once.
 follow_kubelet_keys() {
   remember_access
-  if [[ -n $1 ]] || ! cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt"; then : >"$KUBELET_RESTART"; fi
+  [[ -z $1 ]] || contains "$TOKENS_STAGE" "$1" || : >"$KUBELET_RESTART"
+  cmp -s "$PKI/ca.crt" "$KUBEADM_PKI/ca.crt" || : >"$KUBELET_RESTART"
   DRAFT='' write_file "$KUBEADM_PKI/ca.crt" "$(stat -c %a "$KUBEADM_PKI/ca.crt")" <"$PKI/ca.crt" || true
   trust_in_kubeconfigs
   if [[ ! -f $KUBELET_CERTIFICATE ]] || ! is_signed_by "$PKI/ca.crt" <"$KUBELET_CERTIFICATE"; then
@@ -18,6 +21,7 @@ follow_kubelet_keys() {
   use_rotated_certificate
   forget_serving_certificate
   [[ ! -f $KUBELET_RESTART ]] || restart_with_new_access "the cluster's new keys" "see journalctl -u kubelet on this host"
+  [[ -z $1 ]] || DRAFT='' write_if_changed "$TOKENS_STAGE" 0600 "$1"
   await_serving_certificate
 }
 

@@ -15,7 +15,8 @@ JUDGEMENT='
   def is_recent: now - ((.since | numbers) // 0) < 3600;
   def is_count: type == "number" and . >= 0 and . < 1e6;
   def is_serving: .ready and (.ending | not);
-  def is_starting: .ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600));
+  def is_on_dead_node: .node != null and ($cluster.nodes[.node].ready | not);
+  def is_starting: (is_on_dead_node | not) and (.ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600)));
   def blocking_budgets: . as $pod | $cluster.budgets[] | select(.namespace == $pod.namespace and (.selector | selects($pod.labels // {}))).name;
 
   # The pods on the nodes of a turn. `evicted` ones must leave, and `disturbed` ones stop being Ready. Before 1.35, a kubelet that starts
@@ -91,7 +92,8 @@ JUDGEMENT='
     | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
     | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
     | {$id, before: (if $daemon then [.value, ($pods | length)] | min else .value | floor end), ready: ($pods | map(select(.ready)) | length),
-      stuck: ([$pods[] | . as $pod | select(($node.turn.kind == "remove" and .node == $name and (.ready | not))
+      stuck: ([$cluster.ofApplication[$id][]? | select(($daemon | not) and (is_serving | not)) | . as $pod
+        | select((.node != $name and is_on_dead_node) or ($node.turn.kind == "remove" and .node == $name and (.ending | not))
         or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))))] | length)}
     | select(.ready < .before);
 

@@ -1,9 +1,9 @@
 # Brings the kubelet of a control plane to the cluster's keys. Unlike a worker's, it cannot do that in its update: the control planes that
 # are updated later may still sign with the former keys.
-: "${HOST_NAME:?}" "${NEW_TOKENS:=}"
+: "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
 main() {
-  follow_kubelet_keys "$NEW_TOKENS"
+  follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
   # A control plane that has joined during a replacement got kubeconfigs with only one CA.
   if [[ -s $KUBECONFIG_USER_FILE ]]; then KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE") login_user_kubeconfig; fi
 }

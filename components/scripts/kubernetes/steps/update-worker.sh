@@ -8,7 +8,7 @@ main() {
   follow_profile
   start_node
   require_own_node
-  [[ -z $KEYS_STAGE ]] || follow_kubelet_keys "$NEW_TOKENS"
+  [[ -z $KEYS_STAGE ]] || follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
   write_patches "$PATCHES"
   update_node
 }
