@@ -4,6 +4,7 @@
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
 #   dead          the kubelet does not run, so no pod can be moved
+#   unplanned     a drain that the node may find it needs, as may the other nodes that have a turn now
 #   evicts        once the drain has begun: the UIDs of the pods that it awaits
 #   unguarded     once the drain has begun: the applications that it need not keep Ready
 
@@ -43,7 +44,7 @@ JUDGEMENT='
     | [$pods | map(select(.disturbed or .old or .crowded)) | group_by(.application)[] | . as $here | .[0].application as $id | .[0].role as $role
       | (map({(.uid): true}) | add) as $is_here | map(select(is_serving)) as $serving | map(select(.evicted and (.ending | not))) as $leaving
       | [$cluster.ofApplication[$id][] | select($is_here[.uid] | not)] as $others
-      | def is_doomed: .uid as $uid | $busy[.node // ""].turn | . != null and ((.kind | is_whole) or any(.disturbs[]?; . == $uid));
+      | def is_doomed: .uid as $uid | $busy[.node // ""].turn | . != null and ($turn.unplanned or (.kind | is_whole) or any(.disturbs[]?; . == $uid));
       def can_move: . as $pod | any($targets[]; . as $node | $pod | can_start_on($node));
       ($role == "replica" and ($cluster.replicas[$id] // ($cluster.ofApplication[$id] | map(select(.ending | not)) | length)) > 1) as $replicated
       | ($role != "daemon" and $serving != [] and (any($others[]; is_serving and (is_doomed | not)) | not)) as $last

@@ -106,7 +106,7 @@ judge_turn() {
         record: ({kind: $turn.kind, ready: ready_counts($turn.nodes[0])}
           + if $turn.kind | is_whole then {} else {disturbs: [pods_of($turn)[] | select(.disturbed).uid]} end
           + if $turn.kind != "restart" then {} else
-            {undrainable: [judge($turn + {kind: "drain"})[] | select(.holds or .effect == "blocks").application]} end)},
+            {undrainable: [judge($turn + {kind: "drain", unplanned: true})[] | select(.holds or .effect == "blocks").application]} end)},
       ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
 }
 

@@ -222,6 +222,14 @@ describe("a second worker", () => {
     expect([host.end("w1", "restart"), host.begin("w2", "restart")]).toEqual([succeeded, begun]);
   });
 
+  it("may restart its kubelet at the same time, but not drain itself, because the first one might", () => {
+    expect([host.begin("w1", "restart"), host.begin("w2", "restart")]).toEqual([begun, begun]);
+    expect([cluster.turn("w1"), cluster.turn("w2")]).toMatchObject([
+      { undrainable: [] },
+      { undrainable: ["shop/store"] },
+    ]);
+  });
+
   it("waits until a slow replica is Ready again", () => {
     host.rules = {};
     applications.setPod("store-0", "w1", "starting", "starting", "ready");
