@@ -40,7 +40,9 @@ export class InhabitedCluster extends Sandbox {
   /** Ends it. */
   end(NODE: string, KIND: TurnKind, more: Partial<StepParameters["end-turn"]> = {}): Outcome {
     const parameters = { ...this.shared(), NODE, KIND, CALLER: "pulumi up" };
-    return this.withoutProgress(this.step("end-turn", { ...parameters, TURN_BEGUN: "yes", ...more }));
+    return this.withoutProgress(
+      this.step("end-turn", { ...parameters, TURN_BEGUN: "yes", ...more }),
+    );
   }
 
   /** Runs `reconcile-members` for a stack file that has only these workers. */

@@ -76,13 +76,16 @@ it.each([
   ["turn", { kind: "remove", by: "pulumi up", cordon: true, ready: {} }],
   // Earlier releases have written this one.
   ["leaving", "yes"],
-])("ends the cordon of an interrupted removal if the node is in the stack file again (%s)", (key, value) => {
-  for (const name of ["w1", "w2"]) cluster.cordon(name);
-  cluster.annotate("w1", key, value);
-  expect(reconcile({ NODES: "cp1 uid - -\nw1 uid - -\nw2 uid - -\n" })).toEqual(succeeded);
-  expect(machine.list("/cluster/nodes/w1")).toEqual(["ready", "uid", "version"]);
-  expect(machine.has("/cluster/nodes/w2/cordoned")).toBe(true);
-});
+])(
+  "ends the cordon of an interrupted removal if the node is in the stack file again (%s)",
+  (key, value) => {
+    for (const name of ["w1", "w2"]) cluster.cordon(name);
+    cluster.annotate("w1", key, value);
+    expect(reconcile({ NODES: "cp1 uid - -\nw1 uid - -\nw2 uid - -\n" })).toEqual(succeeded);
+    expect(machine.list("/cluster/nodes/w1")).toEqual(["ready", "uid", "version"]);
+    expect(machine.has("/cluster/nodes/w2/cordoned")).toBe(true);
+  },
+);
 
 it("drains a node whose kubelet renews its lease only every 30 s, as the lease's duration says", () => {
   machine.write("/cluster/lease-seconds", "120");
@@ -145,8 +148,11 @@ describe("a node that cannot be drained in time", () => {
   });
 
   it("is reported if its pods cannot be listed any more", () => {
-    machine.extendStub("kubectl", `[[ $* != *pods\\?* || ! -e /begun ]] || exit 1
-      [[ $* != *patch*remove* ]] || touch /begun`);
+    machine.extendStub(
+      "kubectl",
+      `[[ $* != *pods\\?* || ! -e /begun ]] || exit 1
+      [[ $* != *patch*remove* ]] || touch /begun`,
+    );
     expect(reconcile().stderr).toContain("20 s:\n    the API does not list the pods\n");
     expect(cluster.nodes()).toEqual(["cp1", "w1", "w2"]);
   });
@@ -187,8 +193,6 @@ describe("with pools", () => {
     const deleted = calls.flatMap((call) => /^delete node (w\d)/.exec(call)?.[1] ?? []);
     expect(deleted.join(" ")).toBe(order);
     const at = (call: string): number => calls.findIndex((one) => one.startsWith(call));
-    expect(at(`drain ${deleted[2]}`)).toBeGreaterThan(
-      at(`delete node ${deleted[1]}`),
-    );
+    expect(at(`drain ${deleted[2]}`)).toBeGreaterThan(at(`delete node ${deleted[1]}`));
   });
 });

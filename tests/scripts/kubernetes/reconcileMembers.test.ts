@@ -230,7 +230,9 @@ describe("a removed node", () => {
     expect(reconcile(withoutCp2)).toEqual(succeeded);
     expect(etcd.voters()).toEqual(["cp1"]);
     expect(cluster.nodes()).toEqual(["cp1", "w1"]);
-    const order = changes().flatMap((call) => /eviction|member remove|delete node|configmap/.exec(call) ?? []);
+    const order = changes().flatMap(
+      (call) => /eviction|member remove|delete node|configmap/.exec(call) ?? [],
+    );
     expect(order).toEqual(["eviction", "member remove", "delete node", "configmap"]);
   });
 

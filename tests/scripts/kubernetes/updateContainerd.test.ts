@@ -87,7 +87,9 @@ describe("another package of containerd", () => {
       .calls()
       .flatMap(
         (call) =>
-          /eviction|\/new\/|--purge|(enable|restart) containerd|"unschedulable":null/.exec(call)?.[0] ?? [],
+          /eviction|\/new\/|--purge|(enable|restart) containerd|"unschedulable":null/.exec(
+            call,
+          )?.[0] ?? [],
       );
     expect(order).toEqual([
       "eviction",

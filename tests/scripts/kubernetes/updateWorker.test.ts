@@ -155,7 +155,7 @@ describe("another policy of the CPU manager", () => {
   const checkpoint = (): string | undefined => host.read("/var/lib/kubelet/cpu_manager_state");
 
   it("drains the node with a kubelet that runs, and starts without the checkpoint", () => {
-    host.extendStub("kubectl", '[[ $* != */eviction* || ! -e /host/crashes ]] || exit 1');
+    host.extendStub("kubectl", "[[ $* != */eviction* || ! -e /host/crashes ]] || exit 1");
     host.write("/cluster/kubelet-config", policy);
     expect(update()).toEqual(succeeded);
     expect(host.drains()).toBe(1);
@@ -324,7 +324,9 @@ describe("a new minor version", () => {
 
   it("does not drain a node whose turn has found that an application would be interrupted", () => {
     host.cluster.annotate("w1", "turn", { kind: "restart", undrainable: ["shop/db"] });
-    expect(update("1.38.0").stderr).toMatch(/without a Ready pod: shop\/db\n {2}fix: .*mayInterrupt/);
+    expect(update("1.38.0").stderr).toMatch(
+      /without a Ready pod: shop\/db\n {2}fix: .*mayInterrupt/,
+    );
     expect([host.drains(), host.isCordoned(), host.version()]).toEqual([0, false, "v1.37.2"]);
   });
 

@@ -72,7 +72,9 @@ describe("a drain", () => {
   });
 
   it("passes although a pod that tolerates the cordon returns", () => {
-    applications.add("operator", ["w1"], { spec: { ...onW1, tolerations: [{ operator: "Exists" }] } });
+    applications.add("operator", ["w1"], {
+      spec: { ...onW1, tolerations: [{ operator: "Exists" }] },
+    });
     applications.afterEviction("operator-0", "operator-1", "w1", "ready");
     expect([host.begin("w1", "drain").code, applications.evicted()]).toEqual([0, ["operator-0"]]);
   });
@@ -155,8 +157,17 @@ describe("an eviction that is refused", () => {
       cluster.annotate("w1", "converting", converting);
     }
     host.write("/etc/kubernetes/admin.conf", "");
-    const turn = { HOST_NAME: "cp1", NODE: "w1", KIND: "drain", API_SERVERS: "", DRAIN_SECONDS: "1" };
-    const { stderr } = host.run(["bash", "-s"], assignments(turn) + conversionProgram("drain-node"));
+    const turn = {
+      HOST_NAME: "cp1",
+      NODE: "w1",
+      KIND: "drain",
+      API_SERVERS: "",
+      DRAIN_SECONDS: "1",
+    };
+    const { stderr } = host.run(
+      ["bash", "-s"],
+      assignments(turn) + conversionProgram("drain-node"),
+    );
     expect(stderr).toContain("raise --drain-seconds; then run the same `kubeadm-ha convert` again");
     expect(cluster.cordoned()).toEqual(cordoned);
     expect(host.has("/cluster/nodes/w1/kubeadm-ha-converting")).toBe(false);
@@ -218,7 +229,9 @@ describe("a second worker", () => {
     expect(host.begin("w1", "restart")).toEqual(begun);
     host.forget();
     expectRefused(host.begin("w2", "restart"), "store-1 is its last", "the turn of w1 (pulumi up)");
-    expect(host.awaited).toContain("the turn of w1 (pulumi up), or another Ready pod of shop/store");
+    expect(host.awaited).toContain(
+      "the turn of w1 (pulumi up), or another Ready pod of shop/store",
+    );
     expect([host.end("w1", "restart"), host.begin("w2", "restart")]).toEqual([succeeded, begun]);
   });
 

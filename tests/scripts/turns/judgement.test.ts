@@ -87,7 +87,13 @@ describe("a drain", () => {
     add("effect", { key: "team", operator: "Exists", effect: "NoExecute" });
     add("volume", { operator: "Exists" }, true);
     expect(host.effects(drain)).toEqual([
-      { equal: "moves", exists: "moves", value: noOtherNode, effect: noOtherNode, volume: noOtherNode },
+      {
+        equal: "moves",
+        exists: "moves",
+        value: noOtherNode,
+        effect: noOtherNode,
+        volume: noOtherNode,
+      },
     ]);
   });
 
@@ -135,7 +141,8 @@ describe("a drain", () => {
 
   it("is judged by all pages of the lists", () => {
     host.write("/cluster/page-size", "2");
-    for (const name of ["a", "b", "c"]) applications.add(name, ["w1", "w2"], { localVolumes: true });
+    for (const name of ["a", "b", "c"])
+      applications.add(name, ["w1", "w2"], { localVolumes: true });
     expect(host.effects(drain)).toEqual([{ a: "returns", b: "returns", c: "returns" }]);
   });
 });
@@ -152,7 +159,8 @@ describe("a kubelet's restart", () => {
       sysctl: sysctl("net.core.somaxconn"),
       "other-sysctl": sysctl("kernel.msgmax"),
     };
-    for (const [name, spec] of Object.entries(specs)) applications.add(name, ["w1", "w2"], { spec });
+    for (const [name, spec] of Object.entries(specs))
+      applications.add(name, ["w1", "w2"], { spec });
     const always = { selector: "moves", affinity: "moves", device: "moves" };
     expect(
       host.effects(
@@ -166,7 +174,9 @@ describe("a kubelet's restart", () => {
   it("rejects pods for a taint only if that has the effect NoExecute", () => {
     cluster.setEntries("w1", "taint", ["a=1:NoExecute", "b=1:NoSchedule"]);
     applications.add("web", ["w1", "w2"]);
-    applications.add("tolerant", ["w1", "w2"], { spec: { tolerations: [{ key: "a", value: "1" }] } });
+    applications.add("tolerant", ["w1", "w2"], {
+      spec: { tolerations: [{ key: "a", value: "1" }] },
+    });
     expect(host.effects(restart)).toEqual([{ web: "moves" }]);
   });
 

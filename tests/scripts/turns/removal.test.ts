@@ -21,14 +21,17 @@ describe("a worker with the only copy of a volume", () => {
   );
   beforeEach(() => applications.add("ledger", ["w2"], { kind: "StatefulSet", localVolumes: true }));
 
-  it.each([{}, { emergency: true, mayInterrupt: ["shop/ledger"] }])("is not touched with %j", (rules) => {
-    host.rules = rules;
-    const { code, stderr } = host.keepOnly(["w1"]);
-    expect(stderr).toMatch(
-      /\n {4}shop\/data-ledger-0 \(the volume .*\n {2}fix: .*mayLoseVolumes: \[shop\/data-ledger-0\]/,
-    );
-    expect([code, writes()]).toEqual([1, []]);
-  });
+  it.each([{}, { emergency: true, mayInterrupt: ["shop/ledger"] }])(
+    "is not touched with %j",
+    (rules) => {
+      host.rules = rules;
+      const { code, stderr } = host.keepOnly(["w1"]);
+      expect(stderr).toMatch(
+        /\n {4}shop\/data-ledger-0 \(the volume .*\n {2}fix: .*mayLoseVolumes: \[shop\/data-ledger-0\]/,
+      );
+      expect([code, writes()]).toEqual([1, []]);
+    },
+  );
 
   it("is not touched if the API does not list the volumes", () => {
     host.extendStub("kubectl", "[[ $* != *persistentvolumes* ]] || exit 1");

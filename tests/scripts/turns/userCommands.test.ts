@@ -23,16 +23,22 @@ const after = (script: string, seconds?: number) =>
 
 it("run in their order before a pod is touched, each until it passes", () => {
   applications.add("web", ["w1", "w2"]);
-  const first = 'echo "$NODE $DISTURBANCE $KUBECONFIG" >>/ran; echo not yet; (($(wc -l </ran) > 1))';
+  const first =
+    'echo "$NODE $DISTURBANCE $KUBECONFIG" >>/ran; echo not yet; (($(wc -l </ran) > 1))';
   const second = "[[ ! -e /cluster/nodes/w1/cordoned ]]; echo second >>/ran";
   expect(host.begin("w1", "drain", before(first, second))).toEqual(begun);
-  expect(host.read("/ran")).toBe(`${"w1 drain /var/lib/kubeadm-ha/admin.conf\n".repeat(2)}second\n`);
+  expect(host.read("/ran")).toBe(
+    `${"w1 drain /var/lib/kubeadm-ha/admin.conf\n".repeat(2)}second\n`,
+  );
 });
 
 it("do not run for a turn that an application blocks", () => {
   applications.add("web", ["w1", "w1"]);
   cluster.cordon("w2");
-  expect([host.begin("w1", "drain", before("touch /ran")).code, host.has("/ran")]).toEqual([1, false]);
+  expect([host.begin("w1", "drain", before("touch /ran")).code, host.has("/ran")]).toEqual([
+    1,
+    false,
+  ]);
 });
 
 it("stop the turn before it begins when their time is over, with their last words", () => {
@@ -61,7 +67,7 @@ it("are ended if they hang, also if their time has passed before they have start
 });
 
 it("may have any quoting, and are in no program's arguments and in no log", () => {
-  const text = "it's \"a\" $secret `x` \\n \\\\ %s ü\n\ttwo";
+  const text = 'it\'s "a" $secret `x` \\n \\\\ %s ü\n\ttwo';
   const script = `cat >/text <<'END'\n${text}\nEND\necho "$((6 * 7))-printed"\ncat /proc/{$$,$PPID}/cmdline >/arguments`;
   expect(host.end("w1", "restart", after(script))).toEqual(succeeded);
   expect(host.read("/text")).toBe(`${text}\n`);
@@ -72,7 +78,10 @@ it("may have any quoting, and are in no program's arguments and in no log", () =
 
 it("are skipped in an emergency", () => {
   host.rules = { emergency: true };
-  expect([host.begin("w1", "drain", before("false")), host.end("w1", "drain", after("false"))]).toEqual([begun, succeeded]);
+  expect([
+    host.begin("w1", "drain", before("false")),
+    host.end("w1", "drain", after("false")),
+  ]).toEqual([begun, succeeded]);
 });
 
 it("surround a removal, whose Node stays until they pass", () => {
