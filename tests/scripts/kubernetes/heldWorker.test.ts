@@ -22,7 +22,7 @@ const update = (version: string): Outcome =>
 const effects = () => ({
   version: host.version(),
   restarts: host.kubeletRestarts(),
-  drains: host.calls("kubectl").filter((call) => / drain /.test(call)).length,
+  drains: host.drains(),
 });
 
 it("is neither drained nor restarted in an upgrade of the cluster", () => {

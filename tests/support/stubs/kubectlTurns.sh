@@ -26,7 +26,7 @@ node_json() {
     annotations+=',"kubeadm-ha/'${file##*/kubeadm-ha-}'":"'${value//\"/\\\"}'"'
   done
   [[ ! -e $1/cordoned ]] || spec='"unschedulable":true,'
-  items+=('{"metadata":{"name":"'$name'","labels":{'"$labels"'},"annotations":{'"${annotations#,}"'}},"spec":{'"$spec"'"taints":['"${taints#,}"']},
+  items+=('{"metadata":{"name":"'"$name"'","labels":{'"$labels"'},"annotations":{'"${annotations#,}"'}},"spec":{'"$spec"'"taints":['"${taints#,}"']},
     "status":{"nodeInfo":{"kubeletVersion":"'"$(<"$1/version")"'"},"conditions":[{"type":"Ready","status":"'"$(<"$1/ready")"'"}],
     "capacity":{'"$room"',"memory":"8Gi"},"allocatable":{'"$room"',"memory":"8092Mi"}}}')
 }
