@@ -169,11 +169,11 @@ await_applications() {
   local begin=$SECONDS limit LAGGING=''
   limit=$(rule readySeconds 600)
   until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
-    [[ -n $LAGGING ]] || LAGGING='the API does not list the pods'
+    [[ -n $LAGGING ]] || ((SECONDS - begin < limit)) || cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
 $(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why; repair them, or raise kubernetes.rollout.readySeconds, or go on without them:\
- $(way_on "$(cut -s -d : -f 1 <<<"$LAGGING" | xargs)"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
-    awaiting "applications after the turn of $1: $(in_one_line "$LAGGING")"
+ $(way_on "$(cut -d : -f 1 <<<"$LAGGING" | xargs)"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
+    awaiting "applications after the turn of $1: $(in_one_line "${LAGGING:-the API does not list the pods}")"
     sleep 2
   done
   waited "$begin" "the applications of $1"

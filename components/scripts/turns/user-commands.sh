@@ -18,11 +18,13 @@ repeat_user_command() {
   while :; do
     # For `timeout`, 0 would be no limit.
     left=$((limit - (SECONDS - begin)))
-    # In the background, so that a signal ends this step at once.
+    # In the background, so that a signal ends this step at once. `timeout` leads a process group of its own, and passes the signal on.
     NODE=$3 DISTURBANCE=$4 KUBECONFIG=$ADMIN_CONF timeout -k 5 $((left > 0 ? left : 1)) \
       bash -e -o pipefail <(jq -r .run <<<"$1") >"$output" 2>&1 9>&- &
+    trap 'kill $!' EXIT
     status=0
     wait $! || status=$?
+    trap - EXIT
     # The last attempt may have had no time to say anything.
     [[ $status == 124 && -n $said ]] || said="it ends with the status $status$(tail -n 3 "$output" | cut -c 1-300 | sed 's/^/\n    /' | tr -s '\n')"
     rm -f "$output"

@@ -5,8 +5,10 @@
 export WITHOUT_LOCK=yes
 
 main() {
-  local before
-  { survey nodes pods volumes owners budgets && before=$(pods_before); } ||
+  local before lists=(nodes pods volumes owners budgets)
+  # Such a question only asks which turns have not ended.
+  [[ $QUESTION != '{"turns":[]}' ]] || lists=(nodes)
+  { survey "${lists[@]}" && before=$(pods_before); } ||
     die "the Kubernetes API does not list the cluster's pods" "see \`kubeadm-ha status\`, repair the cluster, then try again"
   # The question is too long for an argument in a large cluster.
   # shellcheck disable=SC2034 # ask_survey reads it.
