@@ -11,6 +11,12 @@ start_node() {
   run_logged systemctl start kubelet
 }
 
+# return_unharmed_node: is called when an update fails, because Pulumi then starts no step that would end the node's turn. A node that is
+# left halfway stays cordoned.
+return_unharmed_node() {
+  [[ -d $FORMER_NODE_FILES || -d ${FORMER_MANIFESTS:-} ]] || patch_turn "$HOST_NAME" "$RETURNED"
+}
+
 update_node() {
   local version
   version=$(kubelet_version)

@@ -43,7 +43,7 @@ not_checked() {
 }
 
 # die WHAT [FIX]: ends the step with a message that names the host. A full file system is reported first, whatever else has failed:
-# programs that cannot write often cannot say so either.
+# programs that cannot write often cannot say so either. A step may name a function in AFTER_FAILURE, which then runs.
 die() {
   trap - ERR TERM INT HUP
   local full
@@ -59,6 +59,7 @@ die() {
     fi
   } >&2
   logger --size 16KiB -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true
+  [[ -z ${AFTER_FAILURE:-} || $BASHPID != "$$" ]] || "$AFTER_FAILURE" >>"$LOG" 2>&1 || true
   exit 1
 }
 

@@ -60,9 +60,12 @@ cordon_node() {
   change_turn "$1" '{by: $by, since: (now | floor)} + . + {kind: $kind, cordon: (.cordon or ($cordoned | not))}' --arg kind "$2" --arg by "$3"
 }
 
-# return_node NODE: lets it take pods again, if a turn has cordoned it. The record stays if the end of the turn has applications to wait for.
+# The record of a node that has returned stays if the end of the turn has applications to wait for.
+RETURNED='if .ready then {kind: "returned", by, since, ready} else null end'
+
+# return_node NODE: lets it take pods again, if a turn has cordoned it.
 return_node() {
-  change_turn "$1" 'if .ready then {kind: "returned", by, since, ready} else null end'
+  change_turn "$1" "$RETURNED"
 }
 
 # close_turn NODE: also deletes the record.

@@ -6,6 +6,9 @@
 //
 // Only the upgrade needs new hosts for that, which a run without the variable creates.
 import { existsSync, readFileSync } from "node:fs";
+import path from "node:path";
+
+import { load } from "js-yaml";
 
 import { listHosts } from "../../../lab/hosts/containers";
 import { run } from "../../../lab/process";
@@ -15,7 +18,6 @@ import { whileCommitting } from "../support/applications/committer";
 import {
   ensurePostgres,
   expectPostgresWhole,
-  postgresIsWhole,
   switchOver,
 } from "../support/applications/postgres";
 import type { Database } from "../support/applications/psql";
@@ -89,8 +91,10 @@ beforeAll(async () => {
   // Kept hosts get today's scripts.
   await up();
   database = await ensurePostgres(three, machines);
-  // Only now, because the command needs the operator.
-  const afterNode = [{ name: "postgres", run: postgresIsWhole, timeoutSeconds: 600 }];
+  // The manual's command comes only now, because it needs the operator.
+  const page = readFileSync(path.join(__dirname, "../../../docs/applications.md"), "utf8");
+  const [, example = ""] = /```yaml\n([^`]*name: postgres[^`]*)```/.exec(page) ?? [];
+  const { afterNode } = (load(example) as any).config.kubernetes.rollout;
   const before = readFileSync(stackFile, "utf8");
   edit(kubernetes({ rollout: { afterNode } }));
   if (readFileSync(stackFile, "utf8") !== before) await up();

@@ -134,6 +134,14 @@ describe("the checks", () => {
     expect(handOver("check").stderr).toContain("a drill is under way");
   });
 
+  it("refuse while a turn has cordoned a node", () => {
+    const annotations = { "kubeadm-ha/turn": '{"kind":"drain","by":"pulumi up","cordon":true}' };
+    const node = { metadata: { name: "w1", annotations }, spec: { unschedulable: true } };
+    host.write("/nodes", JSON.stringify({ items: [node] }));
+    host.extendStub("kubectl", '[[ $* != *"get nodes"* ]] || exec cat /nodes');
+    expect(handOver("check-cluster").stderr).toContain("still out of service: w1 (pulumi up)");
+  });
+
   it("refuse another cluster, and an API that does not answer", () => {
     host.write("/record", '{"data":{"clusterId":"c9"}}');
     expect(handOver("check-cluster").stderr).toContain("another cluster answers");

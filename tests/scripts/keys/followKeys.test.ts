@@ -174,6 +174,12 @@ describe("a worker", () => {
     ]);
   });
 
+  it("restarts it only once for the same tokens", () => {
+    update(bundle(old), { NEW_TOKENS: "yes" });
+    expect(update(bundle(old), { NEW_TOKENS: "yes" })).toEqual(succeeded);
+    expect(host.kubeletRestarts()).toBe(1);
+  });
+
   it("requests a client certificate of the signing CA", () => {
     signWith(next);
     expect(update(bundle(next, old))).toEqual(succeeded);

@@ -30,6 +30,16 @@ describe("a new version", () => {
     );
   });
 
+  it("that kubeadm rejects lets the node take pods again, which its turn has drained", () => {
+    begin("cp1");
+    host.write("/cluster/nodes/cp1/cordoned", "");
+    const turn = { kind: "drain", by: "pulumi up", cordon: true, ready: {}, drained: true };
+    host.write("/cluster/nodes/cp1/kubeadm-ha-turn", JSON.stringify(turn));
+    host.extendStub("kubeadm", '[[ $* != "config validate"* ]] || exit 1');
+    expect(host.update(patch).stderr).toContain("kubeadm rejects the settings");
+    expect(host.isCordoned()).toBe(false);
+  });
+
   it("begins with a snapshot of etcd, on the first control plane only", () => {
     begin("cp1");
     expect(host.update(argument("scheduler", "v", "4"))).toEqual(succeeded);

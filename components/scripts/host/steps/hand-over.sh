@@ -26,7 +26,10 @@ main() {
       "check its address; if the machine was lost, set \`gone: true\` and run \`pulumi up\`"
   case $ACTION in
     check) is_released || refuse_work_under_way ;;
-    check-cluster) check_own_cluster ;;
+    check-cluster)
+      check_own_cluster
+      refuse_open_turns
+      ;;
     hold) is_released || hold_claim ;;
     mark) mark_released ;;
     clean-*)

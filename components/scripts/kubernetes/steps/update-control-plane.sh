@@ -9,6 +9,9 @@ SETTINGS_FILE=$STATE/kubeadm-settings.yaml
 # The same with this control plane's own settings and the patches. It is only for the manifests, and never goes into kubeadm's record.
 OWN_SETTINGS_FILE=$STATE/kubeadm-own-settings.yaml
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   local node version limit
   # An interrupted run has left its settings behind, and must be finished.

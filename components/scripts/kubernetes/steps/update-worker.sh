@@ -3,6 +3,9 @@
 : "${HOST_NAME:?}" "${KUBERNETES_VERSION:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}" "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}"
 : "${PROFILE:=}" "${PATCHES:=}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}" "${CLUSTER_VERSION:=}"
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   undo_kubelet_edits
   follow_profile

@@ -7,7 +7,7 @@ import type { Database } from "./psql";
  * A shell command that passes when every cluster of CloudNativePG is healthy with all its instances, and otherwise prints what is not.
  * A cluster's status is only as new as the operator's last look, so the pods of the operator and of the instances must be Ready, too.
  */
-export const postgresIsWhole = String.raw`set -e
+const postgresIsWhole = String.raw`set -e
 kubectl wait -n cnpg-system deployment/cnpg-controller-manager --for=condition=Available --timeout=0
 pods=$(kubectl get pods -A -l cnpg.io/podRole=instance --no-headers \
   -o 'custom-columns=:.metadata.namespace,:.metadata.name,:.status.conditions[?(@.type=="Ready")].status')
