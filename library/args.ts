@@ -229,8 +229,8 @@ export interface KubernetesRolloutArgs {
    */
   readonly afterNode?: readonly NodeCommandArgs[];
   /**
-   * Applications that may lose their last Ready pod, and that no node waits for. Each is the namespace and the name of
-   * a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.
+   * Applications that may lose their last Ready pod. The run does not wait for them either. Each is the namespace and
+   * the name of a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.
    */
   readonly mayInterrupt?: readonly string[];
   /**

@@ -3,9 +3,9 @@ import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
 import type { Cluster, ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
-import { endpointStage, layoutOf, planConversion, type Plan } from "./plan";
+import { endpointStage, layoutOf, planConversion, unfinishedTurnOf, type Plan } from "./plan";
 import { nextLines, nothingToConvert, planLines } from "./texts";
-import { turnsOf, type InTurn } from "./turns";
+import { turnsOf, type ConversionTurns } from "./turns";
 
 /** Whom a conversion tells and asks. */
 export interface User {
@@ -30,23 +30,26 @@ export async function convert(
   }
 
   const plan = await planConversion(cluster, options);
+  const turns = turnsOf(plan, options, say);
+  // An earlier call has stopped while it waited for the applications of such a node.
+  const awaited = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
+  if (options.dryRun !== true) for (const node of awaited) await turns.end(node, "drain");
   const lines = planLines(plan);
   if (lines.length === 0) return say(nothingToConvert);
   say(...lines);
   if (options.dryRun === true) return;
   await confirm("Convert this cluster?");
 
-  const inTurn = turnsOf(plan, options, say);
   // No node is drained unless all have their packages.
   await withProgress(
     "downloading the packages",
     forAll(plan.turns, (node) => stage(plan, node)),
   );
   for (const node of plan.turns) {
-    await inTurn(node, "drain", "converting", () => node.run("convert-node", {}));
+    await turns.take(node, "drain", "converting", () => node.run("convert-node", {}));
     say(`${node.name} is converted.`);
   }
-  if (plan.endpoint !== "") await moveToEndpoint(plan, inTurn);
+  if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
   if (plan.endpoint !== "" || plan.keysFolder !== "") {
     const records = { KEYS_FOLDER: plan.keysFolder, ENDPOINT: plan.endpoint };
     await withProgress(
@@ -67,12 +70,14 @@ function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
   });
 }
 
-async function moveToEndpoint(plan: Plan, inTurn: InTurn): Promise<void> {
+async function moveToEndpoint(plan: Plan, turns: ConversionTurns): Promise<void> {
   for (const node of plan.controlPlanes)
     await withProgress(
       `${node.name}: adding the endpoint to its certificate`,
       endpointStage(plan, node, "certify"),
     );
   for (const node of plan.nodes)
-    await inTurn(node, "restart", "moving to the endpoint", () => endpointStage(plan, node, "use"));
+    await turns.take(node, "restart", "moving to the endpoint", () =>
+      endpointStage(plan, node, "use"),
+    );
 }

@@ -89,14 +89,19 @@ export function endpointStage(
   });
 }
 
-/** Whether an earlier run has begun to drain the node, and has not ended its turn. */
-function isUnderWay({ node }: NodeFacts): boolean {
+/** The kind of the turn that an earlier run has begun on a node, and has not ended. */
+export function unfinishedTurnOf({ node }: NodeFacts): string | undefined {
   const annotation = (name: string): string =>
     textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
   // Earlier releases had an annotation of their own.
-  return (
-    /^(?!.*"kind":"restart").*"by":"kubeadm-ha convert"/.test(annotation("turn")) || annotation("converting") !== ""
-  );
+  if (annotation("converting") !== "") return "drain";
+  const turn = annotation("turn");
+  return turn.includes('"by":"kubeadm-ha convert"') ? /"kind":"(\w+)"/.exec(turn)?.[1] : undefined;
+}
+
+/** Whether an earlier run has begun to drain the node, and has not returned it. */
+function isUnderWay(node: NodeFacts): boolean {
+  return unfinishedTurnOf(node) === "drain";
 }
 
 /** A node under way may be without its kubelet or containerd. */

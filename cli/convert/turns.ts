@@ -7,42 +7,45 @@ import type { ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
 import type { Plan } from "./plan";
 
-/** Does some work in the turn of a node. @param what the work, in words. @throws Failure */
-export type InTurn = (
-  node: ReachedNode,
-  kind: "drain" | "restart",
-  what: string,
-  work: () => Promise<string>,
-) => Promise<void>;
+/** The turns of the nodes that are converted. */
+export interface ConversionTurns {
+  /** Does some work in the turn of a node. @param what the work, in words. @throws Failure */
+  take(node: ReachedNode, kind: Kind, what: string, work: () => Promise<string>): Promise<void>;
+  /** Lets a node take pods again, and waits for its applications. @throws Failure */
+  end(node: ReachedNode, kind: Kind): Promise<void>;
+}
+
+type Kind = "drain" | "restart";
 
 /** The turns of a cluster that has no stack file. */
 export function turnsOf(
   { nodes, controlPlanes }: Plan,
   options: ConvertOptions,
   say: (line: string) => void,
-): InTurn {
+): ConversionTurns {
   const alone = nodes.filter(takesPods).length <= 1 || undefined;
   const rules = rulesParameter(withOverrides({ alone }, options));
   const addresses = (some: readonly ReachedNode[]): string =>
     some.map(({ address }) => address).join(" ");
-  return async (node, KIND, what, work) => {
-    const { name: NODE } = node;
-    const others = controlPlanes.filter(({ name }) => name !== NODE);
-    // After an interruption, the node's own API server may be down.
-    const { run } = others[0] ?? node;
-    const turn = { NODE, KIND, ...rules };
-    const DRAIN_SECONDS = String(options.drainSeconds);
+  const othersOf = ({ name }: ReachedNode): ReachedNode[] =>
+    controlPlanes.filter((one) => one.name !== name);
+  // After an interruption, the node's own API server may be down.
+  const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
+  const end: ConversionTurns["end"] = async (node, KIND) => {
+    const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(controlPlanes) };
+    await withProgress(`${node.name}: returning`, runFor(node)("return-node", turn));
+  };
+  const take: ConversionTurns["take"] = async (node, KIND, what, work) => {
+    const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(othersOf(node)) };
     const printed = await withProgress(
-      `${NODE}: ${KIND === "drain" ? "draining" : "looking at its pods"}`,
-      run("drain-node", { ...turn, API_SERVERS: addresses(others), DRAIN_SECONDS }),
+      `${node.name}: ${KIND === "drain" ? "draining" : "looking at its pods"}`,
+      runFor(node)("drain-node", { ...turn, DRAIN_SECONDS: String(options.drainSeconds) }),
     );
     for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
-    await withProgress(`${NODE}: ${what}`, work());
-    await withProgress(
-      `${NODE}: returning`,
-      run("return-node", { ...turn, API_SERVERS: addresses(controlPlanes) }),
-    );
+    await withProgress(`${node.name}: ${what}`, work());
+    await end(node, KIND);
   };
+  return { take, end };
 }
 
 /** Kubernetes' own taints come and go with a node's state. */

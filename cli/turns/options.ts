@@ -15,7 +15,7 @@ export function withTurnOptions(command: Command): Command {
   return command
     .option(
       "--may-interrupt <namespace/name,...>",
-      "applications that may lose their last Ready pod, and that no node waits for",
+      "applications that may lose their last Ready pod; the command does not wait for them either",
       parseApplications,
     )
     .option(

@@ -1,5 +1,6 @@
 // What the running cluster says about turns that have not begun. Commands print these types as JSON, so their fields must keep their meaning.
-import type { KubeletLimits, Rollout } from "../../components/plan/rollout";
+import type { Rollout } from "../../components/plan/rollout";
+import type { KubeletLimits } from "../../components/plan/updateEffects";
 import { listed } from "../../components/plan/words";
 import type { TurnKind } from "../../components/steps/turnSteps";
 

@@ -34,6 +34,7 @@ export function planOf(
 ): { readonly plan: Plan; readonly rollout: Rollout } {
   const situation = situationOf(state, wanted);
   const [ofHosts, ofNodes] = [hostActions(situation), nodeActions(situation)];
+  const inCluster = inClusterActions(situation);
   const repeated = repetition(situation, unfinished);
   const disturbing: DisturbingActions = {
     keys: keyActions(situation),
@@ -41,7 +42,7 @@ export function planOf(
     update: [...ofHosts.filter(({ kind }) => kind === "adopt"), ...ofNodes, ...repeated],
     "use-endpoint": endpointActions(situation),
     "static-pods": staticPodActions(situation),
-    encrypt: inClusterActions(situation),
+    encrypt: inCluster,
   };
   const actions = [
     ...restoreActions(situation),
@@ -52,7 +53,7 @@ export function planOf(
     ...disturbing["use-endpoint"],
     ...disturbing["static-pods"],
     ...foundationActions(situation),
-    ...disturbing.encrypt,
+    ...inCluster,
     ...addonActions(situation),
     ...hookActions(situation),
     ...repeated,

@@ -1,19 +1,14 @@
 // Which nodes a run disturbs, and in which of their steps. The run gives each of these a turn, and `kubeadm-ha plan --live` previews them.
-import { isDeepStrictEqual } from "node:util";
-
-import { minor } from "semver";
-
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
 import { endpointMoveOf } from "../endpoint/move";
 import { nodeLabels } from "../kubernetes/render/nodeMetadata";
 import { rulesOf, type TurnRules } from "../turns/rules";
 import { namesOf } from "./members";
-import { kubeletSettings } from "./nodeSettings";
 import type { Action } from "./plan";
 import type { Situation } from "./situation";
-import type { Parameters } from "./state";
 import type { Unfinished } from "./unfinished";
+import { updateEffects, type UpdateEffects } from "./updateEffects";
 import { wantedUpdate } from "./wanted";
 
 /** The steps that can restart a member's kubelet, by their resources' names after the node's, in the order of a run. */
@@ -30,20 +25,10 @@ export const disturbingSteps = [
 /** One of {@link disturbingSteps}. */
 export type DisturbingStep = (typeof disturbingSteps)[number];
 
-/** What a KubeletConfiguration says about the pods that its kubelet admits. */
-export interface KubeletLimits {
-  readonly [setting: string]: unknown;
-  /** The entries of `allowedUnsafeSysctls` that the kubelet has now, and will no longer have. */
-  readonly droppedSysctls: readonly string[];
-}
-
 /** A step that disturbs a node. */
-export interface PlannedTurn {
+export interface PlannedTurn extends UpdateEffects {
   readonly node: string;
   readonly step: DisturbingStep;
-  readonly kind: "restart" | "drain";
-  /** Only if they change. */
-  readonly kubelet?: KubeletLimits;
 }
 
 /** What a run does to the nodes that run pods. */
@@ -64,11 +49,6 @@ export interface Rollout {
 export type DisturbingActions = Readonly<
   Record<Exclude<DisturbingStep, "kubelet-keys" | "verify-kubelets"> | "keys", readonly Action[]>
 >;
-
-const limits = [
-  ...["maxPods", "podsPerCore", "kubeReserved", "systemReserved"],
-  ...["reservedSystemCPUs", "evictionHard", "allowedUnsafeSysctls"],
-];
 
 /** Finds the turns of a run. */
 export function rolloutOf(
@@ -182,27 +162,9 @@ function turnsOf(
       .map((node): PlannedTurn => {
         const turn = { node: node.name, step, kind: "restart" } as const;
         const before = step === "update" ? state.applied(`${node.name}-update`) : undefined;
-        return before ? { ...turn, ...effectsOf(before, wantedUpdate(state, wanted, node)) } : turn;
+        return before
+          ? { ...turn, ...updateEffects(before, wantedUpdate(state, wanted, node)) }
+          : turn;
       });
   });
-}
-
-/** Whether an update needs a drained node, and which pods its kubelet will admit. */
-function effectsOf(before: Parameters, after: Parameters): Pick<PlannedTurn, "kind" | "kubelet"> {
-  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
-  const differs = (key: string): boolean => !isDeepStrictEqual(was[key], is[key]);
-  const minorOf = ({ KUBERNETES_VERSION: version }: Parameters): number =>
-    minor(version ?? "0.0.0");
-  const { CONTAINERD_PACKAGE: formerPackage = after["CONTAINERD_PACKAGE"] } = before;
-  const drains =
-    minorOf(before) !== minorOf(after) ||
-    formerPackage !== after["CONTAINERD_PACKAGE"] ||
-    ["cpuManagerPolicy", "memoryManagerPolicy"].some(differs);
-  if (drains) return { kind: "drain" };
-  if (!limits.some(differs)) return { kind: "restart" };
-  const sysctlsIn = ({ allowedUnsafeSysctls: names }: typeof was): string[] =>
-    Array.isArray(names) ? names.map(String) : [];
-  const droppedSysctls = sysctlsIn(was).filter((name) => !sysctlsIn(is).includes(name));
-  const kubelet = { ...Object.fromEntries(limits.map((key) => [key, is[key]])), droppedSysctls };
-  return { kind: "restart", kubelet };
 }

@@ -79,7 +79,10 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   const none = undefined;
   // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop. The digests of
   // earlier releases have `drainSeconds`, so its default stays in them.
-  const rollout = { workersAtOnce: wanted.spec.kubernetes.rollout.workersAtOnce, drainSeconds: 300 };
+  const rollout = {
+    workersAtOnce: wanted.spec.kubernetes.rollout.workersAtOnce,
+    drainSeconds: 300,
+  };
   const kubernetes = { ...wanted.spec.kubernetes, rollout };
   const spec = { ...wanted.spec, kubernetes };
   const ofCluster = {

@@ -12,7 +12,8 @@ interface TurnParameters extends RulesParameter {
   HOST_NAME: string;
   /** The node whose turn it is. */
   NODE: string;
-  KIND: TurnKind;
+  /** `none` makes the steps do nothing. */
+  KIND: TurnKind | "none";
   /** The command that has asked for the turn, such as `pulumi up`. */
   CALLER: string;
 }

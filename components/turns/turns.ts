@@ -62,8 +62,8 @@ export class Turns {
     const hasEnded = formerParameter(endName, "TURN_NUMBER") === number;
     const { rollout } = this.spec.kubernetes;
     const { host, secretsInstalled } = this.judge();
-    // Without a turn, `pulumi up --replace` still runs these steps, and must not drain the node for an upgrade of long ago.
-    const KIND: TurnKind = turn?.kind ?? "restart";
+    // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
+    const KIND = turn?.kind ?? "none";
     const isLeftOver = turn === undefined && !hasEnded;
     const shared = {
       NODE: node.name,

@@ -75,7 +75,7 @@ export const rollout = z
       .array(namespacedName)
       .optional()
       .describe(
-        "Applications that may lose their last Ready pod, and that no node waits for. Each is the namespace and the name of a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.",
+        "Applications that may lose their last Ready pod. The run does not wait for them either. Each is the namespace and the name of a Deployment, a StatefulSet or another owner of pods. Their PodDisruptionBudgets still hold.",
       )
       .meta({ examples: [["default/shop"]] }),
     mayLoseVolumes: z

@@ -10,6 +10,7 @@ import { nodeSettings, type NodeService } from "../nodeSettings";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import type { Parameters } from "../state";
+import { kubeletNeedsDrain } from "../updateEffects";
 import { wantedUpdate } from "../wanted";
 import { because, differences, inTurn, listed, ofHosts, type Flat } from "../words";
 
@@ -174,8 +175,10 @@ function restarts(situation: Situation, updates: readonly Update[]): Action[] {
       const isStaticPod = service !== "kubelet" && service !== "containerd";
       const what = isStaticPod ? ofHosts(noun, hosts) : `${noun} on ${order(situation, hosts)}`;
       const also = service === "etcd" ? "; its API server restarts with each member" : "";
-      const drains = !isStaticPod && /ManagerPolicy|reservedSystemCPUs|reservedMemory/.test(why);
-      const text = `restart ${what}: ${why}${also}${drains ? "; each node may be drained" : ""}`;
+      const drains =
+        service === "kubelet" &&
+        updates.some((one) => hosts.includes(one.host) && kubeletNeedsDrain(one.before, one.after));
+      const text = `restart ${what}: ${why}${also}${drains ? "; each node is drained" : ""}`;
       return action("restart", text, hosts, {
         restarts: onHosts(hosts, companion ? [service, companion] : [service]),
         // The kubelet is stopped while static pods are replaced.

@@ -37,7 +37,7 @@ prove_kubelet() {
   # Only a pod that the kubelet has ended has a reason. That may also be the pod's own deadline.
   ended=$(among own-pod uid "$(pick own-pod uid phase=Running <<<"$PODS_BEFORE")" <<<"$PODS_NOW" |
     pick own-pod 'name reason' phase=Failed reason!= reason!=DeadlineExceeded | sed -n 1p)
-  [[ -z $ended ]] || fault "the kubelet has ended a pod that ran before: $ended"
+  [[ -z $ended || $(read_turn "$HOST_NAME" 2>>"$LOG") == *'"emergency":true'* ]] || fault "the kubelet has ended a pod that ran before: $ended"
 }
 
 # prove_node: follows prove_kubelet, where the node has got other settings or programs.

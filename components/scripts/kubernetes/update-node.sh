@@ -11,7 +11,7 @@ start_node() {
   run_logged systemctl start kubelet
 }
 
-# return_unharmed_node: is called when an update fails, because Pulumi then starts no step that would end the node's turn. A node that is
+# return_unharmed_node: is called when a step in a node's turn fails, because Pulumi then starts no step that would end the turn. A node that is
 # left halfway stays cordoned.
 return_unharmed_node() {
   [[ -d $FORMER_NODE_FILES || -d ${FORMER_MANIFESTS:-} ]] || patch_turn "$HOST_NAME" "$RETURNED"

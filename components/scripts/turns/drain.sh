@@ -78,7 +78,7 @@ drain_this_node() {
     die "this change needs a drain, which would leave these applications without a Ready pod: $interrupted" \
       "move one pod of each to another node, or add them to kubernetes.rollout.mayInterrupt; then $RUN_AGAIN"
   fi
-  cordon_node "$HOST_NAME" drain "pulumi up"
+  cordon_node "$HOST_NAME" drain "${CALLER:-pulumi up}"
   can_end_pods "$HOST_NAME" || return 0
   note "draining $HOST_NAME"
   if ! evict_pods "$HOST_NAME" choose_own_pods; then

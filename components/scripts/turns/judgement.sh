@@ -37,6 +37,9 @@ JUDGEMENT='
   def busy_nodes($turn): [$cluster.nodes[] | select(.turn and (.turn.kind | IN("returned", "leaving") | not) and (.name | IN($turn.nodes[]) | not)
     and (.cordoned or (.turn | is_recent)))];
 
+  # An operator may create the successor of a pod only when that pod has gone, so the turns that have begun say how many there were.
+  def replicas_of($id): $cluster.replicas[$id] // ([($cluster.ofApplication[$id] | length), ($cluster.records[].ready[$id] | select(is_count))] | max);
+
   # What becomes of each application of which a turn disturbs a pod.
   def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) as $busy
     | ($turn.kind == "pods" and ([$pods[] | select(.evicted) | blocking_budgets] == [])) as $stays_open
@@ -46,7 +49,7 @@ JUDGEMENT='
       | [$cluster.ofApplication[$id][] | select($is_here[.uid] | not)] as $others
       | def is_doomed: .uid as $uid | $busy[.node // ""].turn | . != null and ($turn.unplanned or (.kind | is_whole) or any(.disturbs[]?; . == $uid));
       def can_move: . as $pod | any($targets[]; . as $node | $pod | can_start_on($node));
-      ($role == "replica" and ($cluster.replicas[$id] // ($cluster.ofApplication[$id] | map(select(.ending | not)) | length)) > 1) as $replicated
+      ($role == "replica" and replicas_of($id) > 1) as $replicated
       | ($role != "daemon" and $serving != [] and (any($others[]; is_serving and (is_doomed | not)) | not)) as $last
       | ($replicated and (($id | may_interrupt) or ($id | IN($turn.unguarded[]?)) | not)) as $guarded
       | [$leaving[] | select($role == "replica" and (can_move | not))] as $tied
@@ -82,20 +85,22 @@ JUDGEMENT='
         else {effect: (if $stays_open then "restarts" else "moves" end)} end];
 
   # How many Ready pods each application has that has one on this node. A turn that has not ended knows what there was before it.
-  def ready_counts($name): [$cluster.nodes[].turn | select(. and is_recent).ready | objects] as $earlier
+  def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
     | ($cluster.nodes[$name].turn.ready // {}) + ([$cluster.onNode[$name][]? | select(is_serving and (.role == "replica" or .role == "daemon"))
       | .application as $id | {($id): (if .role == "daemon" then 1
         else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
 
   # The applications of a turn that have fewer Ready pods than before. `stuck` pods cannot start, and waiting does not change that.
+  # Those that became stuck in this turn were among the Ready ones.
   def behind($name): $cluster.nodes[$name] as $node | $node.turn.ready // {} | to_entries[]
     | select((.key | test("^[a-z0-9][a-z0-9-]*/[A-Za-z][A-Za-z0-9.-]*/[a-z0-9][a-z0-9.-]*\\z")) and (.key | may_interrupt | not) and (.value | is_count))
     | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
     | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
-    | {$id, before: (if $daemon then [.value, ($pods | length)] | min else .value | floor end), ready: ($pods | map(select(.ready)) | length),
-      stuck: ([$cluster.ofApplication[$id][]? | select(($daemon | not) and (is_serving | not)) | . as $pod
-        | select((.node != $name and is_on_dead_node) or ($node.turn.kind == "remove" and .node == $name and (.ending | not))
-        or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))))] | length)}
+    | [$cluster.ofApplication[$id][]? | select(($daemon | not) and (is_serving | not)) | . as $pod
+      | select((.node != $name and is_on_dead_node) or ($node.turn.kind == "remove" and .node == $name and (.ending | not))
+        or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))))] as $stuck
+    | {$id, ready: ($pods | map(select(.ready)) | length), stuck: ($stuck | length), before: (if $daemon then [.value, ($pods | length)] | min
+      else (.value | floor) - ($stuck | map(select((.changed | fromdate) >= ($node.turn.since // now))) | length) end)}
     | select(.ready < .before);
 
   # The bound volumes that one of these nodes has, and no other node. A volume that only lives as long as its pod is no loss.

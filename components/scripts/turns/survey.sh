@@ -90,6 +90,7 @@ ask_survey() {
     def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entries;
     ([inputs] | ([.[].volume | values] | INDEX(.claim)) as $volumes
       | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods
-      | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, replicas: ([.[].owner | values] | from_entries), budgets: [.[].budget | values],
+      | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, records: [.[].node.turn | values],
+        replicas: ([.[].owner | values] | from_entries), budgets: [.[].budget | values],
         onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application)), question: ([.[].question | values][0])}) as $cluster | '"$1" <<<"${SURVEY[*]}"
 }

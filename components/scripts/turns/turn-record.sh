@@ -6,6 +6,7 @@
 #   ready      for each application with a Ready pod on the node, how many Ready pods it had
 #   disturbs   the UIDs of the pods that a restart disturbs
 #   drained    the pods have left
+#   emergency  a restart was not judged, so the kubelet may end pods
 #   undrainable  the applications that a drain would interrupt, if the turn is only for a restart
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked.
 TURN=kubeadm-ha/turn
@@ -15,7 +16,7 @@ TURN=kubeadm-ha/turn
 # shellcheck disable=SC2016 # These variables are jq's.
 TURN_OF_NODE='
   def well_typed: with_entries(select((.value | type) == {kind: "string", by: "string", since: "number", cordon: "boolean", ready: "object",
-    disturbs: "array", drained: "boolean", undrainable: "array"}[.key]));
+    disturbs: "array", drained: "boolean", emergency: "boolean", undrainable: "array"}[.key]));
   def turn: (.metadata.annotations // {}) as $all | (.spec.unschedulable == true) as $cordoned
     | [($all["kubeadm-ha/turn"] | strings | fromjson? | objects | well_typed),
     ($all["kubeadm-ha/leaving"] | strings | {kind: "leaving", by: "pulumi up", cordon: true}),

@@ -41,14 +41,18 @@ pods_before() {
 begin_turn() {
   local node=$1 kind=$2 turn ready VERDICT
   TURN_BEGUN=no
-  if [[ $kind == restart ]] && is_emergency; then return; fi
+  if [[ $kind == restart ]] && is_emergency; then
+    attempt patch_turn "$node" '. + {kind: "restart", by: $by, since: (now | floor), emergency: true}' --arg by "$CALLER"
+    TURN_BEGUN=yes
+    return
+  fi
   ready=$(readiness_of "$node") || cannot_check "what $node runs, so it was not touched" "see that the API answers"
   [[ -n $ready ]] && [[ $ready == True || $kind != restart ]] || return 0
   turn=$(describe_turn "$kind" "$node")
   if [[ $kind != restart ]] && ! can_end_pods "$node"; then
     [[ $kind != remove ]] || return 0
     turn=${turn%\}}',"dead":true}'
-  elif [[ -n ${BEFORE_NODE:-} ]] && ! is_emergency; then
+  elif [[ -n ${BEFORE_NODE:-} ]] && ! is_emergency && ! is_resumed "$node" "$kind"; then
     await_clearance "$turn"
     run_user_commands "$BEFORE_NODE" beforeNode "$node" "$kind"
   fi
@@ -57,11 +61,16 @@ begin_turn() {
   if [[ $turn == *'"dead":true'* ]]; then
     warn "$node is not drained, because its kubelet does not work; its pods end without an eviction, and no PodDisruptionBudget is asked" \
       "if that is not what you want, stop this command, and repair the kubelet first"
-  else
-    warn_of_pauses "$node"
-    [[ $kind != drain && $kind != remove && $VERDICT != *'"moves":true'* ]] || move_pods "$node" "$turn"
+    return
   fi
+  warn_of_pauses "$node"
+  [[ $kind != drain && $kind != remove && $VERDICT != *'"moves":true'* ]] || move_pods "$node" "$turn"
   [[ $kind != drain ]] || change_turn "$node" '. + {drained: true}'
+}
+
+# is_resumed NODE KIND: succeeds if an interrupted turn has cordoned the node. The user's commands passed before that, and might not pass now.
+is_resumed() {
+  read_turn "$1" | jq -e --arg kind "$2" --arg by "$CALLER" '.cordon and .kind == $kind and .by == $by' >/dev/null
 }
 
 # await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if another turn or a pod that
@@ -124,9 +133,9 @@ warn_of_pauses() {
   warn "in the turn of $1, $(in_one_line "$pauses")" "an application keeps running if it has two replicas, and two nodes that take them"
 }
 
-# move_pods NODE TURN: returns the node if its pods do not leave.
+# move_pods NODE TURN: returns the node if its pods do not leave, or if the step is ended meanwhile.
 move_pods() {
-  local MOVING_TURN NAMESPACES=''
+  local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node
   MOVING_TURN=$(jq -c --argjson verdict "$VERDICT" '. + {unguarded: $verdict.unguarded}' <<<"$2")
   note "draining $1"
   if evict_pods "$1" choose_pods; then
@@ -134,9 +143,13 @@ move_pods() {
   elif is_emergency; then
     warn "going on, as this is an emergency: $(in_one_line "$FAULT")" "look after these pods when the emergency is over"
   else
-    return_node "$1"
+    AFTER_FAILURE='' return_node "$1"
     die "$FAULT" "$(drain_advice)"
   fi
+}
+
+return_moved_node() {
+  patch_turn "$MOVED_NODE" "$RETURNED"
 }
 
 # choose_pods: is the chooser of a turn for evict_pods. It keeps to the pods that it sees first, because one that tolerates the cordon may

@@ -126,6 +126,13 @@ describe("a node's turn", () => {
     await run();
     expect(order().find((call) => call.includes("drain"))).toBe(first);
   });
+
+  it("whose node has returned is ended before any drain", async () => {
+    const turn = JSON.stringify({ kind: "returned", by: "kubeadm-ha convert" });
+    change("cp3", { node: { metadata: { annotations: { "kubeadm-ha/turn": turn } } } });
+    await run();
+    expect(order().find((call) => /drain|return/.test(call))).toBe("cp1 return-node cp3");
+  });
 });
 
 it("a dry run only checks, and warns of the outage of a single control plane", async () => {

@@ -73,6 +73,16 @@ it.each<[string, Edit, object]>([
     { "update, drain": "w2" },
   ],
   [
+    "the CPU manager's default policy",
+    (one) => (one.pools[0].kubelet = { cpuManagerPolicy: "none" }),
+    { update: "w2" },
+  ],
+  [
+    "an argument that limits the room for pods",
+    (one) => (one.pools[0].kubeletArguments = { "max-pods": "20" }),
+    { "update, drain": "w2" },
+  ],
+  [
     "the hardened profile",
     (one) => (one.profile = "hardened"),
     { update: all, encrypt: planes, "verify-kubelets": planes },

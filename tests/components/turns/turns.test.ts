@@ -99,7 +99,7 @@ describe("a rollout", () => {
     const run = await up(state, drained);
     expect(parameters(run, "begin-update-w1")["KIND"]).toBe("drain");
     const later = await up(run.state, drained);
-    expect([later.ran, parameters(later, "begin-update-w1")["KIND"]]).toEqual([[], "restart"]);
+    expect([later.ran, parameters(later, "begin-update-w1")["KIND"]]).toEqual([[], "none"]);
   });
 });
 

@@ -15,11 +15,7 @@ import { run } from "../../../lab/process";
 import { productCommand, pulumi } from "../../../lab/pulumi";
 import { cloudNativePgAddon, localPathAddon } from "../support/applications/addons";
 import { whileCommitting } from "../support/applications/committer";
-import {
-  ensurePostgres,
-  expectPostgresWhole,
-  switchOver,
-} from "../support/applications/postgres";
+import { ensurePostgres, expectPostgresWhole, switchOver } from "../support/applications/postgres";
 import type { Database } from "../support/applications/psql";
 import { keyReplacement } from "../support/cluster/credentials";
 import { nodes } from "../support/cluster/nodes";

@@ -114,6 +114,17 @@ describe("the kubelet's settings", () => {
     expect(update().stderr).toContain("has ended a pod that ran before: shop/db OutOfcpu\n  fix");
   });
 
+  it("stay in an emergency, although the kubelet ends a pod", () => {
+    host.write("/cluster/own-pods", "Running shop/db b \n");
+    host.write("/cluster/nodes/w1/kubeadm-ha-turn", '{"kind":"restart","emergency":true}');
+    host.write("/cluster/kubelet-config", "maxPods: 300\n");
+    host.extendStub(
+      "systemctl",
+      "[[ $1 != restart ]] || echo 'Failed shop/db b OutOfcpu' >/cluster/own-pods",
+    );
+    expect([update(), host.kubeletRestarts()]).toEqual([succeeded, 1]);
+  });
+
   it.each([
     ["whatever the reason", "Failed shop/db old-db NodeAffinity", "before: shop/db NodeAffinity\n"],
     ["but not at its own deadline", "Failed shop/db old-db DeadlineExceeded", /^$/],

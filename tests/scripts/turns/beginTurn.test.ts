@@ -38,6 +38,19 @@ describe("a drain", () => {
     });
   });
 
+  it("keeps the last pod of an operator that creates a successor only when the first has gone", () => {
+    applications.add("db", ["w1", "w1"], { kind: "Cluster" });
+    expect(host.begin("w1", "drain").stderr).toContain("may be the last Ready pod of shop/db");
+    expect(applications.evicted()).toEqual(["db-0"]);
+  });
+
+  it("that is resumed does not run the user's commands again, which a drained node may fail", () => {
+    applications.add("web", ["w1", "w2"]);
+    expect(host.begin("w1", "drain")).toEqual(begun);
+    const BEFORE_NODE = JSON.stringify({ name: "whole", run: "false", timeoutSeconds: 1 });
+    expect(host.begin("w1", "drain", { BEFORE_NODE })).toEqual(begun);
+  });
+
   it("of the last worker that accepts pods is refused, with the caller's way to go on", () => {
     applications.add("front", ["w1", "w1", "w1"]);
     cluster.cordon("w2");
@@ -87,6 +100,7 @@ describe("a drain", () => {
     applications.setPod("front-1", "w2", "ready");
     const { code, stdout } = host.begin("w1", "drain", { BEFORE_NODE: '{"run":"false"}' });
     expect(stdout).toContain("w1 is not drained, because its kubelet does not work");
+    expect(cluster.turn("w1")).not.toHaveProperty("drained");
     expect([code, applications.evicted(), cluster.cordoned()]).toEqual([0, [], ["w1"]]);
   });
 });
@@ -190,7 +204,8 @@ describe("a kubelet's restart", () => {
       "the Deployment shop/shop: shop-0 would end and could start on no node: w1 no longer has the label tier=old\n",
     );
     host.rules = { emergency: true };
-    expect([host.begin("w1", "restart"), writes()]).toEqual([succeeded, []]);
+    expect([host.begin("w1", "restart"), applications.evicted()]).toEqual([begun, []]);
+    expect(cluster.turn("w1")).toMatchObject({ kind: "restart", emergency: true });
   });
 
   it("follows the eviction of those for which the new settings leave no room", () => {

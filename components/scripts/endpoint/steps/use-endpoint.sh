@@ -2,6 +2,9 @@
 # running. The components of a control plane get its own API server instead, as newer releases of kubeadm arrange it.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ROLE:?}" "${ADDRESS:?}" "${ENDPOINT:?}"
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   if uses_endpoint; then return; fi
   note "moving to $ENDPOINT"

@@ -8,6 +8,7 @@
 : "${PORT:?}"
 
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
+CALLER='kubeadm-ha maintenance'
 
 main() {
   # The step of an interrupted call may have begun the reboot while this one waited for the lock.
@@ -33,7 +34,7 @@ install_held_updates() {
 restart_outdated_services() {
   find_outdated_services
   [[ -n $OUTDATED_SERVICES ]] || return 0
-  # The other hosts are checked again, because draining may have taken an hour.
+  # The other hosts are checked again, because the updates may have taken an hour.
   release_host
   # shellcheck disable=SC2086 # a list of names
   restart_one_by_one $OUTDATED_SERVICES
@@ -61,7 +62,7 @@ release_virtual_ip() {
 }
 
 reboot_host() {
-  # The other hosts are checked again, because draining may have taken an hour.
+  # The other hosts are checked again, because the updates may have taken an hour.
   release_host
   if [[ $ROLE == control-plane ]]; then
     # The API server ends before its etcd does, so that its clients change to another one.

@@ -2,6 +2,9 @@
 # are updated later may still sign with the former keys.
 : "${HOST_NAME:?}" "${KEYS_STAGE:=}" "${NEW_TOKENS:=}"
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   follow_kubelet_keys "${NEW_TOKENS:+$KEYS_STAGE}"
   # A control plane that has joined during a replacement got kubeconfigs with only one CA.

@@ -2,6 +2,9 @@
 # with that key.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ETCD_TOPOLOGY:?}"
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   local others
   grep -qsF "$ONLY_READING" {"$WANTED_FILES","$USED_FILES"}/"$ENCRYPTION_FILE" || return 0

@@ -5,6 +5,9 @@
 # This folder has the manifest in `former/` and in `new/` until the new one works.
 INTERMEDIATE=$STATE/intermediate-etcd
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   local release
   if [[ ! -f $MANIFESTS/etcd.yaml ]]; then

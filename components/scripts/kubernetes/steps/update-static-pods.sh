@@ -2,6 +2,9 @@
 # because these pods may be what serves the endpoint.
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${ENDPOINT:?}" "${PODS?}"
 
+# shellcheck disable=SC2034 # die reads it.
+AFTER_FAILURE=return_unharmed_node
+
 main() {
   local changed
   install -d -m 0700 "$USER_PODS"

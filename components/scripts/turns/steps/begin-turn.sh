@@ -5,6 +5,7 @@
 act_for_node "$NODE"
 
 main() {
+  [[ $KIND != none ]] || return 0
   if ! wait_until 30 "the API" readiness_of "$NODE"; then
     not_checked "what the turn of $NODE does to its pods, because the API does not answer" "look after the applications on $NODE when the API is back"
     return

@@ -5,6 +5,7 @@
 act_for_node "$NODE"
 
 main() {
+  [[ $KIND != none ]] || return 0
   if [[ $TURN_BEGUN == yes ]]; then
     end_turn "$NODE" "$KIND"
   elif readiness_of "$NODE" >>"$LOG" 2>&1; then

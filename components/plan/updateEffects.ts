@@ -1,0 +1,72 @@
+// What a node's update means for the pods on that node.
+import { isDeepStrictEqual } from "node:util";
+
+import { minor } from "semver";
+
+import type { Tree } from "../text/merge";
+import { kubeletSettings } from "./nodeSettings";
+import type { Parameters } from "./state";
+
+/** What a KubeletConfiguration says about the pods that its kubelet admits. */
+export interface KubeletLimits {
+  readonly [setting: string]: unknown;
+  /** The entries of `allowedUnsafeSysctls` that the kubelet has now, and will no longer have. */
+  readonly droppedSysctls: readonly string[];
+}
+
+/** Whether an update needs a drained node, and which pods its kubelet will admit. */
+export interface UpdateEffects {
+  readonly kind: "restart" | "drain";
+  /** Only if they change. */
+  readonly kubelet?: KubeletLimits;
+}
+
+const reservations = ["kubeReserved", "systemReserved", "reservedSystemCPUs"];
+const limits = [...reservations, "maxPods", "podsPerCore", "evictionHard", "allowedUnsafeSysctls"];
+
+/** The kubelet's arguments that win over those settings, or over the policies of its managers. */
+const limitingArguments =
+  /--(max-pods|pods-per-core|(kube|system)-reserved|reserved-(cpus|memory)|eviction-hard|allowed-unsafe-sysctls|(cpu|memory)-manager-policy)=\S*/g;
+
+/** Compares the parameters of a node's last update with those of its next one. */
+export function updateEffects(before: Parameters, after: Parameters): UpdateEffects {
+  const minorOf = ({ KUBERNETES_VERSION: version = "0.0.0" }: Parameters): number => minor(version);
+  const { CONTAINERD_PACKAGE: formerPackage = after["CONTAINERD_PACKAGE"] } = before;
+  const drains =
+    minorOf(before) !== minorOf(after) ||
+    formerPackage !== after["CONTAINERD_PACKAGE"] ||
+    kubeletNeedsDrain(before, after);
+  if (drains) return { kind: "drain" };
+  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
+  if (!differ(was, is, limits)) return { kind: "restart" };
+  const sysctlsIn = ({ allowedUnsafeSysctls: names }: Tree): string[] =>
+    Array.isArray(names) ? names.map(String) : [];
+  const droppedSysctls = sysctlsIn(was).filter((name) => !sysctlsIn(is).includes(name));
+  const kubelet = { ...Object.fromEntries(limits.map((key) => [key, is[key]])), droppedSysctls };
+  return { kind: "restart", kubelet };
+}
+
+/**
+ * Whether the kubelet's new settings need a drained node: its CPU or memory manager would refuse its checkpoint, or arguments decide which
+ * pods it admits, which a turn does not predict.
+ */
+export function kubeletNeedsDrain(before: Parameters, after: Parameters): boolean {
+  const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
+  const isStatic = (settings: Tree, policy: string): boolean =>
+    /^static$/i.test(String(settings[policy]));
+  const refuses = (policy: string, settings: readonly string[]): boolean =>
+    isStatic(was, policy) !== isStatic(is, policy) ||
+    (isStatic(is, policy) && differ(was, is, settings));
+  const argumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: Parameters): string =>
+    (line.match(limitingArguments) ?? []).sort().join(" ");
+  return (
+    refuses("cpuManagerPolicy", reservations) ||
+    refuses("memoryManagerPolicy", ["reservedMemory"]) ||
+    argumentsIn(before) !== argumentsIn(after) ||
+    (argumentsIn(after) !== "" && differ(was, is, limits))
+  );
+}
+
+function differ(was: Tree, is: Tree, keys: readonly string[]): boolean {
+  return keys.some((key) => !isDeepStrictEqual(was[key], is[key]));
+}
