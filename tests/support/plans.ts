@@ -23,7 +23,15 @@ export async function stateAfter(
   file: any,
   run: Parameters<typeof register>[1] = {},
 ): Promise<State> {
-  return stateOf(await register(file, run));
+  const registered = await register(file, run);
+  const state = stateOf(registered);
+  // Pulumi keeps what it has of the steps of a finished turn, which ignore all changes.
+  const kept = Object.entries(run.state ?? {}).filter(
+    ([name]) =>
+      /^(begin|end)-/.test(name) &&
+      registered.commands.get(name)?.options.ignoreChanges.includes("*"),
+  );
+  return { ...state, ...Object.fromEntries(kept) };
 }
 
 /** The state in which all these Commands have run. */

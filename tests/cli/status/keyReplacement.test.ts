@@ -9,7 +9,7 @@ it("names the pods and what to do before the next phase", () => {
   expect(lines("trust", "trust", ["ca", "sa"], ["shop/web-1"])).toEqual([
     "the phase trust has ended for ca and sa",
     "may still depend on an old key: shop/web-1",
-    "next: hand out new kubeconfigs and restart those of these pods that call the Kubernetes API, then run `pulumi up` with the phase switch",
+    "next: hand out new kubeconfigs and restart these pods with `kubeadm-ha restart-pods`, then run `pulumi up` with the phase switch",
   ]);
 });
 
