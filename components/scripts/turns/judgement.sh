@@ -6,6 +6,7 @@
 #   dead          the kubelet does not run, so no pod can be moved
 #   unplanned     a drain that the node may find it needs, as may the other nodes that have a turn now
 #   evicts        once the drain has begun: the UIDs of the pods that it awaits
+#   first         once the drain has begun: the applications whose budgets allowed no eviction then
 #   unguarded     once the drain has begun: the applications that it need not keep Ready
 
 # shellcheck disable=SC2016 # These variables are jq's.

@@ -6,6 +6,10 @@
 # Turns that begin at the same time are judged one after the other.
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
+# For so long, single replicas stay while a pod with a budget that allows nothing is leaving. One of them may be the operator that moves it.
+# They must not stay for ever: Longhorn's budget, for example, waits for the pods that use its volumes.
+HEAD_START_SECONDS=30
+
 # rule NAME DEFAULT: prints a field of RULES.
 rule() {
   if [[ ${RULES:-} == *"\"$1\":"* ]]; then jq -r --arg name "$1" '.[$name]' <<<"$RULES"; else printf '%s' "$2"; fi
@@ -135,7 +139,7 @@ warn_of_pauses() {
 
 # move_pods NODE TURN: returns the node if its pods do not leave, or if the step is ended meanwhile.
 move_pods() {
-  local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node
+  local MOVING_TURN NAMESPACES='' MOVED_NODE=$1 AFTER_FAILURE=return_moved_node HEAD_START_ENDS=$((SECONDS + HEAD_START_SECONDS))
   MOVING_TURN=$(jq -c --argjson verdict "$VERDICT" '. + {unguarded: $verdict.unguarded}' <<<"$2")
   note "draining $1"
   if evict_pods "$1" choose_pods; then
@@ -156,14 +160,18 @@ return_moved_node() {
 # return for ever.
 choose_pods() {
   local answer
+  [[ -v 'SURVEY[budgets]' ]] || survey budgets || return 1
   survey nodes pods || return 1
-  answer=$(ask_survey "$JUDGEMENT"' judge($turn) as $all
-    | ($turn + {evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
+  answer=$(ask_survey "$JUDGEMENT"' judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
+    | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
+    | ($turn + {$first, evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
       ([$all[] | select(.awaits != [] or .holds).id | split("/")[0]] | unique | join(" ")),
       ($all[] | . as $one | .awaits + if .holds then .serving else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
-        | if .ending then "ending \($pod) has \(.grace) s to end" elif .uid | IN($one.evict[]) then "evict \($pod)"
+        | if .ending then "ending \($pod) has \(.grace) s to end"
+          elif $others_first and $one.effect == "pauses" and ($one.id | IN($first[]) | not) then "held \($pod) goes after the pods with a budget"
+          elif .uid | IN($one.evict[]) then "evict \($pod)"
           else "held \($pod) may be the last Ready pod of \($one.application), until another one is Ready elsewhere" end)' \
-    --argjson turn "$MOVING_TURN") || return 1
+    --argjson turn "$MOVING_TURN" --argjson early $((SECONDS < HEAD_START_ENDS))) || return 1
   { read -r MOVING_TURN && read -r NAMESPACES && CHOSEN=$(cat); } <<<"$answer"$'\n'
 }
 

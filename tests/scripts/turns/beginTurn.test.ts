@@ -44,6 +44,21 @@ describe("a drain", () => {
     expect(applications.evicted()).toEqual(["db-0"]);
   });
 
+  it.each([
+    [1, ["db-0", "operator-0"]],
+    [5, ["operator-0", "db-0"]],
+  ])(
+    "gives a pod whose budget refuses %i times a limited head start on a single replica",
+    (times, order) => {
+      applications.add("db", ["w1", "w2"], { kind: "Cluster" });
+      applications.add("operator", ["w1"]);
+      applications.addBudget("primary", { matchLabels: { app: "db" } });
+      applications.refuseEviction("db-0", undefined, times);
+      expect(host.begin("w1", "drain", { DRAIN_SECONDS: "300" }).code).toBe(0);
+      expect(applications.evicted()).toEqual(order);
+    },
+  );
+
   it("that is resumed does not run the user's commands again, which a drained node may fail", () => {
     applications.add("web", ["w1", "w2"]);
     expect(host.begin("w1", "drain")).toEqual(begun);
