@@ -4,7 +4,8 @@ import { join } from "node:path";
 
 import { Option, type Command } from "commander";
 
-import { planFileVariable, type Plan, type WrittenPlan } from "../../components/plan/plan";
+import { planFileVariable, type Plan } from "../../components/plan/plan";
+import type { WrittenPlan } from "../../components/plan/rollout";
 import {
   markdownList,
   objectionText,

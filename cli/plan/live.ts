@@ -1,5 +1,5 @@
 // What the running cluster says about a plan.
-import type { WrittenPlan } from "../../components/plan/plan";
+import type { WrittenPlan } from "../../components/plan/rollout";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
 import { previewTurns } from "../turns/nodeTurns";

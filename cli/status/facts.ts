@@ -136,3 +136,6 @@ export function factsIn(printed: string): HostFacts {
   const slow = parts.flatMap((part) => part.slow ?? []);
   return Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
 }
+
+/** By node: how often systemd has started its kubelet again since somebody last started it on purpose. */
+export type KubeletCrashes = ReadonlyMap<string, number>;

@@ -3,12 +3,9 @@ import { nodesOf } from "../../config/facts/topology";
 import { Failure } from "../failure";
 import { groupsOf, type StackHosts } from "../stackHosts";
 import { clusterOf } from "./cluster";
-import { factsIn, type Answers } from "./facts";
+import { factsIn, type Answers, type KubeletCrashes } from "./facts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { readingsOf } from "./readings";
-
-/** By node: how often systemd has started its kubelet again since somebody last started it on purpose. */
-export type KubeletCrashes = ReadonlyMap<string, number>;
 
 /** How long a host may take, in milliseconds. */
 const limit = 6000;

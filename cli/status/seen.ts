@@ -1,7 +1,6 @@
 import type { Spec } from "../../config/schema/spec";
 import type { Cluster } from "./cluster";
-import type { Answers } from "./facts";
-import type { KubeletCrashes } from "./kubeletCrashes";
+import type { Answers, KubeletCrashes } from "./facts";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import type { Readings } from "./readings";

@@ -1,6 +1,5 @@
 // What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 import type { HeldPool } from "../../config/facts/pools";
-import type { Rollout } from "./rollout";
 
 /** What can restart on a host. */
 export type Service =
@@ -67,12 +66,7 @@ export interface Plan {
   readonly refusals: readonly Objection[];
 }
 
-/** A plan with what `kubeadm-ha plan --live` needs to ask its cluster. That part is not printed. */
-export interface WrittenPlan extends Plan {
-  readonly run: { readonly component: string; readonly rollout: Rollout };
-}
-
-/** If this environment variable names a file, the program appends each cluster's {@link WrittenPlan} to it, as a line of JSON. */
+/** If this environment variable names a file, the program appends each cluster's `WrittenPlan` to it, as a line of JSON. */
 export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
 /** An action. Without `effects` it restarts nothing. */

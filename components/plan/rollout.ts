@@ -5,7 +5,7 @@ import { endpointMoveOf } from "../endpoint/move";
 import { nodeLabels } from "../kubernetes/render/nodeMetadata";
 import { rulesOf, type TurnRules } from "../turns/rules";
 import { namesOf } from "./members";
-import type { Action } from "./plan";
+import type { Action, Plan } from "./plan";
 import type { Situation } from "./situation";
 import type { Unfinished } from "./unfinished";
 import { updateEffects, type UpdateEffects } from "./updateEffects";
@@ -43,6 +43,11 @@ export interface Rollout {
   /** The nodes that join before any node leaves. */
   readonly joining: readonly (Pick<NodeSpec, "name" | "taints"> & { readonly labels: object })[];
   readonly rules: Readonly<Record<"turns" | "removal", TurnRules>>;
+}
+
+/** A plan with what `kubeadm-ha plan --live` needs to ask its cluster. That part is not printed. */
+export interface WrittenPlan extends Plan {
+  readonly run: { readonly component: string; readonly rollout: Rollout };
 }
 
 /** The actions of a plan that restart kubelets, under the step that does so. Those of `keys` concern two steps. */

@@ -6,7 +6,8 @@ import { readExistingResources } from "../../components/engine/existingResources
 import { encryptsSecrets } from "../../components/kubernetes/encryption";
 import { keyChangeIn } from "../../components/pki/keyRecord";
 import { announcePlan } from "../../components/plan/announce";
-import { planFileVariable, type Plan, type WrittenPlan } from "../../components/plan/plan";
+import { planFileVariable, type Plan } from "../../components/plan/plan";
+import type { WrittenPlan } from "../../components/plan/rollout";
 import type { Rollout } from "../../components/plan/rollout";
 import type { Unfinished } from "../../components/plan/unfinished";
 import { fullName } from "../../lab/resourceNames";

@@ -19,7 +19,7 @@ JUDGEMENT='
   def is_serving: .ready and (.ending | not);
   def is_on_dead_node: .node != null and ($cluster.nodes[.node].ready | not);
   def is_starting: (is_on_dead_node | not) and (.ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600)));
-  def blocking_budgets: . as $pod | $cluster.budgets[] | select(.namespace == $pod.namespace and (.selector | selects($pod.labels // {}))).name;
+  def blocking_budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {})).name;
 
   # The pods on the nodes of a turn. `evicted` ones must leave, and `disturbed` ones stop being Ready. Before 1.35, a kubelet that starts
   # reports every pod with a probe as not Ready until it has probed the pod again.
@@ -49,7 +49,7 @@ JUDGEMENT='
       | (map({(.uid): true}) | add) as $is_here | map(select(is_serving)) as $serving | map(select(.evicted and (.ending | not))) as $leaving
       | [$cluster.ofApplication[$id][] | select($is_here[.uid] | not)] as $others
       | def is_doomed: .uid as $uid | $busy[.node // ""].turn | . != null and ($turn.unplanned or (.kind | is_whole) or any(.disturbs[]?; . == $uid));
-      def can_move: . as $pod | any($targets[]; . as $node | $pod | can_start_on($node));
+      def can_move: . as $pod | any(candidates($targets); . as $node | $pod | can_start_on($node));
       ($role == "replica" and replicas_of($id) > 1) as $replicated
       | ($role != "daemon" and $serving != [] and (any($others[]; is_serving and (is_doomed | not)) | not)) as $last
       | ($replicated and (($id | may_interrupt) or ($id | IN($turn.unguarded[]?)) | not)) as $guarded

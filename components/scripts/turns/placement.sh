@@ -15,6 +15,12 @@ PLACEMENT='
   def suits($node): . as $pod | all(.wants.volumes[]?; .terms | matches($node)) and [lacks($node)] == []
     and all($node.taints[]; .effect == "PreferNoSchedule" or (.key | startswith("node.kubernetes.io/")) or (. as $taint | $pod | tolerates($taint)));
 
+  # The nodes that are worth a look for this pod. Most volumes with an affinity name their hosts, which saves a look at all others.
+  def candidates($nodes): (.wants.volumes[0].terms // []) as $terms | "kubernetes.io/hostname" as $key
+    | [$terms[].matchExpressions[0] | select(.key == $key and .operator == "In").values] as $named
+    | if $terms == [] or ($named | length) < ($terms | length) then $nodes[]
+      else ($named | add | map({(.): true}) | add) as $hosts | $nodes[] | select($hosts[.labels[$key] // ""]) end;
+
   # Can this pod start on the node now?
   def can_start_on($node): $node.ready and suits($node)
     and (($node.cordoned | not) or tolerates({key: "node.kubernetes.io/unschedulable", effect: "NoSchedule"}));

@@ -74,13 +74,18 @@ survey_budgets() {
 
 # survey_list PATH FILTER: prints what jq's filter makes of each item.
 survey_list() {
-  local page next=''
+  pages_of "$1" | jq -c --arg probe "$PROBE" "$TURN_OF_NODE $TOKEN_SINCE"' .kind as $list | .items[]? | '"$2"
+}
+
+# pages_of PATH: prints each page of a list. The API names the next page before the items, with a token in Base64.
+pages_of() {
+  local page head next=''
   while :; do
-    page=$(kube get --raw "$1limit=500${next:+&continue=$next}" | jq -rc --arg probe "$PROBE" "$TURN_OF_NODE $TOKEN_SINCE"'
-      .kind as $list | "next \(.metadata.continue // "" | @uri)", (.items[]? | '"$2)") || return 1
-    read -r _ next <<<"${page:0:4096}"
-    [[ $page != *$'\n'* ]] || printf '%s\n' "${page#*$'\n'}"
-    [[ -n $next ]] || return 0
+    page=$(kube get --raw "$1limit=500${next:+&continue=$next}") || return 1
+    printf '%s\n' "$page"
+    head=${page:0:4096}
+    [[ ${head%%\"items\"*} =~ \"continue\":\ *\"([^\"]+) ]] || return 0
+    next=${BASH_REMATCH[1]//+/%2B}
   done
 }
 
@@ -91,6 +96,6 @@ ask_survey() {
     ([inputs] | ([.[].volume | values] | INDEX(.claim)) as $volumes
       | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods
       | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, records: [.[].node.turn | values],
-        replicas: ([.[].owner | values] | from_entries), budgets: [.[].budget | values],
+        replicas: ([.[].owner | values] | from_entries), budgets: ([.[].budget | values] | grouped(.namespace)),
         onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application)), question: ([.[].question | values][0])}) as $cluster | '"$1" <<<"${SURVEY[*]}"
 }
