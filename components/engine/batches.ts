@@ -8,17 +8,16 @@ const batchSize = 50;
  * is not registered yet takes about 150 KB of memory in Pulumi's SDK, which limits the number of hosts (docs/performance.md). An
  * update does not wait, because there a resource is only registered when its work on the host has ended.
  *
- * @param create gets what has been created before, too.
  * @param lastOf the resource of each thing that is registered last.
  */
 export async function inBatches<T, R>(
   items: readonly T[],
-  create: (item: T, earlier: readonly R[]) => R,
+  create: (item: T) => R,
   lastOf: (created: R) => pulumi.Resource,
 ): Promise<R[]> {
   const all: R[] = [];
   for (let begin = 0; begin < items.length; begin += batchSize) {
-    for (const item of items.slice(begin, begin + batchSize)) all.push(create(item, all));
+    for (const item of items.slice(begin, begin + batchSize)) all.push(create(item));
     if (pulumi.runtime.isDryRun()) await registered(all.slice(begin).map(lastOf));
   }
   return all;
