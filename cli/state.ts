@@ -1,4 +1,4 @@
-import { stackState, type StackState } from "../components/plan/state";
+import { isRemembered, stackState, type StackState } from "../components/plan/state";
 import { clusterType, nameIn } from "../components/urns";
 import { Failure } from "./failure";
 
@@ -62,8 +62,8 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
 
 /** What the runs so far have done to the cluster, as a plan sees it. */
 export function appliedIn({ component, resources }: ClusterState): StackState {
-  const steps = resources.filter(({ type }) => type === "command:remote:Command");
-  return stackState(component, new Map(steps.map(({ name, outputs }) => [name, outputs])));
+  const own = resources.filter(isRemembered);
+  return stackState(component, new Map(own.map(({ name, outputs }) => [name, outputs])));
 }
 
 /** An object that has this key with this value is a secret. */

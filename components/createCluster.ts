@@ -11,7 +11,7 @@ import {
   publishEndpoint,
   withMovedNodes,
 } from "./endpoint/moveSteps";
-import { resourcesInState } from "./engine/existingResources";
+import { inheritHooks } from "./engine/hooks";
 import { withMockedOutputs } from "./engine/mocks";
 import { outputOf } from "./engine/printed";
 import { hasStandIn, hideStandIns } from "./engine/standIns";
@@ -43,7 +43,7 @@ import { refuseOtherEncryptionKey } from "./pki/identity";
 import { keyChangeIn } from "./pki/keyRecord";
 import { announcePlan } from "./plan/announce";
 import { RunMark } from "./plan/runRecords";
-import { stackState } from "./plan/state";
+import type { StackState } from "./plan/state";
 import { Settings } from "./settings";
 import { Turns } from "./turns/turns";
 
@@ -51,7 +51,9 @@ import { Turns } from "./turns/turns";
 export function clusterOptions(
   opts?: pulumi.ComponentResourceOptions,
 ): pulumi.ComponentResourceOptions {
-  return pulumi.mergeOptions(opts, { transformations: [hideStandIns, withMockedOutputs] });
+  return pulumi.mergeOptions(opts, {
+    transformations: [inheritHooks, hideStandIns, withMockedOutputs],
+  });
 }
 
 /** What is known of a cluster when all its resources have been registered. */
@@ -62,26 +64,28 @@ export interface Created {
 }
 
 /**
- * The order of a run. Each part waits for the Commands that it is given, and for nothing else. `readExistingResources` must have ended.
+ * The order of a run. Each part waits for the Commands that it is given, and for nothing else.
  *
  * @param name that of the cluster's component. The names of all resources begin with it. They are their identity in every state, and
  *   must not change.
+ * @param state see `readState`.
  */
 export async function createCluster(
   name: string,
   given: ClusterConfig,
+  state: StackState,
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
-  const adopted = adoptedId(name, given.spec, given.pki);
-  refuseOtherEtcdOwner(name, given.spec.etcd.topology);
-  refuseOtherEncryptionKey(name, given.encryptionKey);
-  const encrypts = encryptsSecrets(name, given.spec, given.encryptionKey !== undefined);
-  const keys = keyChangeIn(name, given, encrypts);
-  const run = await announcePlan(name, withFormerKeys(name, given), encrypts, keys);
-  const pinned = { ...withFormerKeys(name, given), repeats: run.begun.repeats };
+  const adopted = adoptedId(state, given.spec, given.pki);
+  refuseOtherEtcdOwner(state, given.spec.etcd.topology);
+  refuseOtherEncryptionKey(state, given.encryptionKey);
+  const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
+  const keys = keyChangeIn(state, given, encrypts);
+  const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
+  const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
   new Settings(name, "settings", pinned, opts);
-  const config = await withTrustedKeys(name, pinned, parent);
+  const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;
   const backupSettings = config.backupCredentials.apply((credentials) =>
     renderBackupSettings(spec.backup, credentials),
@@ -99,35 +103,38 @@ export async function createCluster(
       encryptionKey: config.encryptionKey,
       etcdAccess: config.etcdAccess,
       adoptedId: adopted,
+      state,
     },
     opts,
   );
   const { isAdopted } = pki;
-  const move = endpointMoveOf(stackState(name, resourcesInState()), spec, hasStandIn);
+  const move = endpointMoveOf(state, spec, hasStandIn);
   const hosts = await Hosts.create(name, {
     config: { ...config, movesEndpoint: move !== undefined },
+    state,
     clusterId: pki.clusterId,
     isAdopted,
-    workersWait: workersWait(name, spec, isAdopted),
+    workersWait: workersWait(state, spec, isAdopted),
     ...opts,
   });
   new RunMark(name, "begun", run.begun, { parent, after: [hosts.ready] });
-  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, hosts, pki }, opts);
+  const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, state, hosts, pki }, opts);
   const former = specOfSeparateFormer(spec);
   const formerLoadBalancer =
-    former && new LoadBalancer(`${name}-former-load-balancer`, { spec: former, hosts, pki }, opts);
+    former &&
+    new LoadBalancer(`${name}-former-load-balancer`, { spec: former, state, hosts, pki }, opts);
   const endpointReady = loadBalancer.configured;
   const running = { isAdopted, lostHosts: config.lostHosts, endpointReady };
   const etcd =
     spec.etcd.topology === "external"
       ? new EtcdCluster(
           `${name}-etcd`,
-          { spec, etcd: spec.etcd, pki, hosts, backupSettings, cluster: name, ...running },
+          { spec, etcd: spec.etcd, pki, hosts, backupSettings, state, ...running },
           opts,
         )
       : undefined;
-  const turns = new Turns(name, spec, run.rollout, () => controlPlanes.first, opts);
-  let cluster = clusterOn(name, { config, pki, hosts, endpointReady, etcd, turns }, opts);
+  const turns = new Turns(name, spec, state, run.rollout, () => controlPlanes.first, opts);
+  let cluster = clusterOn(name, { config, state, pki, hosts, endpointReady, etcd, turns }, opts);
 
   // The cluster is created, taken over or restored, and its control planes get the version and the settings of the stack file.
   const controlPlanes: ControlPlanes = new ControlPlanes(cluster, backupSettings, opts);

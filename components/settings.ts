@@ -1,13 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import {
-  recordOf,
-  settingsType,
-  type RecordKind,
-  type RecordOutputs,
-} from "../config/sources/settingsRecord";
-import { outputsInState } from "./engine/existingResources";
+import { recordOf, settingsType, type RecordKind } from "../config/sources/settingsRecord";
 import { RecordKeeper } from "./engine/recordKeeper";
 import { withoutStandIns } from "./engine/standIns";
 
@@ -29,9 +23,4 @@ export class Settings extends RecordKeeper {
     const settings = withoutStandIns(JSON.stringify(recordOf({ ...config, args })));
     this.registerOutputs({ settings, ...(args && sshPrivateKey && { sshPrivateKey }) });
   }
-}
-
-/** The outputs that the last run has left of a cluster's {@link Settings}. */
-export function formerOutputs(cluster: string): RecordOutputs {
-  return (kind) => outputsInState(`${cluster}-${kind}`);
 }

@@ -8,6 +8,21 @@ export function nameIn(urn: string): string {
   return urn.split("::").at(-1) ?? urn;
 }
 
+/** The type of the resource with this URN. */
+export function typeIn(urn: string): string {
+  return typesIn(urn).at(-1) ?? "";
+}
+
+/** Whether a cluster's component is above the resource with this URN. */
+export function isInCluster(urn: string): boolean {
+  return typesIn(urn).slice(0, -1).includes(clusterType);
+}
+
+/** The types of a resource's ancestors, and then its own. */
+function typesIn(urn: string): string[] {
+  return (urn.split("::")[2] ?? "").split("$");
+}
+
 /** Whether a resource is one of format 1 (version 0.1.0), whose keys and hosts had no cluster's component above them. */
 export function isOfFirstFormat(urn: string): boolean {
   return /^kubeadm-ha:index:(ClusterPki|Host)(\$|$)/.test(urn.split("::")[2] ?? "");

@@ -11,17 +11,26 @@ export function readStackFile(): StackFile {
   const prefix = `${pulumi.getProject()}:`;
   const isOwn = (key: string): boolean => key.startsWith(prefix);
   const texts = Object.entries(pulumi.runtime.allConfig()).filter(([key]) => isOwn(key));
-  // The engine tells a program which keys are encrypted. Pulumi's library has no public function for it.
-  const encrypted = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] ?? "[]") as string[];
+  const encrypted = texts.map(([key]) => key).filter(isEncrypted);
   const file = stackFileOf(
     {
       fileName: `Pulumi.${pulumi.getStack()}.yaml`,
       defaultName: pulumi.getStack(),
-      encryptedKeys: encrypted.filter(isOwn).map((key) => key.slice(prefix.length)),
+      encryptedKeys: encrypted.map((key) => key.slice(prefix.length)),
     },
     Object.fromEntries(texts.map(([key, text]) => [key.slice(prefix.length), text])),
   );
   return { ...file, text: textOf(file) };
+}
+
+/**
+ * The engine tells a program which keys are encrypted, and Pulumi's library has no public function for it. The private one also serves an
+ * inline program, which gets no environment, but it forgets all keys when a program calls `pulumi.runtime.setConfig`.
+ */
+function isEncrypted(key: string): boolean {
+  const runtime = pulumi.runtime as { isConfigSecret?: (key: string) => boolean };
+  const listed = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] ?? "[]") as string[];
+  return listed.includes(key) || runtime.isConfigSecret?.(key) === true;
 }
 
 /** The text of `Pulumi.<stack>.yaml`, unless there is no such file or Pulumi has read another one. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import { clusterOptions, createCluster, type Created } from "../components/createCluster";
-import { readExistingResources } from "../components/engine/existingResources";
+import { readState } from "../components/engine/readState";
 import { withoutStandIns } from "../components/engine/standIns";
 import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
@@ -70,9 +70,9 @@ async function register(
   args: HighlyAvailableClusterArgs,
   parent: pulumi.Resource,
 ): Promise<Created & Addresses & { readonly inventory: Inventory }> {
-  const [config] = await Promise.all([configOfArgs(name, args), readExistingResources()]);
-  refuseLossOfEtcd(name, config);
-  const created = await createCluster(name, config, parent);
+  const [config, state] = await Promise.all([configOfArgs(name, args), readState(name, parent)]);
+  refuseLossOfEtcd(name, state, config);
+  const created = await createCluster(name, config, state, parent);
   return { ...created, ...addressesOf(config), inventory: inventoryOf(config) };
 }
 

@@ -1,5 +1,6 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 
+import { isMocked } from "../components/engine/isMocked";
 import { shortenStackTraces } from "../components/engine/stackTraces";
 import { HighlyAvailableCluster } from "../components/highlyAvailableCluster";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
@@ -25,11 +26,12 @@ export interface StackOutputs {
 }
 
 /**
- * Creates the cluster of the stack file, as a whole program: `module.exports = clusterFromStackFile()`. It also shortens the stack
- * traces of this process, which makes large clusters faster.
+ * Creates the cluster of the stack file, as a whole program: `module.exports = clusterFromStackFile()`. Unless that is an inline program
+ * of the Automation API, it also shortens the stack traces of this process, which makes large clusters faster.
  */
 export function clusterFromStackFile(): StackOutputs {
-  shortenStackTraces();
+  // The process of an inline program is the caller's, and its SDK has no engine of its own.
+  if (!isMocked() && pulumi.runtime.hasEngine()) shortenStackTraces();
   // The name is the same in every stack: it is part of the identity of all resources.
   const cluster = new HighlyAvailableCluster("cluster", resolveConfig(readStackFile()));
   const { endpoint, kubeconfig, nodes, etcdEndpoints, health, inventory, monitoring } = cluster;

@@ -1,9 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { isInState } from "../components/engine/existingResources";
-import { formerOutputs } from "../components/settings";
+import type { StackState } from "../components/plan/state";
 import { hostEntriesOf, majorityOf } from "../config/facts/topology";
-import { isReplaced, recordIn, recordOf } from "../config/sources/settingsRecord";
+import { isReplaced, recordOf } from "../config/sources/settingsRecord";
 import type { StackSettings } from "../config/sources/stackSettings";
 
 /**
@@ -14,9 +13,9 @@ import type { StackSettings } from "../config/sources/stackSettings";
  * @param name that of the cluster's component.
  * @throws RunError
  */
-export function refuseLossOfEtcd(name: string, settings: StackSettings): void {
-  const [before, now] = [recordIn(formerOutputs(name)), recordOf(settings)];
-  if (before === undefined || !isInState(`${name}-init`)) return;
+export function refuseLossOfEtcd(name: string, state: StackState, settings: StackSettings): void {
+  const [before, now] = [state.settings, recordOf(settings)];
+  if (before === undefined || !state.has("init")) return;
   const restores = now.restore !== undefined && now.restore !== before.restore;
   if (restores) return;
 

@@ -4,7 +4,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { nodesOf } from "../../config/facts/topology";
 import type { Addon } from "../../config/sources/addons";
 import { runStep } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { Part } from "../engine/part";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "../kubernetes/cluster";
@@ -25,9 +24,8 @@ export function applyManifests(
   after: readonly (remote.Command | undefined)[],
   opts: pulumi.ComponentResourceOptions,
 ): remote.Command | undefined {
-  const { name, spec, config } = cluster;
-  if (!spec.metricsServer && spec.addons.length === 0 && !isInState(`${name}-manifests`))
-    return undefined;
+  const { name, spec, state, config } = cluster;
+  if (!spec.metricsServer && spec.addons.length === 0 && !state.has("manifests")) return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, opts);
   const nodes = nodesOf(spec).length;
   const applied = runStep(

@@ -2,16 +2,14 @@ import { remote, type types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Role } from "../../config/facts/topology";
-import { refuseReplacementHook } from "./existingResources";
 import { assignments } from "../steps/assignments";
 import { baselineParameter } from "../steps/baselines";
 import { repeatParameter } from "../steps/repeats";
 import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
-import { connectionHooks, rememberForMessages } from "./connectionHook";
-import { hooked } from "./mocks";
+import type { Dialling } from "./connectionHook";
+import { hooked } from "./hooks";
 import type { PrepareStep, RegistryStep, Step, StepParameters } from "../steps/steps";
-import { warningHook } from "./warningHook";
 
 /** A step's parameters as Pulumi knows them: some only when other resources are there. */
 export type StepInputs<S extends Step> = {
@@ -92,14 +90,13 @@ export function command(
   { secret, publicOutput, showsProgress, options, ...order }: StepOptions,
   { create, ...args }: { create?: string; delete?: string; stdin: pulumi.Output<string> },
 ): remote.Command {
-  rememberForMessages(name, { host: target.host, step });
   const dials = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
   const repeated = repeatParameter(step, target.host.name, target.repeats);
   const stdin = pulumi.concat(baselineParameter(step), repeated, args.stdin);
   const warns = dials && publicOutput === true;
   const own: pulumi.CustomResourceOptions = {
-    ...(warns && hooked(() => ({ afterCreate: [warningHook()], afterUpdate: [warningHook()] }))),
+    ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
     // Error output is never needed, and output only of the steps that say so. Pulumi keeps no output of a deletion.
     ...(!hasDelete && {
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
@@ -118,26 +115,34 @@ export function command(
       addPreviousOutputInEnv: false,
     },
     pulumi.mergeOptions(
-      pulumi.mergeOptions(optionsOnHost(target, order, { dials, hasDelete }), own),
+      pulumi.mergeOptions(optionsOnHost(target, order, { name, step, dials, hasDelete }), own),
       options,
     ),
   );
 }
 
+/** What a resource does on its host. */
+interface ActionOnHost extends Pick<Dialling, "step"> {
+  /** The resource's logical name. */
+  readonly name: string;
+  readonly dials: boolean;
+  readonly hasDelete: boolean;
+}
+
 /** The options of every resource that acts on a host: its order, and how it treats a host that does not answer or must not be asked. */
 export function optionsOnHost(
-  { isOutOfReach, createdBy }: StepTarget,
+  { host, isOutOfReach, createdBy }: StepTarget,
   { parent, dependsOn }: Pick<StepOptions, "parent" | "dependsOn">,
-  { dials, hasDelete }: { readonly dials: boolean; readonly hasDelete: boolean },
+  { name, step, dials, hasDelete }: ActionOnHost,
 ): pulumi.CustomResourceOptions {
   const own = {
     parent,
     dependsOn: dependsOn.filter((one) => one !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
-      ...hooked(() => ({ beforeCreate: [refuseReplacementHook("maintenance")] })),
+      ...hooked(parent, (hooks) => hooks.keep("maintenance")),
     }),
-    ...(dials && hooked(() => connectionHooks({ hasDelete }))),
+    ...(dials && hooked(parent, (hooks) => hooks.connection.of(name, { host, step }, hasDelete))),
   };
   // Each resource needs its own edge: Pulumi orders deletions only by those between the resources that it deletes.
   return createdBy === undefined ? own : pulumi.mergeOptions(own, { dependsOn: createdBy });

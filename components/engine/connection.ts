@@ -10,7 +10,7 @@ const perDialTimeout = 10;
  * The SSH connection of a host, by way of the stack's jump host where there is one.
  *
  * @param dialErrorLimit how often the plugin retries a failed connection. It also retries refused logins, and fail2ban bans after
- *   five. So by default {@link connectionHooks} retry instead, where that may help.
+ *   five. So by default `ConnectionHooks` retry instead, where that may help.
  */
 export function connectionOf(
   { logins, bastion, sshPrivateKey }: Pick<ClusterConfig, "logins" | "bastion" | "sshPrivateKey">,

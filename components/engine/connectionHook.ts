@@ -4,13 +4,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 
 import { connectionFailure, mayPass, type DialledHost } from "./connectionFailure";
-import { firstContact } from "./firstContact";
+import { firstContact, type Contacts } from "./firstContact";
 import type { Step } from "../steps/steps";
 
 /** What a message about a Command needs. */
-interface Remembered {
+export interface Dialling {
   readonly host: DialledHost;
   readonly step: Step | "upload" | "host-key";
+}
+
+interface Remembered extends Dialling {
   /** When the plugin began to connect, in milliseconds since 1970. */
   connecting?: number;
 }
@@ -21,40 +24,55 @@ interface Remembered {
  */
 const retriedFor = 60_000;
 
-const remembered = new Map<string, Remembered>();
-let before: pulumi.ResourceHook[] | undefined;
-let onError: pulumi.ErrorHook[] | undefined;
-
-/** Lets {@link connectionHooks} know a Command, by its logical name. */
-export function rememberForMessages(name: string, command: Remembered): void {
-  remembered.set(name, command);
-}
-
 /**
- * The hooks of all Commands that run something. One waits until the SSH server answers, because the plugin would wait without a
+ * The hooks of all Commands of a cluster that run something. One waits until the SSH server answers, because the plugin would wait without a
  * limit. The other retries a failed connection if that may help, and explains why a host cannot be reached. A step that has begun is
  * never retried.
- *
- * @param hasDelete the Command has a `delete`. That runs without the program, and would fail if there were an error hook.
  */
-export function connectionHooks({ hasDelete }: { hasDelete: boolean }): pulumi.ResourceHookBinding {
-  before ??= [new pulumi.ResourceHook("kubeadm-ha-contact", ({ name }) => beforeConnecting(name))];
-  onError ??= [
-    new pulumi.ErrorHook(
-      "kubeadm-ha-connection",
-      // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
-      AsyncResource.bind(({ name, errors }: pulumi.ErrorHookArgs) => afterError(name, errors)),
-    ),
-  ];
-  return { beforeCreate: before, beforeUpdate: before, ...(!hasDelete && { onError }) };
+export class ConnectionHooks {
+  private readonly remembered = new Map<string, Remembered>();
+  private readonly contacts: Contacts = new Map();
+  private before?: pulumi.ResourceHook[];
+  private onError?: pulumi.ErrorHook[];
+
+  /** @param cluster the name of the cluster's component. */
+  constructor(private readonly cluster: string) {}
+
+  /**
+   * The hooks of a Command.
+   *
+   * @param name its logical name.
+   * @param hasDelete the Command has a `delete`. That runs without the program, and would fail if there were an error hook.
+   */
+  of(name: string, command: Dialling, hasDelete: boolean): pulumi.ResourceHookBinding {
+    this.remembered.set(name, { ...command });
+    this.before ??= [
+      new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, (args) =>
+        beforeConnecting(this.remembered.get(args.name), this.contacts),
+      ),
+    ];
+    this.onError ??= [
+      new pulumi.ErrorHook(
+        `kubeadm-ha-connection-${this.cluster}`,
+        // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+        AsyncResource.bind((args: pulumi.ErrorHookArgs) =>
+          afterError(this.remembered.get(args.name), args.errors),
+        ),
+      ),
+    ];
+    const { before, onError } = this;
+    return { beforeCreate: before, beforeUpdate: before, ...(!hasDelete && { onError }) };
+  }
 }
 
-async function beforeConnecting(name: string): Promise<void> {
-  const command = remembered.get(name);
+async function beforeConnecting(
+  command: Remembered | undefined,
+  contacts: Contacts,
+): Promise<void> {
   if (command === undefined) return;
   const { host, step } = command;
   try {
-    await firstContact(host.bastion ?? host.login);
+    await firstContact(host.bastion ?? host.login, contacts);
   } catch (error) {
     const said = String(error);
     throw new Error(connectionFailure(host, step, said) ?? said);
@@ -63,9 +81,11 @@ async function beforeConnecting(name: string): Promise<void> {
 }
 
 /** @param errors the last first. @returns whether the plugin is to retry. */
-async function afterError(name: string, errors: readonly string[]): Promise<boolean> {
+async function afterError(
+  command: Remembered | undefined,
+  errors: readonly string[],
+): Promise<boolean> {
   const [error = ""] = errors;
-  const command = remembered.get(name);
   if (command === undefined) return false;
   if (mayPass(error) && Date.now() - (command.connecting ?? 0) < retriedFor) {
     // Longer each time: Pulumi warns of every try.

@@ -19,7 +19,8 @@ const patience: Patience = { attempts: 11, pause: 3_000, answer: 10_000 };
 /** For how long an SSH server that has answered is not checked again, in milliseconds. */
 const validFor = 60_000;
 
-const contacts = new Map<string, Promise<void>>();
+/** The recent checks of one run, by address and port. */
+export type Contacts = Map<string, Promise<void>>;
 
 /**
  * Waits until the SSH server at an address answers. The command plugin would wait without a limit for one that accepts a connection
@@ -30,7 +31,10 @@ const contacts = new Map<string, Promise<void>>();
  *
  * @throws Error whose text {@link connectionFailure} knows.
  */
-export function firstContact(server: Pick<SshLogin, "host" | "port">): Promise<void> {
+export function firstContact(
+  server: Pick<SshLogin, "host" | "port">,
+  contacts: Contacts,
+): Promise<void> {
   const key = `${server.host}:${server.port}`;
   const known = contacts.get(key);
   if (known !== undefined) return known;

@@ -3,13 +3,6 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import { isMocked } from "./isMocked";
 
-/** The option that binds hooks to a resource; none on mocks. */
-export function hooked(
-  hooks: () => pulumi.ResourceHookBinding,
-): Pick<pulumi.ResourceOptions, "hooks"> {
-  return isMocked() ? {} : { hooks: hooks() };
-}
-
 const never = new Date(0).toISOString();
 
 const certificate = { certPem: "mocked", validityEndTime: never };

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -18,8 +18,6 @@ import {
   type StepOptions,
   type StepTarget,
 } from "./command";
-import { rememberForMessages } from "./connectionHook";
-import { isInState } from "./existingResources";
 import { settle } from "./settle";
 import { digestOf } from "./standIns";
 
@@ -30,6 +28,8 @@ export interface Preparation<S extends PrepareStep> {
   readonly program: Program;
   /** The host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
   readonly acceptsUpload: pulumi.Input<boolean>;
+  /** The state has an upload for the host. */
+  readonly wasUploaded: boolean;
   /** The upload waits for it: the teardown must be in the state before anything is on the host. */
   readonly claim: remote.Command;
 }
@@ -42,11 +42,11 @@ export interface Preparation<S extends PrepareStep> {
 export function runPreparation<S extends PrepareStep>(
   host: string,
   target: StepTarget,
-  { step, parameters, program, acceptsUpload, claim }: Preparation<S>,
+  { step, parameters, program, acceptsUpload, wasUploaded, claim }: Preparation<S>,
   { parent, dependsOn }: Pick<StepOptions, "parent"> & { dependsOn: readonly pulumi.Resource[] },
 ): remote.Command {
   const name = `${host}-upload`;
-  const wanted = target.isOutOfReach ? isInState(name) : acceptsUpload;
+  const wanted = target.isOutOfReach ? wasUploaded : acceptsUpload;
   // A preview that does not know it yet assumes an upload. With `apply` it would lack the upload, and could not show which lines of the
   // preparation's parameters change.
   const uploaded = pulumi.output(
@@ -81,7 +81,6 @@ function upload(
   program: Program,
   order: Pick<StepOptions, "parent" | "dependsOn">,
 ): remote.CopyToRemote {
-  rememberForMessages(name, { host: target.host, step: "upload" });
   return new remote.CopyToRemote(
     name,
     {
@@ -90,7 +89,12 @@ function upload(
       source: new pulumi.asset.FileAsset(localFile(program)),
       remotePath: remoteFile(target),
     },
-    optionsOnHost(target, order, { dials: !target.isOutOfReach, hasDelete: false }),
+    optionsOnHost(target, order, {
+      name,
+      step: "upload",
+      dials: !target.isOutOfReach,
+      hasDelete: false,
+    }),
   );
 }
 
@@ -109,7 +113,8 @@ const written = new Map<string, string>();
 /** Writes a program into a file that lasts as long as this process. Pulumi compares files by content, so its path may change. */
 function localFile({ text, digest }: Program): string {
   const known = written.get(digest);
-  if (known !== undefined) return known;
+  // A process that serves many runs may outlast its temporary files.
+  if (known !== undefined && existsSync(known)) return known;
   const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   const file = join(folder, "prepare.sh");

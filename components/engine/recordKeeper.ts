@@ -1,7 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { refuseReplacementHook } from "./existingResources";
-import { hooked } from "./mocks";
+import { hooked } from "./hooks";
 
 /**
  * A component whose outputs are a record that later runs read. Pulumi must not replace such a component: the new one has no outputs until
@@ -9,7 +8,7 @@ import { hooked } from "./mocks";
  */
 export abstract class RecordKeeper extends pulumi.ComponentResource {
   protected constructor(type: string, name: string, opts: pulumi.ComponentResourceOptions) {
-    const kept = hooked(() => ({ beforeCreate: [refuseReplacementHook("record")] }));
+    const kept = hooked(opts.parent, (hooks) => hooks.keep("record"));
     super(type, name, {}, { ...opts, ...kept });
   }
 }

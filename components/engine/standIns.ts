@@ -4,15 +4,32 @@ import { createHash } from "node:crypto";
 
 import * as pulumi from "@pulumi/pulumi";
 
-/** The unknown Outputs, by the text that stands in for each. */
-const standIns = new Map<string, pulumi.Output<unknown>>();
+/** Unknown Outputs, by the text that stands in for each. */
+type StandIns = Map<string, pulumi.Output<unknown>>;
+
+const byRun = new WeakMap<object, StandIns>();
+
+/**
+ * The stand-ins of this run. One process may serve several runs, and what stands in for a value in one may be a real address in another.
+ * Pulumi's SDK knows which run is calling. In the plugin and on mocks a run has no stack resource, but a monitor of its own.
+ */
+function standIns(): StandIns {
+  const run = pulumi.runtime.getStackResource() ?? pulumi.runtime.getMonitor() ?? {};
+  const own = byRun.get(run) ?? new Map<string, pulumi.Output<unknown>>();
+  byRun.set(run, own);
+  return own;
+}
+
+function mayHaveStandIns(): boolean {
+  return pulumi.runtime.isDryRun() && standIns().size > 0;
+}
 
 /** Whatever may be a stand-in: an address, or a word of {@link wordFor}. */
 const candidates = /\d+\.\d+\.\d+\.\d+|fdff:ffff:ffff:ffff::[0-9a-f]+|NotKnownYet\d+x/g;
 
 /** A word that stands in for an unknown Output. It is also valid base64. */
 export function wordFor(unknown: pulumi.Output<unknown>): string {
-  return remember(`NotKnownYet${standIns.size}x`, unknown);
+  return remember(`NotKnownYet${standIns().size}x`, unknown);
 }
 
 /**
@@ -21,25 +38,26 @@ export function wordFor(unknown: pulumi.Output<unknown>): string {
  * @param network the first two numbers of a /16 that the settings do not use.
  */
 export function addressFor(unknown: pulumi.Output<unknown>, network: string): string {
-  const { size } = standIns;
+  const { size } = standIns();
   return remember(`${network}.${Math.floor(size / 250)}.${(size % 250) + 1}`, unknown);
 }
 
 /** An IPv6 address that stands in for an unknown Output. It is in canonical form, so validation leaves its text as it is. */
 export function ipv6AddressFor(unknown: pulumi.Output<unknown>): string {
-  return remember(`fdff:ffff:ffff:ffff::${(standIns.size + 1).toString(16)}`, unknown);
+  return remember(`fdff:ffff:ffff:ffff::${(standIns().size + 1).toString(16)}`, unknown);
 }
 
 function remember(text: string, unknown: pulumi.Output<unknown>): string {
-  standIns.set(text, unknown);
+  standIns().set(text, unknown);
   return text;
 }
 
 /** One of the unknown Outputs that a text depends on. */
 function unknownIn(text: string): pulumi.Output<unknown> | undefined {
-  if (standIns.size === 0 || !pulumi.runtime.isDryRun()) return undefined;
+  if (!mayHaveStandIns()) return undefined;
+  const known = standIns();
   for (const [candidate] of text.matchAll(candidates)) {
-    if (standIns.has(candidate)) return standIns.get(candidate);
+    if (known.has(candidate)) return known.get(candidate);
   }
   return undefined;
 }
@@ -63,7 +81,7 @@ export function withoutStandIns<T>(value: pulumi.Input<T>): pulumi.Output<T> {
 
 /** Makes those inputs of a resource unknown that contain a stand-in. */
 export const hideStandIns: pulumi.ResourceTransformation = ({ props, opts }) => {
-  if (standIns.size === 0 || !pulumi.runtime.isDryRun()) return undefined;
+  if (!mayHaveStandIns()) return undefined;
   const hidden = Object.entries(props).map(([key, value]: [string, unknown]) => {
     const isPlain = value === undefined || pulumi.asset.Asset.isInstance(value);
     return [key, isPlain ? value : withoutStandIns(value)] as const;

@@ -3,9 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { HostEntry } from "../../config/facts/topology";
 import { runStep, type StepOptions } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import type { Host } from "../hosts/host";
 import type { Authority } from "../pki/certificates";
+import type { StackState } from "../plan/state";
 import type { EtcdPki } from "./etcdPki";
 
 /** What {@link replaceEtcdCa} needs. */
@@ -15,6 +15,7 @@ export interface CaReplacementArgs {
   /** The stack's CA for etcd. */
   readonly authority: Authority;
   readonly pki: EtcdPki;
+  readonly state: StackState;
   /** The members, and then the control planes. */
   readonly hosts: readonly Host[];
   readonly lostHosts: readonly HostEntry[];
@@ -28,18 +29,15 @@ export interface CaReplacementArgs {
  * other, all come to trust both CAs, show certificates of the new one, and drop the former one. Afterwards the hosts are as the ordinary
  * steps want them, so those know nothing of it.
  *
- * @param name what the logical names of etcd's resources begin with.
  * @returns the last Command; `undefined` for a stack that has never replaced a CA.
  * @throws RunError if a host in maintenance would be left with the former CA.
  */
-export function replaceEtcdCa(name: string, args: CaReplacementArgs): remote.Command | undefined {
-  const { authority, pki, parent } = args;
+export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
+  const { authority, pki, state, parent } = args;
   const isDue =
-    args.isAdopted && authority.resource !== undefined && !isInState(`${name}-check-members`);
+    args.isAdopted && authority.resource !== undefined && !state.has("etcd-check-members");
   // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
-  const hosts = args.hosts.filter(
-    (host) => isDue || isInState(`${host.resourceName}-drop-etcd-ca`),
-  );
+  const hosts = args.hosts.filter((host) => isDue || state.has(`${host.name}-drop-etcd-ca`));
   if (isDue) refuseMaintenance(hosts);
 
   let last: remote.Command | undefined;

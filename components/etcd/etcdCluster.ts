@@ -8,9 +8,7 @@ import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
 import { keysParameters, restoredKeysParameters } from "../pki/parameters";
 import { etcdDownload, proxyExceptions } from "../hosts/preparation";
-import { resourcesInState } from "../engine/existingResources";
 import { intermediateEtcd, type IntermediateEtcd } from "../plan/intermediateEtcd";
-import { stackState } from "../plan/state";
 import type { Leaf } from "../pki/certificates";
 import type { ClusterPki } from "../pki/clusterPki";
 import { replaceEtcdCa, type CaReplacementArgs } from "./caReplacement";
@@ -27,7 +25,7 @@ import { lastRestoreId } from "./restoreProgress";
 /** What an {@link EtcdCluster} needs. */
 export interface EtcdClusterArgs extends Pick<
   CaReplacementArgs,
-  "isAdopted" | "lostHosts" | "endpointReady"
+  "state" | "isAdopted" | "lostHosts" | "endpointReady"
 > {
   readonly spec: Spec;
   /** The stack file's `etcd`. */
@@ -36,8 +34,6 @@ export interface EtcdClusterArgs extends Pick<
   readonly hosts: Hosts;
   /** What the members know about backups (secret). */
   readonly backupSettings: pulumi.Input<string>;
-  /** The name of the cluster's component. */
-  readonly cluster: string;
 }
 
 /**
@@ -73,13 +69,13 @@ export class EtcdCluster extends pulumi.ComponentResource {
     this.args = args;
     const { spec, etcd, pki, hosts } = args;
     this.version = etcdVersionOf(spec, etcd);
-    this.intermediate = intermediateEtcd(stackState(args.cluster, resourcesInState()), spec);
+    this.intermediate = intermediateEtcd(args.state, spec);
     this.hosts = hosts.of(etcd.hosts);
     const pkiArgs = { etcd, trust: pki.etcdTrust, hostsReady: hosts.ready };
     this.pki = new EtcdPki(name, pkiArgs, { parent: this });
     this.apiServerClient = this.pki.apiServerClient;
-    this.restoreId = lastRestoreId(name, spec.restore);
-    this.caReplaced = replaceEtcdCa(name, {
+    this.restoreId = lastRestoreId(args.state, "etcd-check-members", spec.restore);
+    this.caReplaced = replaceEtcdCa({
       ...args,
       authority: pki.etcdTrust.signer,
       pki: this.pki,

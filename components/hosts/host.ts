@@ -49,11 +49,11 @@ export class Host {
     const parent = machine;
     const registries = configureRegistries(machine, { parent, dependsOn: [claim, ...protection] });
     const { step, inputs: parameters } = machine.preparation;
-    const { program, acceptsUpload } = machine;
+    const { program, acceptsUpload, wasUploaded } = machine;
     const prepared = runPreparation<PrepareStep>(
       name,
       target,
-      { step, parameters, program, acceptsUpload, claim },
+      { step, parameters, program, acceptsUpload, wasUploaded, claim },
       { parent, dependsOn: [...after, ...(registries === undefined ? protection : [registries])] },
     );
     this.prepared =

@@ -11,10 +11,12 @@ import {
 import type { Spec } from "../../config/schema/spec";
 import type { StepTarget } from "../engine/command";
 import { connectionOf, loginOf } from "../engine/connection";
+import type { StackState } from "../plan/state";
 
 /** A host's entry in the stack file, and the stack that it belongs to. */
 export interface HostArgs extends HostEntry {
   readonly config: ClusterConfig;
+  readonly state: StackState;
   /** The cluster's id; the host's marker carries it. */
   readonly clusterId: pulumi.Input<string>;
 }
@@ -25,7 +27,7 @@ export interface HostArgs extends HostEntry {
  * @param dialErrorLimit see `connectionOf`.
  */
 export function targetOf(
-  { host, role, config }: Omit<HostArgs, "clusterId">,
+  { host, role, config }: Omit<HostArgs, "clusterId" | "state">,
   dialErrorLimit?: number,
 ): StepTarget {
   return {
@@ -46,6 +48,15 @@ export function targetOf(
     repeats: config.repeats,
     createdBy: config.createdBy?.get(host.name),
   };
+}
+
+/**
+ * Whether the state has a step of a host.
+ *
+ * @param resourceName what the logical names of the host's resources begin with. A superseded host has another name than its entry.
+ */
+export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
+  return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);
 }
 
 /** Whether only one host is available for a role that the cluster cannot do without. */

@@ -4,32 +4,31 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { SshLogin } from "../../config/facts/logins";
 import { hostEntriesOf } from "../../config/facts/topology";
-import { pinsIn, withPinnedKeys } from "../../config/sources/settingsRecord";
+import { withPinnedKeys } from "../../config/sources/settingsRecord";
 import { standardInput, type StepTarget } from "../engine/command";
 import { connectionOf } from "../engine/connection";
-import { isInState } from "../engine/existingResources";
 import { hostKeyFile, readHostKey } from "../engine/hostCommands";
 import { settle } from "../engine/settle";
 import { wordFor } from "../engine/standIns";
-import { formerOutputs, Settings } from "../settings";
+import type { StackState } from "../plan/state";
+import { Settings } from "../settings";
 import { targetOf } from "./hostArgs";
 
 /** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
 const retriesOfFirstLogin = 20;
 
 /** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. */
-export function withFormerKeys(name: string, config: ClusterConfig): ClusterConfig {
-  return withPinnedKeys(config, pinsIn(formerOutputs(name)));
+export function withFormerKeys(state: StackState, config: ClusterConfig): ClusterConfig {
+  return withPinnedKeys(config, state.pins);
 }
 
 /**
  * With that setting, asks the machines without a key for theirs, and pins them all.
  *
- * @param name what the logical names of all resources begin with.
  * @param pinned see {@link withFormerKeys}.
  */
 export async function withTrustedKeys(
-  name: string,
+  state: StackState,
   pinned: ClusterConfig,
   parent: pulumi.Resource,
 ): Promise<ClusterConfig> {
@@ -37,15 +36,14 @@ export async function withTrustedKeys(
   if (!spec.ssh.trustOnFirstUse) return pinned;
   // No host can have an underscore in its name.
   const bastion =
-    pinned.bastion &&
-    (await trusted(`${name}-jump_host`, jumpHost(pinned, pinned.bastion), parent));
+    pinned.bastion && (await trusted(state, "jump_host", jumpHost(pinned, pinned.bastion), parent));
   const config = { ...pinned, bastion };
   const logins = hostEntriesOf(spec).map(async (entry) => {
     const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
-    return [entry.host.name, await trusted(`${name}-${entry.host.name}`, target, parent)] as const;
+    return [entry.host.name, await trusted(state, entry.host.name, target, parent)] as const;
   });
   const known = { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
-  new Settings(name, "trusted-keys", known, { parent });
+  new Settings(state.cluster, "trusted-keys", known, { parent });
   return known;
 }
 
@@ -57,15 +55,16 @@ function jumpHost({ sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget
 }
 
 async function trusted(
+  state: StackState,
   host: string,
   target: StepTarget,
   parent: pulumi.Resource,
 ): Promise<SshLogin> {
-  const name = `${host}-host-key`;
+  const name = `${state.cluster}-${host}-host-key`;
   const { login } = target.host;
   if (login.hostKey !== undefined || target.isOutOfReach) {
     // It stays as it is, so the run after the first has nothing to delete. What it prints if it is replaced does not count.
-    if (isInState(name))
+    if (state.has(`${host}-host-key`))
       readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
     return login;
   }

@@ -14,6 +14,7 @@ import {
   type HostEntry,
 } from "../../config/facts/topology";
 import { inBatches } from "../engine/batches";
+import type { StackState } from "../plan/state";
 import { protectAdopted } from "./protectAdopted";
 import { suspectedConflicts } from "./conflicts";
 import { Host } from "./host";
@@ -27,6 +28,7 @@ import { supersededHosts } from "./supersededHosts";
 /** What {@link Hosts} need. */
 export interface HostsArgs {
   readonly config: ClusterConfig;
+  readonly state: StackState;
   readonly clusterId: pulumi.Input<string>;
   /** Whether the stack has taken the cluster over, or is about to. */
   readonly isAdopted: boolean;
@@ -75,13 +77,14 @@ export class Hosts {
    * @param name what the logical names of all resources begin with.
    */
   static async create(name: string, args: HostsArgs): Promise<Hosts> {
-    const { config, clusterId, isAdopted, workersWait, parent } = args;
+    const { config, state, clusterId, isAdopted, workersWait, parent } = args;
     const { spec, lostHosts } = config;
     // The hosts of a former load balancer keep their settings, so the move to another one does not even contact them.
     const former = { ...config, spec: specOfSeparateFormer(spec) ?? spec };
     const argsOf = (entry: HostEntry): HostArgs => ({
       ...entry,
       config: isOfFormerLoadBalancer(entry) ? former : config,
+      state,
       clusterId,
     });
     const all = hostEntriesOf(spec).map(argsOf);
@@ -112,7 +115,7 @@ export class Hosts {
     for (const args of lostHosts.map(argsOf)) {
       new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
     }
-    for (const old of supersededHosts(name, [...hostEntriesOf(spec), ...lostHosts])) {
+    for (const old of supersededHosts(state, [...hostEntriesOf(spec), ...lostHosts])) {
       // A lost host keeps the settings that the state has, so those of any entry will do.
       const args = argsOf({ ...old.successor, host: { ...old.successor.host, gone: true } });
       new LostHost(`${name}-${old.name}`, args, ready, { parent });

@@ -4,7 +4,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { specOfHost } from "../../config/facts/ownSettings";
 import type { Role } from "../../config/facts/topology";
 import type { StepTarget } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { runPreflight } from "../engine/hostCommands";
 import { preparationOf, type Program } from "../steps/bundle";
 import { adoptParameter } from "./adoptParameter";
@@ -74,12 +73,17 @@ export class Machine extends pulumi.ComponentResource {
 
   /** An earlier run has checked the machine again, so what its preflight has printed may be out of date. */
   get wasRechecked(): boolean {
-    return isInState(`${this.resourceName}-recheck`);
+    return this.args.state.has(`${this.name}-recheck`);
+  }
+
+  /** An earlier run has uploaded the program of the preparation. */
+  get wasUploaded(): boolean {
+    return this.args.state.has(`${this.name}-upload`);
   }
 
   /** An earlier run has prepared the machine. */
   get wasPrepared(): boolean {
-    return isInState(`${this.resourceName}-prepare`);
+    return this.args.state.has(`${this.name}-prepare`);
   }
 
   private check(suffix: string, suspected: string): remote.Command {

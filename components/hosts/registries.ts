@@ -5,18 +5,18 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { isKubernetesNode } from "../../config/facts/topology";
 import type { StepOptions } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { runRegistryStep } from "../engine/hostCommands";
 import { adoptParameter } from "./adoptParameter";
-import type { HostArgs } from "./hostArgs";
+import { hasStep, type HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 import { proxyExceptions } from "./preparation";
 import { fileLines, registryFiles, serverLines, type Registries } from "./render/registries";
 
 /** Whether a host has the step that writes the files. It stays when the setting is removed, because it is also what removes them. */
-export function hasRegistries(resourceName: string, { role, config }: HostArgs): boolean {
+export function hasRegistries(resourceName: string, args: HostArgs): boolean {
+  const { role, config } = args;
   const isWanted = config.spec.registries.length > 0;
-  return isKubernetesNode(role) && (isWanted || isInState(`${resourceName}-registries`));
+  return isKubernetesNode(role) && (isWanted || hasStep(args, resourceName, "registries"));
 }
 
 /** Tries the CAs and the logins from a node, and changes nothing; `undefined` without the setting, and for other hosts. */

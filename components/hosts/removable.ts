@@ -3,9 +3,8 @@ import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { StepOptions } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { registerClaim, registerMonitoring, registerTeardown } from "../engine/hostCommands";
-import { targetOf, type HostArgs } from "./hostArgs";
+import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import type { Machine } from "./machine";
 import { monitoringParameters } from "./monitoring";
 import { hasRegistries } from "./registries";
@@ -70,7 +69,10 @@ export function monitoringOf(
   const name = `${resourceName}-monitoring`;
   const target = targetOf(args, retriesWithoutHooks);
   const { spec } = args.config;
-  if (target.isOutOfReach ? !isInState(name) : spec.monitoring === undefined) return undefined;
+  const isWanted = target.isOutOfReach
+    ? hasStep(args, resourceName, "monitoring")
+    : spec.monitoring !== undefined;
+  if (!isWanted) return undefined;
   const parameters = monitoringParameters(args.host, args.role, spec);
   return registerMonitoring(name, target, parameters, teardown, options);
 }

@@ -1,5 +1,3 @@
-import { outputsInState } from "../engine/existingResources";
-import { formerParameter } from "../engine/formerParameters";
 import { digestOf } from "../engine/standIns";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "./cluster";
@@ -10,11 +8,10 @@ import type { Cluster } from "./cluster";
  *
  * @returns a part of `runsAgainFor`, which is empty for a node that has never been in maintenance.
  */
-export function afterMaintenance({ name }: Cluster, host: Host): Readonly<Record<string, string>> {
-  const verify = `${name}-verify`;
-  const nodes = formerParameter(verify, "NODES") ?? "";
+export function afterMaintenance({ state }: Cluster, host: Host): Readonly<Record<string, string>> {
+  const nodes = state.registered("verify")?.["NODES"] ?? "";
   const value = new RegExp(`^${host.name.replaceAll(".", "\\.")} .* maintenance$`, "m").test(nodes)
-    ? digestOf(JSON.stringify(outputsInState(verify)?.["stdout"] ?? ""))
-    : formerParameter(`${host.resourceName}-join`, "AFTER_MAINTENANCE");
+    ? digestOf(JSON.stringify(state.printed("verify")))
+    : state.registered(`${host.name}-join`)?.["AFTER_MAINTENANCE"];
   return value === undefined ? {} : { AFTER_MAINTENANCE: value };
 }

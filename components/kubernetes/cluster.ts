@@ -8,12 +8,15 @@ import type { EtcdCluster } from "../etcd/etcdCluster";
 import { lastRestoreId } from "../etcd/restoreProgress";
 import type { Hosts } from "../hosts/hosts";
 import type { ClusterPki } from "../pki/clusterPki";
+import type { StackState } from "../plan/state";
 import type { Turns } from "../turns/turns";
 import { kubeadmCluster, type KubeadmCluster } from "./render/kubeadmCluster";
 
 /** What Kubernetes is built on. */
 export interface Foundation {
   readonly config: ClusterConfig;
+  /** What earlier runs have done. */
+  readonly state: StackState;
   readonly pki: ClusterPki;
   readonly hosts: Hosts;
   /** The endpoint answers once these are there. */
@@ -52,7 +55,7 @@ export function clusterOn(
     name,
     spec,
     kubeadm: { ...kubeadmCluster(spec), encryptsSecrets: foundation.pki.encryptsSecrets },
-    restoreId: lastRestoreId(name, spec.restore),
+    restoreId: lastRestoreId(foundation.state, "check-members", spec.restore),
     beforeJoins: new Part("ClusterInitialization", name, {}, opts),
     afterJoins: new Part("ClusterVerification", name, {}, opts),
   };

@@ -5,8 +5,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { ownArguments } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
-import { isInState, outputsInState } from "../engine/existingResources";
 import type { Host } from "../hosts/host";
+import type { StackState } from "../plan/state";
 import type { Cluster } from "./cluster";
 import { encryptionArgument } from "./render/encryption";
 
@@ -14,15 +14,14 @@ import { encryptionArgument } from "./render/encryption";
  * Whether the API servers encrypt Secrets with the generated key. Once they have begun, they go on without the profile, because nothing
  * else could read those Secrets. Only the user's own configuration ends it.
  *
- * @param name that of the cluster's component.
  * @param hasKey the secret `pki` has the key, so they have begun before this stack's first run.
  * @throws RunError if they are to begin while a control plane is in maintenance.
  */
-export function encryptsSecrets(name: string, spec: Spec, hasKey = false): boolean {
+export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
   if (ownArguments(spec, "apiServer").some(([one]) => one === encryptionArgument)) return false;
   const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
-  if (steps.some((step) => isInState(`${name}-${step}`))) return true;
-  const continues = hasKey && !isInState(`${name}-verify`);
+  if (steps.some((step) => state.has(step))) return true;
+  const continues = hasKey && !state.has("verify");
   if (spec.profile !== "hardened" && !continues) return false;
   const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
   if (away === undefined) return true;
@@ -55,14 +54,14 @@ export function beginEncryption(
  * @param verified the user's admission webhooks see these writes, so the cluster must work.
  */
 export function encryptOlderSecrets(
-  { name, spec, kubeadm, pki, afterJoins, restoreId }: Cluster,
+  { name, spec, state, kubeadm, pki, afterJoins, restoreId }: Cluster,
   first: Host,
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
   // A control plane that went into maintenance before its turn writes plain text until the run after it.
   const waiting = spec.controlPlanes.filter(
-    (node) => node.maintenance && !outputsInState(`${name}-${node.name}-encrypt`)?.["create"],
+    (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
   const { added, writer } = pki.keys.secretKeys;
   return runStep(

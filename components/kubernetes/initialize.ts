@@ -1,7 +1,6 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { existingEtcdParameters } from "../etcd/existingEtcd";
 import type { HostWithSecrets } from "../hosts/host";
 import type { Cluster } from "./cluster";
@@ -16,7 +15,7 @@ import { firstPatches, patchesParameter, withPatches } from "./render/ownSetting
  * @param takenOver see `takeClusterOver`. After it, the step finds a member and does nothing.
  */
 export function initializeCluster(
-  { name, spec, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
+  { name, spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins }: Cluster,
   { host, secretsInstalled }: HostWithSecrets,
   takenOver: remote.Command | undefined,
 ): remote.Command {
@@ -34,7 +33,7 @@ export function initializeCluster(
       ...patchesParameter(patches),
       JOIN_RBAC: joinRbac(pki.keys.credentials),
       BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
-      EXISTS: isInState(`${name}-init`) || takenOver ? "yes" : "",
+      EXISTS: state.has("init") || takenOver ? "yes" : "",
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...existingEtcdParameters(spec),
     },

@@ -2,16 +2,14 @@ import type { remote } from "@pulumi/command";
 
 import { etcdImageOf } from "../../config/facts/kubeadmImages";
 import { runStep } from "../engine/command";
-import { resourcesInState } from "../engine/existingResources";
 import { defaultMirror, proxyExceptions } from "../hosts/preparation";
 import { intermediateEtcd, type IntermediateEtcd } from "../plan/intermediateEtcd";
-import { stackState } from "../plan/state";
 import type { Cluster } from "./cluster";
 
 /** The intermediate release of a stacked etcd; `undefined` if no control plane has a step for one. */
-export function stackedIntermediate({ name, spec }: Cluster): IntermediateEtcd | undefined {
+export function stackedIntermediate({ state, spec }: Cluster): IntermediateEtcd | undefined {
   if (spec.etcd.topology !== "stacked") return undefined;
-  return intermediateEtcd(stackState(name, resourcesInState()), spec);
+  return intermediateEtcd(state, spec);
 }
 
 /**

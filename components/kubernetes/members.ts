@@ -5,7 +5,6 @@ import { workersIn } from "../../config/facts/pools";
 import { nodesOf } from "../../config/facts/topology";
 import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
-import { formerParameter } from "../engine/formerParameters";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import { memberLines, nodeMetadataLines, poolLines, schedulingLines } from "../steps/records";
 import { afterParameter, beforeParameter, rulesOf, rulesParameter } from "../turns/rules";
@@ -177,8 +176,8 @@ export function reconcileMembers(
 }
 
 /** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */
-function lostNodes({ name, spec, config }: Cluster): string[] {
-  const former = formerParameter(`${name}-reconcile-members`, "LOST_HOSTS")?.split(" ") ?? [];
+function lostNodes({ state, spec, config }: Cluster): string[] {
+  const former = state.registered("reconcile-members")?.["LOST_HOSTS"]?.split(" ") ?? [];
   const gone = config.lostHosts.flatMap(({ host, role }) =>
     role === "worker" || role === "control-plane" ? host.name : [],
   );

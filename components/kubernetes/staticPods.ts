@@ -1,14 +1,11 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import type { SshLogin } from "../../config/facts/logins";
 import { hostEntriesOf } from "../../config/facts/topology";
 import { runStep } from "../engine/command";
 import { connectionOf } from "../engine/connection";
-import { isInState, outputsInState, resourcesInState } from "../engine/existingResources";
 import type { HostWithSecrets } from "../hosts/host";
 import { supersededHosts } from "../hosts/supersededHosts";
-import { stackState } from "../plan/state";
 import { clusterPart } from "../steps/repeats";
 import type { Cluster } from "./cluster";
 import { podLines, readPodLines } from "./render/staticPods";
@@ -24,13 +21,14 @@ export function installStaticPods(
   cluster: Cluster,
   controlPlanes: readonly HostWithSecrets[],
 ): readonly remote.Command[] {
-  const { spec, config, kubeadm, pki, endpointReady, beforeJoins: parent } = cluster;
+  const { spec, state, config, kubeadm, pki, endpointReady, beforeJoins: parent } = cluster;
   const nameOf = ({ host }: HostWithSecrets): string => `${host.resourceName}-static-pods`;
   const prepared = [...controlPlanes.map((one) => one.secretsInstalled), ...endpointReady];
   const steps = leave(cluster, prepared);
   for (const node of controlPlanes) {
     // The step stays, because it also removes the last pod.
-    if ((spec.staticPods ?? []).length === 0 && !isInState(nameOf(node))) continue;
+    if ((spec.staticPods ?? []).length === 0 && !state.has(`${node.host.name}-static-pods`))
+      continue;
     const parameters = {
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
@@ -51,13 +49,12 @@ export function installStaticPods(
 
 /** Lets the removed control planes give their virtual IPs up, one after the other. The next run drops these resources. */
 function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Command[] {
-  const { name: prefix, config, kubeadm, beforeJoins: parent } = cluster;
+  const { name: prefix, state, config, kubeadm, beforeJoins: parent } = cluster;
   const steps: remote.Command[] = [];
   for (const name of removedHolders(cluster)) {
     // The stack file no longer says how to log in.
-    const former = outputsInState(`${prefix}-${name}-static-pods`)?.["connection"] as SshLogin;
-    const { host, port, user, hostKey } = former;
-    const login = { host, port, user, hostKey };
+    const login = state.login(`${name}-static-pods`);
+    if (login === undefined) throw new Error(`the state has no SSH login for ${name}`);
     const target = {
       connection: connectionOf({ ...config, logins: new Map([[name, login]]) }, name),
       host: { name, login, bastion: config.bastion, isRemoved: true },
@@ -79,10 +76,9 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
 }
 
 /** The names of the control planes with a virtual IP that have left the stack file, and that do not count as lost. */
-function removedHolders({ name: prefix, spec, config }: Cluster): string[] {
+function removedHolders({ state, spec, config }: Cluster): string[] {
   const entries = [...hostEntriesOf(spec), ...config.lostHosts];
-  const others = [...entries.map(({ host }) => host), ...supersededHosts(prefix, entries)];
-  const state = stackState(prefix, resourcesInState());
+  const others = [...entries.map(({ host }) => host), ...supersededHosts(state, entries)];
   return state.hosts
     .filter(({ role }) => role === "control-plane")
     .map(({ name }) => name)

@@ -1,7 +1,6 @@
 import type { remote } from "@pulumi/command";
 
 import { runStep, type StepInputs } from "../engine/command";
-import { isInState } from "../engine/existingResources";
 import { existingEtcdParameters } from "../etcd/existingEtcd";
 import { adoptParameter } from "../hosts/adoptParameter";
 import type { HostWithSecrets } from "../hosts/host";
@@ -27,9 +26,9 @@ export function takeClusterOver(
   cluster: Cluster,
   { host, secretsInstalled }: HostWithSecrets,
 ): remote.Command | undefined {
-  const { name, spec, etcd, endpointReady, beforeJoins } = cluster;
+  const { name, spec, state, etcd, endpointReady, beforeJoins } = cluster;
   // The step stays, so that the removal of the section is no change.
-  if (spec.adopt === undefined && !isInState(`${name}-take-over`)) return undefined;
+  if (spec.adopt === undefined && !state.has("take-over")) return undefined;
   const wasOurs = adoptParameter(spec, host.name).ADOPT === undefined;
   return runStep(
     `${name}-take-over`,

@@ -12,8 +12,8 @@ import type { Host } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
 import type { JoinedNode } from "../kubernetes/join";
 import type { ClusterPki } from "../pki/clusterPki";
-import { isInState } from "../engine/existingResources";
 import { runStep } from "../engine/command";
+import type { StackState } from "../plan/state";
 import { balancerConfig, loadBalancerVerification, virtualIpParameters } from "./render/parameters";
 import { loadBalancerCheck } from "./render/loadBalancerCheck";
 import { keepalivedConfig } from "./render/keepalived";
@@ -21,6 +21,7 @@ import { keepalivedConfig } from "./render/keepalived";
 /** What a {@link LoadBalancer} needs. */
 export interface LoadBalancerArgs {
   readonly spec: Spec;
+  readonly state: StackState;
   readonly hosts: Hosts;
   /** Only API servers whose certificate the cluster's CA has issued are healthy. */
   readonly pki: Pick<ClusterPki, "caCertificate" | "hasOwnCa" | "droppedKeys">;
@@ -48,7 +49,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
     const configured: remote.Command[] = [];
     if (this.balancer !== undefined) {
       // New hosts come last, because the one that has the virtual IP must know them before they start.
-      const isNew = (host: Host): boolean => !isInState(`${host.resourceName}-configure`);
+      const isNew = (host: Host): boolean => !args.state.has(`${host.name}-configure`);
       for (const host of [
         ...this.hosts.filter((one) => !isNew(one)),
         ...this.hosts.filter(isNew),

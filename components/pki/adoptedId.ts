@@ -2,27 +2,25 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { GivenKeys } from "../../config/clusterConfig";
 import type { Spec } from "../../config/schema/spec";
-import { outputsInState } from "../engine/existingResources";
+import type { StackState } from "../plan/state";
 
 /**
  * The id of a cluster that the stack has taken over, or is about to; `undefined` for one that it creates. The state keeps it when the
  * section `adopt` is removed.
  *
- * @param cluster the name of the cluster's component.
  * @throws RunError if the stack already has another cluster, or lacks the keys of the running one.
  */
 export function adoptedId(
-  cluster: string,
+  { identity }: StackState,
   spec: Spec,
   keys: GivenKeys = new Map(),
 ): string | undefined {
   const wanted = spec.adopt?.clusterId;
-  const id = outputsInState(`${cluster}-id`);
-  if (id === undefined) {
+  if (identity === undefined) {
     if (wanted !== undefined) requireKeys(spec, keys);
     return wanted;
   }
-  const { clusterId: kept } = (id["keepers"] ?? {}) as { readonly clusterId?: string };
+  const kept = identity["clusterId"];
   if (wanted === undefined || wanted === kept) return kept;
   throw new pulumi.RunError(
     `adopt: this stack already has a cluster, and can take no other over; nothing was changed\n` +

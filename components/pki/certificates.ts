@@ -1,8 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 
-import { refuseReplacementHook } from "../engine/existingResources";
-import { hooked } from "../engine/mocks";
+import { hooked } from "../engine/hooks";
 
 /** A certificate authority of the stack. Its key and its certificate are PEM; the key is secret. */
 export interface Authority {
@@ -64,7 +63,7 @@ export class Certificates {
       parent,
       ...(isDeletable === true && { protect: false }),
       ignoreChanges: ["*"],
-      ...hooked(() => ({ beforeCreate: [refuseReplacementHook("identity")] })),
+      ...hooked(parent, (hooks) => hooks.keep("identity")),
     };
   }
 

@@ -4,6 +4,7 @@ import * as random from "@pulumi/random";
 import type { GivenEncryptionKey } from "../../config/clusterConfig";
 import type { EtcdAccess } from "../../config/sources/etcdAccess";
 import { ownKeyNames } from "../../config/sources/ownKeys";
+import type { StackState } from "../plan/state";
 import { caValidityHours, Certificates, type Leaf, type LeafArgs } from "./certificates";
 import type { StepInputs } from "../engine/command";
 import { RecordKeeper } from "../engine/recordKeeper";
@@ -42,6 +43,7 @@ export interface ClusterPkiArgs {
   readonly etcdAccess?: pulumi.Output<EtcdAccess> | undefined;
   /** See `adoptedId`. */
   readonly adoptedId?: string | undefined;
+  readonly state: StackState;
 }
 
 /** Client certificates are valid as long as a generated CA: a new one would change the input of every join. */

@@ -6,8 +6,8 @@ import type { GivenEncryptionKey, GivenKeys } from "../../config/clusterConfig";
 import { encryptionKeyFile } from "../../config/sources/encryptionKey";
 import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../config/sources/ownKeys";
 import { problemsText } from "../../config/sources/stackSettings";
-import { isInState, outputsInState } from "../engine/existingResources";
 import type { Objection } from "../plan/plan";
+import type { StackState } from "../plan/state";
 import { certificateDigest, publicKeyDigest } from "./keyDigests";
 import { generatedNames } from "./keyState";
 
@@ -46,20 +46,18 @@ const renewed: Objection = {
  * Compares the secret `pki` with the keys that the cluster was created with, for a stack that has no record of its keys yet. A key that
  * the stack has generated may be given, too, and then stays a generated one.
  *
- * @param cluster the name of the cluster's component.
  * @returns the keys that the stack does not generate.
  * @throws RunError if one differs. Pulumi deletes nothing after a program has failed.
  */
-export function ownIdentity(cluster: string, given: GivenKeys = new Map()): GivenKeys {
-  const recorded = recordedDigests(cluster);
-  const generated = (name: OwnKeyName): string => `${cluster}-${generatedNames[name]}`;
+export function ownIdentity(state: StackState, given: GivenKeys = new Map()): GivenKeys {
+  const recorded = state.identity;
   const problems = ownKeyNames.flatMap((name): Problem[] => {
     const wasGiven = recorded !== undefined && `${name}.key` in recorded;
     const key = given.get(name);
     if (key === undefined) return wasGiven ? [problem(name, "key", keyMistakes.removed)] : [];
-    if (recorded === undefined && !isInState(generated(name))) return [];
+    if (recorded === undefined && !state.has(generatedNames[name])) return [];
     if (typeof key.publicPart !== "string") return [problem(name, "key", keyMistakes.unknown)];
-    const former = wasGiven ? recorded : generatedDigests(name, generated(name));
+    const former = wasGiven ? recorded : generatedDigests(state, name);
     const now = digestsOf(name, key.publicPart);
     const differs = (file: string): boolean => former[file] !== now[file];
     if (differs(`${name}.key`)) {
@@ -72,7 +70,7 @@ export function ownIdentity(cluster: string, given: GivenKeys = new Map()): Give
       `${problemsText("The secret pki", problems)}\nBefore a key or a certificate can change, this version of kubeadm-ha must run once with the present ones.`,
     );
   }
-  return new Map([...given].filter(([name]) => !isInState(generated(name))));
+  return new Map([...given].filter(([name]) => !state.has(generatedNames[name])));
 }
 
 /** What the id of a new cluster keeps of the keys that are given instead of generated. */
@@ -89,8 +87,8 @@ export function identityDigests(own: GivenKeys, encryption?: GivenEncryptionKey)
  *
  * @throws RunError if it differs from the one that the stack began with.
  */
-export function refuseOtherEncryptionKey(cluster: string, given?: GivenEncryptionKey): void {
-  const recorded = recordedDigests(cluster);
+export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
+  const recorded = state.identity;
   if (recorded === undefined || (given !== undefined && given.digest === undefined)) return;
   const former = recorded[encryptionKeyFile];
   if (given?.digest === former) return;
@@ -102,19 +100,13 @@ export function refuseOtherEncryptionKey(cluster: string, given?: GivenEncryptio
   throw new pulumi.RunError(problemsText("The secret pki", problems));
 }
 
-/** `undefined` for a stack without a cluster. */
-function recordedDigests(cluster: string): Digests | undefined {
-  const id = outputsInState(`${cluster}-id`);
-  return id && ((id["keepers"] ?? {}) as Digests);
-}
-
 function problem(name: OwnKeyName, ending: "key" | "crt", mistake: Objection): Problem {
   return { path: pathOf(`${name}.${ending}`), message: `${mistake.problem}; ${mistake.fix}` };
 }
 
-function generatedDigests(name: OwnKeyName, resource: string): Digests {
-  const text = outputsInState(resource)?.[name === "sa" ? "publicKeyPem" : "certPem"];
-  return typeof text === "string" ? digestsOf(name, text) : {};
+function generatedDigests(state: StackState, name: OwnKeyName): Digests {
+  const text = state.publicPart(generatedNames[name]);
+  return text === undefined ? {} : digestsOf(name, text);
 }
 
 function digestsOf(name: OwnKeyName, publicPart: string): Digests {

@@ -3,8 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { OwnKeyName } from "../../config/sources/ownKeys";
-import { isInState, outputsInState } from "../engine/existingResources";
-import { formerParameter } from "../engine/formerParameters";
+import type { StackState } from "../plan/state";
 import type { FormerKeys } from "./change/inputs";
 import { ownIdentity } from "./identity";
 import { keyChangeOf, type KeyChange } from "./keyChange";
@@ -16,29 +15,25 @@ export function keyRecordOf(state: KeyState): pulumi.Output<string> {
 }
 
 /**
- * What this run does to the cluster's keys. `readExistingResources` must have ended.
+ * What this run does to the cluster's keys.
  *
- * @param cluster the name of the cluster's component.
  * @param encryptsSecrets see the function of that name.
  * @throws RunError if a stack without a record has other keys than those that its cluster was created with.
  */
 export function keyChangeIn(
-  cluster: string,
+  stack: StackState,
   config: Pick<ClusterConfig, "spec" | "pki">,
   encryptsSecrets: boolean,
 ): KeyChange {
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
-  const exists = isInState(`${cluster}-id`);
-  const recorded = exists ? recordedState(cluster) : undefined;
-  const state = recorded ?? firstState(cluster, config, exists);
-  const ended = Number(formerParameter(`${cluster}-keys-changed`, "KEYS_STAGE") ?? 0);
-  const generated: FormerKeys["generated"] = (name, version) => {
-    const resource = `${cluster}-${generatedNames[name]}${certificateSuffix(version)}`;
-    const text = outputsInState(resource)?.[name === "sa" ? "publicKeyPem" : "certPem"];
-    return typeof text === "string" ? text : undefined;
-  };
+  const exists = stack.identity !== undefined;
+  const recorded = exists ? recordedState(stack) : undefined;
+  const state = recorded ?? firstState(stack, config, exists);
+  const ended = Number(stack.registered("keys-changed")?.["KEYS_STAGE"] ?? 0);
+  const generated: FormerKeys["generated"] = (name, version) =>
+    stack.publicPart(generatedNames[name] + certificateSuffix(version));
   const former = { state, hasEnded: ended === state.stage, generated };
-  const hasCluster = isInState(`${cluster}-verify`);
+  const hasCluster = stack.has("verify");
   if (spec.keys?.replace !== undefined && !hasCluster) {
     const problem = "keys.replace is for a running cluster, and this stack has none yet";
     const refusals = [{ problem, fix: "remove keys.replace until `pulumi up` has succeeded" }];
@@ -48,9 +43,8 @@ export function keyChangeIn(
   return keyChangeOf(former, { spec, given, encryptsSecrets });
 }
 
-function recordedState(cluster: string): KeyState | undefined {
-  const text = outputsInState(`${cluster}-pki`)?.["keys"];
-  if (typeof text !== "string") return undefined;
+function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
+  if (text === undefined) return undefined;
   const withSecrets = (key: string, value: unknown): unknown =>
     key === "privateKey" ? pulumi.secret(value) : value;
   return JSON.parse(text, withSecrets) as KeyState;
@@ -58,11 +52,11 @@ function recordedState(cluster: string): KeyState | undefined {
 
 /** That of a new cluster, or of one that an earlier release has created. */
 function firstState(
-  cluster: string,
+  stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
   exists: boolean,
 ): KeyState {
-  const own = ownIdentity(cluster, pki);
+  const own = ownIdentity(stack, pki);
   const first = (name: OwnKeyName): KeyVersion => {
     const given = own.get(name);
     return { generation: 1, ...(given && { given }) };
@@ -79,7 +73,7 @@ function firstState(
     secretKeys: { added: 0, writer: 0 },
     credentials: settings?.credentials ?? 1,
     extensions: settings?.extensions ?? 0,
-    sharesKubeconfig: isInState(`${cluster}-init`),
+    sharesKubeconfig: stack.has("init"),
     dropped: [],
   };
 }

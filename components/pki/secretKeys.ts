@@ -2,8 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { GivenEncryptionKey } from "../../config/clusterConfig";
-import { isInState } from "../engine/existingResources";
 import { encryptionConfiguration, encryptionKeyOf } from "../kubernetes/render/encryption";
+import type { StackState } from "../plan/state";
 import type { KeyState } from "./keyState";
 
 /** What {@link secretKeysOf} needs. */
@@ -12,6 +12,7 @@ export interface SecretKeysArgs {
   readonly encryptsSecrets: boolean;
   readonly keys: KeyState;
   readonly encryptionKey?: GivenEncryptionKey | undefined;
+  readonly state: StackState;
 }
 
 /** All keys for Secrets that a cluster has had. */
@@ -30,11 +31,11 @@ export interface SecretKeys {
  */
 export function secretKeysOf(
   cluster: string,
-  { encryptsSecrets, keys, encryptionKey: given }: SecretKeysArgs,
+  { encryptsSecrets, keys, encryptionKey: given, state }: SecretKeysArgs,
   options: pulumi.CustomResourceOptions,
 ): SecretKeys | undefined {
   const first = `${cluster}-encryption-key`;
-  if (given === undefined && !encryptsSecrets && !isInState(first)) return undefined;
+  if (given === undefined && !encryptsSecrets && !state.has("encryption-key")) return undefined;
   const { added, writer } = keys.secretKeys;
   const later = Array.from({ length: added }, (_, i) => `${first}-${i + 2}`);
   // Not RandomBytes, whose id may be its value, and no id is secret.

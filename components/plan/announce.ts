@@ -6,7 +6,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { firstControlPlaneOf, hostsOf } from "../../config/facts/topology";
-import { resourcesInState } from "../engine/existingResources";
 import { untilItAnswers } from "../engine/firstContact";
 import { isMocked } from "../engine/isMocked";
 import { settle } from "../engine/settle";
@@ -17,8 +16,7 @@ import { addonsPart, clusterPart } from "../steps/repeats";
 import { planFileVariable, type Plan } from "./plan";
 import { planOf } from "./planOf";
 import type { Rollout, WrittenPlan } from "./rollout";
-import { formerRuns } from "./runRecords";
-import { stackState } from "./state";
+import type { StackState } from "./state";
 import { objectionText, planText, refusalText } from "./text";
 import { askedOf, unfinishedOf, type Unfinished } from "./unfinished";
 import { wantedOf } from "./wanted";
@@ -33,6 +31,7 @@ import { wantedOf } from "./wanted";
  */
 export async function announcePlan(
   name: string,
+  state: StackState,
   config: ClusterConfig,
   encryptsSecrets: boolean,
   keys: KeyChange,
@@ -47,13 +46,9 @@ export async function announcePlan(
     isUnknown: hasStandIn,
     now: new Date(),
   });
-  const [runs, asked] = [formerRuns(name), askedOf(wanted)];
+  const [runs, asked] = [state.runs, askedOf(wanted)];
   const unfinished = unfinishedOf(runs, asked);
-  const { plan: planned, rollout } = planOf(
-    stackState(name, resourcesInState()),
-    wanted,
-    unfinished,
-  );
+  const { plan: planned, rollout } = planOf(state, wanted, unfinished);
   const plan = JSON.parse(withStandInsNamed(JSON.stringify(planned))) as Plan;
 
   const file = process.env[planFileVariable];

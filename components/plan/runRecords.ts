@@ -1,7 +1,6 @@
 // Keeps in the state whether a run has begun to change hosts, and whether it has ended.
 import * as pulumi from "@pulumi/pulumi";
 
-import { outputsInState } from "../engine/existingResources";
 import { RecordKeeper } from "../engine/recordKeeper";
 import type { RunRecord, Runs } from "./unfinished";
 
@@ -19,13 +18,4 @@ export class RunMark extends RecordKeeper {
     // Secrets go into the digests, from which a short one could be guessed.
     this.registerOutputs({ record: pulumi.secret(JSON.stringify(record)) });
   }
-}
-
-/** The records that earlier runs have left. */
-export function formerRuns(cluster: string): Runs {
-  const read = (point: keyof Runs): RunRecord | undefined => {
-    const text = outputsInState(`${cluster}-run-${point}`)?.["record"];
-    return typeof text === "string" ? (JSON.parse(text) as RunRecord) : undefined;
-  };
-  return { begun: read("begun"), ended: read("ended") };
 }

@@ -4,11 +4,10 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import type { Spec } from "../../config/schema/spec";
 import { runStep } from "../engine/command";
-import { isInState } from "../engine/existingResources";
-import { formerParameter } from "../engine/formerParameters";
 import { Part } from "../engine/part";
 import type { Host } from "../hosts/host";
 import type { DisturbingStep, PlannedTurn, Rollout } from "../plan/rollout";
+import type { StackState } from "../plan/state";
 import type { TurnKind } from "../steps/turnSteps";
 import { afterParameter, beforeParameter, hasBegun, rulesOf, rulesParameter } from "./rules";
 
@@ -27,6 +26,7 @@ export class Turns {
   constructor(
     private readonly name: string,
     private readonly spec: Spec,
+    private readonly state: StackState,
     { turns, repaired }: Rollout,
     private readonly judge: () => {
       readonly host: Host;
@@ -54,12 +54,13 @@ export class Turns {
     const key = `${step}-${node.name}`;
     const [beginName, endName] = [`${this.name}-begin-${key}`, `${this.name}-end-${key}`];
     const turn = this.planned.get(key);
-    if (turn === undefined && !isInState(beginName)) return register(after);
+    if (turn === undefined && !this.state.has(`begin-${key}`)) return register(after);
 
     // A turn that the plan has again gets a new number, because a step that has failed must not run without a new beginning.
-    const begun = Number(formerParameter(beginName, "TURN_NUMBER") ?? 0);
+    const former = this.state.registered(`begin-${key}`);
+    const begun = Number(former?.["TURN_NUMBER"] ?? 0);
     const number = String(begun + (turn ? 1 : 0));
-    const hasEnded = formerParameter(endName, "TURN_NUMBER") === number;
+    const hasEnded = this.state.registered(`end-${key}`)?.["TURN_NUMBER"] === number;
     const { rollout } = this.spec.kubernetes;
     const { host, secretsInstalled } = this.judge();
     // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
@@ -99,7 +100,7 @@ export class Turns {
       host.target,
       {
         ...shared,
-        KIND: isLeftOver ? (formerParameter(beginName, "KIND") as TurnKind) : KIND,
+        KIND: isLeftOver ? (former?.["KIND"] as TurnKind) : KIND,
         TURN_BEGUN: isCalledOff && !turn ? "no" : begin.stdout.apply(hasBegun),
         ...afterParameter(rollout),
       },

@@ -1,7 +1,7 @@
-import { readExistingResources } from "../../components/engine/existingResources";
 import { adoptedId } from "../../components/pki/adoptedId";
 import { configOfArgs } from "../../library/configOfArgs";
 import { ecdsaKey, entriesOf, issue } from "../support/companyPki";
+import { formerState } from "../support/formerState";
 import { standardInput } from "../support/product";
 import { runProgram } from "../support/program";
 import { registrations, type Registration } from "../support/registrations";
@@ -83,9 +83,9 @@ it.each([
   ["set adopt.clusterId back to c0", pki, { "cluster-id": { keepers: { clusterId: "c0" } } }],
 ])("is refused: %s", async (message, keys, outputsInState) => {
   const program = async () => {
-    await readExistingResources();
+    const former = await formerState();
     const config = await configOfArgs("cluster", { ...settings, adopt, pki: keys } as any);
-    return adoptedId("cluster", config.spec, config.pki);
+    return adoptedId(former, config.spec, config.pki);
   };
   const stack = { project: "site", stack: "test", preview: true };
   const state = { inState: Object.keys(outputsInState), outputsInState };

@@ -1,7 +1,7 @@
-import { readExistingResources } from "../../components/engine/existingResources";
 import { recordOf } from "../../config/sources/settingsRecord";
 import { resolveSettings } from "../../config/sources/stackSettings";
 import { refuseLossOfEtcd } from "../../library/majority";
+import { formerState } from "../support/formerState";
 import { registrations } from "../support/registrations";
 import { agent, stackFile, type Shape } from "../support/stackFile";
 
@@ -34,15 +34,19 @@ async function refusal(
   inState = ["prod-settings", "prod-init"],
 ): Promise<string | undefined> {
   const outputsInState = { "prod-settings": { settings: JSON.stringify(recordOf(before)) } };
-  await registrations(readExistingResources, () => ({}), {
-    project: "p",
-    stack: "test",
-    preview: true,
-    inState,
-    outputsInState,
-  });
+  const { result: state } = await registrations(
+    () => formerState("prod"),
+    () => ({}),
+    {
+      project: "p",
+      stack: "test",
+      preview: true,
+      inState,
+      outputsInState,
+    },
+  );
   try {
-    return void refuseLossOfEtcd("prod", now);
+    return void refuseLossOfEtcd("prod", state, now);
   } catch (error) {
     return (error as Error).message;
   }

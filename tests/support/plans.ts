@@ -2,7 +2,6 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { readExistingResources } from "../../components/engine/existingResources";
 import { encryptsSecrets } from "../../components/kubernetes/encryption";
 import { keyChangeIn } from "../../components/pki/keyRecord";
 import { announcePlan } from "../../components/plan/announce";
@@ -11,6 +10,7 @@ import type { WrittenPlan } from "../../components/plan/rollout";
 import type { Rollout } from "../../components/plan/rollout";
 import type { Unfinished } from "../../components/plan/unfinished";
 import { fullName } from "../../lab/resourceNames";
+import { formerState } from "./formerState";
 import { loadConfig } from "./loadConfig";
 import { plan as register } from "./product";
 import { projectName, setConfig, stackName } from "./pulumiConfig";
@@ -74,11 +74,11 @@ export async function beginRun(
   );
   let outcome = {};
   const program = async () => {
-    await readExistingResources();
+    const former = await formerState();
     const config = loadConfig();
-    const encrypts = encryptsSecrets("cluster", config.spec);
-    const keys = keyChangeIn("cluster", config, encrypts);
-    outcome = await announcePlan("cluster", config, encrypts, keys).then(
+    const encrypts = encryptsSecrets(former, config.spec);
+    const keys = keyChangeIn(former, config, encrypts);
+    outcome = await announcePlan("cluster", former, config, encrypts, keys).then(
       (next) => ({ next }),
       (error) => ({ error }),
     );

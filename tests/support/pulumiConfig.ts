@@ -23,5 +23,4 @@ export function setConfig(
     ]);
   const secretKeys = Object.keys(secrets).map((key) => `${projectName}:${key}`);
   pulumi.runtime.setAllConfig(Object.fromEntries(texts) as Record<string, string>, secretKeys);
-  process.env["PULUMI_CONFIG_SECRET_KEYS"] = JSON.stringify(secretKeys);
 }

@@ -56,7 +56,10 @@ interface Request {
     | undefined;
 }
 type Callback = (error: Error | null, response?: { getUrn(): string }) => void;
-type RegisterHook = (request: unknown, callback: (error: Error | null) => void) => void;
+type RegisterHook = (
+  request: { getName(): string },
+  callback: (error: Error | null) => void,
+) => void;
 interface Monitor {
   newUrn(parent: string, type: string, name: string): string;
   registerResource(request: Request, callback: Callback): Promise<void>;
@@ -69,6 +72,7 @@ const signature = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
 
 const log: Registration[] = [];
+const hooks: string[] = [];
 const pending = new Map<string, Registration>();
 
 // Pulumi's mocks receive neither dependencies nor options (pulumi/pulumi#14421), so the request itself is recorded.
@@ -113,7 +117,8 @@ monitor.newUrn = (parent, type, name) => {
 };
 
 // Without an engine no hook ever runs, and the mocks do not implement their registration.
-const registerHook: RegisterHook = (_request, callback) => {
+const registerHook: RegisterHook = (request, callback) => {
+  hooks.push(request.getName());
   callback(null);
 };
 monitor.registerErrorHook = registerHook;
@@ -125,7 +130,7 @@ monitor.registerResourceHook = registerHook;
  * @param program registers resources.
  * @param outcome the outputs of each resource, in addition to its inputs; they may contain secrets.
  * @param options the stack, and whether this is a preview, in which no output is known.
- * @returns the program's result, and every registered resource in the order of registration.
+ * @returns the program's result, every registered resource in the order of registration, and the names of the registered hooks.
  */
 export async function registrations<T>(
   program: () => T | Promise<T>,
@@ -139,8 +144,12 @@ export async function registrations<T>(
     /** The outputs that the state has of some of them. */
     readonly outputsInState?: Readonly<Record<string, object>>;
   },
-): Promise<{ readonly resources: readonly Registration[]; readonly result: T }> {
-  log.length = 0;
+): Promise<{
+  readonly resources: readonly Registration[];
+  readonly hooks: readonly string[];
+  readonly result: T;
+}> {
+  log.length = hooks.length = 0;
   pending.clear();
   const newResource = ({
     type,
@@ -178,7 +187,7 @@ export async function registrations<T>(
   try {
     const result = await program();
     await pulumi.runtime.disconnect();
-    return { resources: [...log], result };
+    return { resources: [...log], hooks: [...hooks], result };
   } finally {
     Object.defineProperty(Error, "stackTraceLimit", { value: stackTraceLimit, writable: true });
     Error.prepareStackTrace = prepareStackTrace;

@@ -2,7 +2,7 @@ import { createServer, type AddressInfo } from "node:net";
 
 import type { ErrorHook, ResourceHook } from "@pulumi/pulumi";
 
-import { connectionHooks, rememberForMessages } from "../../../components/engine/connectionHook";
+import { ConnectionHooks } from "../../../components/engine/connectionHook";
 import { registrations } from "../../support/registrations";
 
 const server = createServer((client) => client.end("SSH-2.0-OpenSSH_10.0p2\r\n"));
@@ -12,8 +12,10 @@ let onError: (name: string, ...errors: string[]) => Promise<boolean>;
 beforeAll(async () => {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
+  const login = { host: "127.0.0.1", port, user: "admin", hostKey: undefined };
   const { result } = await registrations(
-    () => connectionHooks({ hasDelete: false }),
+    () =>
+      new ConnectionHooks("c").of("w1-join", { host: { name: "w1", login }, step: "join" }, false),
     () => ({}),
     { project: "project", stack: "stack" },
   );
@@ -23,8 +25,6 @@ beforeAll(async () => {
   before = async (name) => contact.callback({ ...about, name });
   onError = async (name, ...errors) =>
     failure.callback({ ...about, name, failedOperation: "create", errors });
-  const login = { host: "127.0.0.1", port, user: "admin", hostKey: undefined };
-  rememberForMessages("w1-join", { host: { name: "w1", login }, step: "join" });
 });
 afterAll(() => new Promise((resolve) => server.close(resolve)));
 

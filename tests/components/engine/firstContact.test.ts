@@ -88,8 +88,9 @@ it("a name that cannot be resolved is reported", async () => {
 
 it("a jump host gets one connection for all hosts behind it", async () => {
   const { login, clients } = await serve((client) => client.write(greeting));
-  await Promise.all([firstContact(login), firstContact(login)]);
-  await firstContact(login);
+  const contacts = new Map();
+  await Promise.all([firstContact(login, contacts), firstContact(login, contacts)]);
+  await firstContact(login, contacts);
   expect(clients()).toBe(1);
 });
 

@@ -40,8 +40,8 @@ describe("a host with SFTP", () => {
     expect(product.command("w1-prepare").dependencies).toContain(upload.urn);
     expect(upload.secretInputs).toEqual(["connection"]);
     expect(upload.options).toMatchObject({
-      beforeCreate: ["kubeadm-ha-contact"],
-      onError: ["kubeadm-ha-connection"],
+      beforeCreate: ["kubeadm-ha-contact-cluster"],
+      onError: ["kubeadm-ha-connection-cluster"],
     });
   });
 
@@ -106,7 +106,7 @@ describe("a host in maintenance", () => {
     const product = await plan(withWorker({ maintenance: true }), { inState: ["w1-upload"] });
     expect(uploadOf(product, "w1").options).toMatchObject({
       ignoreChanges: ["*"],
-      beforeCreate: ["kubeadm-ha-keep-maintenance"],
+      beforeCreate: ["kubeadm-ha-keep-maintenance-cluster"],
     });
   });
 

@@ -1,8 +1,8 @@
-import { readExistingResources } from "../../../components/engine/existingResources";
 import { existingEtcdParameters } from "../../../components/etcd/existingEtcd";
 import { refuseOtherEtcdOwner } from "../../../components/pki/etcdOwner";
 import type { EtcdTopology, SpecInput } from "../../../config/schema/spec";
 import { entriesOf, issue } from "../../support/companyPki";
+import { formerState } from "../../support/formerState";
 import { standardInput } from "../../support/product";
 import { runProgram } from "../../support/program";
 import { registrations, type Registration } from "../../support/registrations";
@@ -69,8 +69,8 @@ describe("another topology", () => {
   const check = (topology: EtcdTopology, outputsInState: State) =>
     registrations(
       async () => {
-        await readExistingResources();
-        refuseOtherEtcdOwner("cluster", topology);
+        const former = await formerState();
+        refuseOtherEtcdOwner(former, topology);
       },
       () => ({}),
       { project: "site", stack: "test", inState: Object.keys(outputsInState), outputsInState },

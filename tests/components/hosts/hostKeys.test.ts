@@ -1,4 +1,6 @@
-import { readExistingResources } from "../../../components/engine/existingResources";
+import { ComponentResource } from "@pulumi/pulumi";
+
+import { readState } from "../../../components/engine/readState";
 import { withTrustedKeys } from "../../../components/hosts/hostKeys";
 import type { SettingsRecord } from "../../../config/sources/settingsRecord";
 import { configOfArgs } from "../../../library/configOfArgs";
@@ -80,9 +82,10 @@ it.each([{ machineId: "m2" }, { generation: 2 }, { address: "192.168.1.12" }])(
   async (change) => {
     const former = (await runProgram(() => args())).find(({ name }) => name === inState[0]);
     const program = async () => {
-      await readExistingResources();
+      const parent = new ComponentResource("test:index:Cluster", "cluster");
+      const state = await readState("cluster", parent);
       const config = await configOfArgs("cluster", args({ ...cp1, ...change }) as any);
-      return withTrustedKeys("cluster", config, undefined as any).catch(String);
+      return withTrustedKeys(state, config, parent).catch(String);
     };
     const kept = () => ({ ...former?.inputs, stdout: pinned });
     const { result } = await registrations(program, kept, { project: "infra", stack: "test" });

@@ -73,7 +73,7 @@ describe("a host in maintenance", () => {
           ignoreChanges: ["*"],
           retainOnDelete: false,
           // With `--replace` its claim would end, and the host would be cleaned.
-          beforeCreate: ["kubeadm-ha-keep-maintenance"],
+          beforeCreate: ["kubeadm-ha-keep-maintenance-cluster"],
         });
         expect(inputs).not.toHaveProperty("create");
         // The dependencies stay the same, too.

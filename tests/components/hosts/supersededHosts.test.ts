@@ -1,4 +1,5 @@
 import { assignments } from "../../../components/steps/assignments";
+import { withSudo } from "../../../components/steps/stepCommand";
 import { plan, type Plan } from "../../support/product";
 import { agent, hosts, stackFile } from "../../support/stackFile";
 
@@ -9,8 +10,11 @@ function run(workers: { name: string; address: string; gone?: boolean }[]): Prom
   const stdin = assignments({ HOST_NAME: old.name, ADDRESS: old.address });
   const entries = workers.map((one) => ({ ...hosts("w", 1, 100)[0], ...one }));
   return plan(stackFile({}, { ...agent, workers: entries }), {
-    inState: ["w1-preflight", "w1-teardown", "w1-claim"],
-    state: { "w1-preflight": { stdin } },
+    inState: ["w1-claim"],
+    state: {
+      "w1-preflight": { stdin: withSudo(old.name, "admin") + stdin },
+      "w1-teardown": { stdin: assignments({ HOST_NAME: old.name, ROLE: "worker" }) },
+    },
   });
 }
 const commandsOfOld = ({ commands }: Plan): string[] =>

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 
 import { encryptsSecrets } from "../../../components/kubernetes/encryption";
+import { stackState } from "../../../components/plan/state";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput, type Plan } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
@@ -75,11 +76,9 @@ it("does not begin while a control plane is in maintenance, but goes on", async 
     maintenance: index === 2,
   }));
   const spec = specSchema.parse(stackFile(shape, { ...hardened, controlPlanes }));
-  // Each run reads the state.
-  await cluster({}, ["init"]);
-  expect(() => encryptsSecrets("cluster", spec)).toThrow("while cp3 is in maintenance");
-  await cluster({}, ["init", "cp1-encrypt"]);
-  expect(encryptsSecrets("cluster", spec)).toBe(true);
+  const after = (step: string) => stackState("c", new Map([[`c-${step}`, {}]]));
+  expect(() => encryptsSecrets(after("init"), spec)).toThrow("while cp3 is in maintenance");
+  expect(encryptsSecrets(after("cp1-encrypt"), spec)).toBe(true);
 });
 
 it("encrypts older Secrets again after the maintenance of a control plane that had not begun", async () => {

@@ -1,6 +1,6 @@
-import { readExistingResources } from "../../../components/engine/existingResources";
 import { refuseOtherEncryptionKey } from "../../../components/pki/identity";
 import { configOfArgs } from "../../../library/configOfArgs";
+import { formerState } from "../../support/formerState";
 import { standardInput } from "../../support/product";
 import { runProgram } from "../../support/program";
 import { registrations, type Registration } from "../../support/registrations";
@@ -31,10 +31,10 @@ it.each([
   ["is not 32 bytes in base64", "a password", true],
 ])("a later run is refused: %s", async (message, now, wasGiven) => {
   const program = async () => {
-    await readExistingResources();
+    const former = await formerState();
     const pki = now === undefined ? {} : { "encryption.key": now };
     const config = await configOfArgs("cluster", { ...settings, pki } as any);
-    return refuseOtherEncryptionKey("cluster", config.encryptionKey);
+    return refuseOtherEncryptionKey(former, config.encryptionKey);
   };
   const outputsInState = { "cluster-id": wasGiven ? named(first, "id")!.inputs : {} };
   const run = { project: "site", stack: "test", preview: true, inState: ["cluster-id"] };

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 
-import { readExistingResources } from "../../../components/engine/existingResources";
 import { haproxyTrustedCaFile } from "../../../components/loadBalancer/render/haproxy";
 import { ownIdentity } from "../../../components/pki/identity";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { ecdsaKey, entriesOf, issue, openssl } from "../../support/companyPki";
+import { formerState } from "../../support/formerState";
 import { standardInput } from "../../support/product";
 import { late, runProgram } from "../../support/program";
 import { registrations, type Registration } from "../../support/registrations";
@@ -52,9 +52,9 @@ const parameters = (all: readonly Registration[], name: string) =>
 /** A preview up to the comparison. A whole program that fails would leave its outputs rejected. */
 function compare(given: () => unknown, outputsInState: State) {
   const program = async () => {
-    await readExistingResources();
+    const former = await formerState();
     const config = await configOfArgs("cluster", { ...settings, pki: given() } as any);
-    return ownIdentity("cluster", config.pki);
+    return ownIdentity(former, config.pki);
   };
   const inState = Object.keys(outputsInState);
   return registrations(program, () => ({}), {

@@ -2,12 +2,8 @@ import { readFileSync } from "node:fs";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import {
-  isInState,
-  outputsInState,
-  readExistingResources,
-  refusal,
-} from "../../../components/engine/existingResources";
+import { refusal } from "../../../components/engine/replacementHook";
+import { formerState } from "../../support/formerState";
 import { plan } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 
@@ -27,7 +23,7 @@ it("a Pulumi that cannot list a stack's resources stops the run, with a version 
   };
   const mocks = { call: unknown, newResource: () => ({ id: "", state: {} }) };
   await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "test", false, "organization");
-  const error = await readExistingResources().catch((thrown: unknown) => thrown);
+  const error = await formerState().catch((thrown: unknown) => thrown);
   expect(pulumi.RunError.isInstance(error)).toBe(true);
   expect(String(error)).toMatch(/nothing was changed: .*unrecognized function name.*\n.*3\.259\.0/);
 });
@@ -35,7 +31,7 @@ it("a Pulumi that cannot list a stack's resources stops the run, with a version 
 it("the hook checks all keys, CAs and the cluster's id before they are created, and no other resource", async () => {
   const { resources } = await plan(stackFile({ etcd: 3 }, agent));
   const checked = resources.filter(({ options }) =>
-    options.beforeCreate.includes("kubeadm-ha-keep-identity"),
+    options.beforeCreate.includes("kubeadm-ha-keep-identity-cluster"),
   );
   // These two have no value that anything uses.
   const replaceable = ["hosts-ready", "protection"];
@@ -52,7 +48,7 @@ it("the hook checks all keys, CAs and the cluster's id before they are created, 
 it("the hook checks each component that keeps a record for later runs, and no other resource", async () => {
   const { resources } = await plan(stackFile({}, agent));
   const checked = resources.filter(({ options }) =>
-    options.beforeCreate.includes("kubeadm-ha-keep-record"),
+    options.beforeCreate.includes("kubeadm-ha-keep-record-cluster"),
   );
   const keepers = resources.filter(({ type }) => /:(Settings|ClusterPki|Run)$/.test(type));
   expect(checked.map(({ urn }) => urn)).toEqual(keepers.map(({ urn }) => urn));
@@ -62,7 +58,7 @@ it("the hook checks each component that keeps a record for later runs, and no ot
 it("a host or a user's resource with the name of a step or of the settings is not taken for them", async () => {
   const cluster = "my:index:Platform$kubeadm-ha:index:HighlyAvailableCluster";
   const state = [
-    [`${cluster}$kubeadm-ha:index:Settings::prod-settings`, "recorded"],
+    [`${cluster}$kubeadm-ha:index:Settings::prod-settings`, '{"name":"recorded"}'],
     [`${cluster}$kubeadm-ha:index:Host::prod-settings`],
     [`${cluster}$kubeadm-ha:index:Host$command:remote:Command::prod-cp1-prepare`],
     [`${cluster}$kubeadm-ha:index:Host$command:remote:CopyToRemote::prod-cp1-upload`],
@@ -76,10 +72,10 @@ it("a host or a user's resource with the name of a step or of the settings is no
   const call = () => ({ outputs: Object.fromEntries(state) });
   const mocks = { call, newResource: () => ({ id: "", state: {} }) };
   await pulumi.runtime.setMocks(mocks, "infra", "test", false, "organization");
-  await readExistingResources();
-  expect(outputsInState("prod-settings")).toEqual({ settings: "recorded" });
-  const names = ["prod-cp1-prepare", "prod-cp1-upload", "prod-cp1-host-key", "prod-init"];
-  expect(names.filter(isInState)).toEqual(["prod-cp1-prepare", "prod-cp1-upload"]);
+  const former = await formerState("prod");
+  expect(former.settings).toEqual({ name: "recorded" });
+  const names = ["cp1-prepare", "cp1-upload", "cp1-host-key", "init"];
+  expect(names.filter((name) => former.has(name))).toEqual(["cp1-prepare", "cp1-upload"]);
 });
 
 it.each([
@@ -89,7 +85,7 @@ it.each([
   const call = () => ({ outputs: { [`urn:pulumi:prod::kubeadm-ha::${urn}`]: {} } });
   const mocks = { call, newResource: () => ({ id: "", state: {} }) };
   await pulumi.runtime.setMocks(mocks, "kubeadm-ha", "prod", false, "organization");
-  const error = await readExistingResources().catch((thrown: unknown) => thrown);
+  const error = await formerState().catch((thrown: unknown) => thrown);
   expect(pulumi.RunError.isInstance(error)).toBe(true);
   const [, heading] =
     /nothing was changed\n.*follow "(.*)" in .*updating/.exec(String(error)) ?? [];

@@ -1,0 +1,65 @@
+// Each cluster has hooks of its own. A hook only exists in the run that has registered it, and one process may serve several runs: the
+// inline programs of the Automation API. The engine accepts each name once in a run, so the names end with the cluster's.
+import type * as pulumi from "@pulumi/pulumi";
+
+import { ConnectionHooks } from "./connectionHook";
+import { isMocked } from "./isMocked";
+import { replacementHook, type KeptFor } from "./replacementHook";
+import { warningHook } from "./warningHook";
+
+/** The hooks of one cluster in one run. Each is registered when a resource first needs it. */
+export class ClusterHooks {
+  readonly connection: ConnectionHooks;
+
+  private readonly keeping = new Map<KeptFor, pulumi.ResourceHook>();
+  private warning?: pulumi.ResourceHook;
+
+  /**
+   * @param cluster the name of the cluster's component.
+   * @param existing the URNs that the state had when the run began.
+   */
+  constructor(
+    private readonly cluster: string,
+    private readonly existing: ReadonlySet<string>,
+  ) {
+    this.connection = new ConnectionHooks(cluster);
+  }
+
+  /** The hooks of a resource that must not be replaced. */
+  keep(reason: KeptFor): pulumi.ResourceHookBinding {
+    const hook = this.keeping.get(reason) ?? replacementHook(this.cluster, reason, this.existing);
+    this.keeping.set(reason, hook);
+    return { beforeCreate: [hook] };
+  }
+
+  /** The hooks of a Command whose warnings are shown. */
+  warn(): pulumi.ResourceHookBinding {
+    this.warning ??= warningHook(this.cluster);
+    return { afterCreate: [this.warning], afterUpdate: [this.warning] };
+  }
+}
+
+const hooksBelow = new WeakMap<pulumi.Resource, ClusterHooks>();
+
+/** Gives a cluster's component the hooks that its resources use. */
+export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): void {
+  hooksBelow.set(cluster, hooks);
+}
+
+/** Lets a resource inherit the hooks of its parent, as it inherits the providers. */
+export const inheritHooks: pulumi.ResourceTransformation = ({ resource, opts: { parent } }) => {
+  const hooks = parent && hooksBelow.get(parent);
+  if (hooks) hooksBelow.set(resource, hooks);
+  return undefined;
+};
+
+/** The option that binds hooks of the cluster to a child of this parent; none on mocks, which cannot register hooks. */
+export function hooked(
+  parent: pulumi.Resource | undefined,
+  choose: (hooks: ClusterHooks) => pulumi.ResourceHookBinding,
+): Pick<pulumi.ResourceOptions, "hooks"> {
+  if (isMocked()) return {};
+  const hooks = parent && hooksBelow.get(parent);
+  if (hooks === undefined) throw new Error("a resource with hooks must be a part of a cluster");
+  return { hooks: choose(hooks) };
+}

@@ -1,0 +1,65 @@
+import { setTimeout } from "node:timers/promises";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import { isRemembered, stackState, type Outputs, type StackState } from "../plan/state";
+import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../urns";
+import { ClusterHooks, provideHooks } from "./hooks";
+import { isMocked } from "./isMocked";
+
+/** What the engine says of a stack's resources, by URN. */
+type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
+
+const firstFormatRefusal =
+  "The stack's state is that of kubeadm-ha 0.1.0; nothing was changed\n" +
+  '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
+
+/**
+ * Reads what the stack has of a cluster, and gives the cluster's component its hooks. No resource of the cluster may be registered before:
+ * a hook that waits for the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
+ *
+ * @param name that of the cluster's component.
+ * @throws RunError for a state of format 1, whose teardowns this run would delete, and so run. Pulumi deletes nothing after a program has failed.
+ */
+export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
+  const state = isMocked() ? {} : await askEngine(stackName());
+  if (Object.keys(state).some(isOfFirstFormat)) throw new pulumi.RunError(firstFormatRefusal);
+  provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
+  const own = Object.entries(state).filter(
+    ([urn]) => isInCluster(urn) && isRemembered({ type: typeIn(urn), name: nameIn(urn) }),
+  );
+  return stackState(name, new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs])));
+}
+
+function stackName(): string {
+  const [organization, stack] = [pulumi.getOrganization(), pulumi.getStack()];
+  // A file or object store has one organization, and an old one takes no other name than the stack's.
+  return organization === "organization"
+    ? stack
+    : `${organization}/${pulumi.getProject()}/${stack}`;
+}
+
+/** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
+function unreadableState(error: unknown): string {
+  const cause = error instanceof Error ? error.message : String(error);
+  return (
+    `Pulumi does not say which resources the stack has; nothing was changed: ${cause}\n` +
+    "  fix: check that `pulumi stack export` works, and try again; if this began with an update of Pulumi, use version 3.259.0"
+  );
+}
+
+/** At the start of a run the engine writes the state, and a file that is half written cannot be read: this is retried for two seconds. */
+async function askEngine(stackName: string, tries = 20): Promise<State> {
+  try {
+    const answer: unknown = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
+      stackName,
+    });
+    return (answer as { readonly outputs: State }).outputs;
+  } catch (error) {
+    if (tries === 1 || !String(error).includes("failed to load checkpoint")) {
+      throw new pulumi.RunError(unreadableState(error));
+    }
+    await setTimeout(100);
+    return askEngine(stackName, tries - 1);
+  }
+}

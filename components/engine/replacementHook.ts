@@ -1,0 +1,49 @@
+import * as pulumi from "@pulumi/pulumi";
+
+import { nameIn } from "../urns";
+
+/**
+ * Why a resource must not be replaced.
+ * `identity`: the cluster's keys, CAs and id are created once; new ones would break a running cluster.
+ * `record`: see `RecordKeeper`.
+ * `maintenance`: nothing may contact the host. Its claim would be released and not renewed, and the former teardown would clean the host.
+ */
+export type KeptFor = "identity" | "record" | "maintenance";
+
+/**
+ * The hook of resources that must not be replaced. Pulumi ignores every change of their inputs, but not `--replace` and `pulumi state
+ * taint`. The hook refuses them in the preview already, before a host is contacted.
+ *
+ * @param cluster the name of the cluster's component.
+ * @param existing the URNs that the state had when the run began.
+ */
+export function replacementHook(
+  cluster: string,
+  reason: KeptFor,
+  existing: ReadonlySet<string>,
+): pulumi.ResourceHook {
+  return new pulumi.ResourceHook(
+    `kubeadm-ha-keep-${reason}-${cluster}`,
+    ({ urn }) => {
+      if (existing.has(urn)) throw new Error(refusal(urn, reason));
+    },
+    { onDryRun: true },
+  );
+}
+
+/** The message for a resource that is about to be replaced. */
+export function refusal(urn: string, reason: KeptFor): string {
+  const name = nameIn(urn);
+  const explained = {
+    identity:
+      "is part of the cluster's identity and cannot be replaced: no node would accept the new one; nothing was changed\n" +
+      "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'; to replace keys, follow kubeadm-ha/docs/replacing-keys.md",
+    record:
+      "keeps what later runs must know about the cluster, and cannot be replaced; nothing was changed\n" +
+      "  fix: to run all steps again, only replace Commands: pulumi up --replace '**Command::*'",
+    maintenance:
+      "belongs to a host with `maintenance: true` or `gone: true`, whose steps cannot run again; nothing was changed\n" +
+      "  fix: if the host is back, remove `maintenance: true`; or replace the Commands of other hosts only: pulumi up --replace '**Command::*-HOST-*'",
+  };
+  return `${name} ${explained[reason]}\n  (if it was marked by \`pulumi state taint\`: pulumi state untaint '${urn}')`;
+}
