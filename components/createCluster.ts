@@ -11,8 +11,9 @@ import {
   publishEndpoint,
   withMovedNodes,
 } from "./endpoint/moveSteps";
-import { inheritHooks } from "./engine/hooks";
+import { inheritHooks, ledgerOf } from "./engine/hooks";
 import { withMockedOutputs } from "./engine/mocks";
+import { throwPlainly } from "./engine/plainError";
 import { outputOf } from "./engine/printed";
 import { hasStandIn, hideStandIns } from "./engine/standIns";
 import { EtcdBackups } from "./etcd/etcdBackups";
@@ -40,9 +41,10 @@ import { adoptedId } from "./pki/adoptedId";
 import { ClusterPki } from "./pki/clusterPki";
 import { refuseOtherEtcdOwner } from "./pki/etcdOwner";
 import { refuseOtherEncryptionKey } from "./pki/identity";
+import { passKeyGate } from "./pki/keyGate";
 import { keyChangeIn } from "./pki/keyRecord";
 import { announcePlan } from "./plan/announce";
-import { RunMark } from "./plan/runRecords";
+import { markBeginning, markEnd } from "./plan/runRecords";
 import type { StackState } from "./plan/state";
 import { Settings } from "./settings";
 import { Turns } from "./turns/turns";
@@ -83,6 +85,7 @@ export async function createCluster(
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
+  await passKeyGate(state, keys, parent);
   const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
@@ -117,7 +120,7 @@ export async function createCluster(
     workersWait: workersWait(state, spec, isAdopted),
     ...opts,
   });
-  new RunMark(name, "begun", run.begun, { parent, after: [hosts.ready] });
+  markBeginning(name, run.begun, { parent, dependsOn: [hosts.ready] });
   const loadBalancer = new LoadBalancer(`${name}-load-balancer`, { spec, state, hosts, pki }, opts);
   const former = specOfSeparateFormer(spec);
   const formerLoadBalancer =
@@ -192,13 +195,17 @@ export async function createCluster(
   const ended = [verified, ...balancersVerified, ...backups.steps, encrypted];
   const applied = applyManifests(cluster, members.first, ended, opts);
   const left = leaveEndpoint(cluster, move, members, [...ended, applied]);
-  new RunMark(name, "ended", run.ended, { parent, after: [...ended, applied, left] });
   checkRestoredPods(cluster, controlPlanes.first, [...ended, applied]);
+
+  // Pulumi deletes what has left the stack file once the program has ended without an error, also after `--continue-on-error` or `--target`.
+  const isWhole = ledgerOf(parent).close().catch(throwPlainly);
+  const after = [...ended, applied, left];
+  markEnd(state, run.ended, { parent, after, isWhole, protect: spec.protect });
 
   return {
     // Whatever uses the kubeconfig needs a cluster that works.
     kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
-    health: outputOf(verified).apply(parseHealth),
+    health: pulumi.output(isWhole).apply(() => outputOf(verified).apply(parseHealth)),
     monitoring: pki.monitoringAccess,
   };
 }

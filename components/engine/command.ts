@@ -8,7 +8,7 @@ import { repeatParameter } from "../steps/repeats";
 import { installedStep } from "../steps/stepCommand";
 import type { DialledHost } from "./connectionFailure";
 import type { Dialling } from "./connectionHook";
-import { hooked } from "./hooks";
+import { hooked, ledgerOf } from "./hooks";
 import type { PrepareStep, RegistryStep, Step, StepParameters } from "../steps/steps";
 
 /** A step's parameters as Pulumi knows them: some only when other resources are there. */
@@ -102,7 +102,14 @@ export function command(
       additionalSecretOutputs: publicOutput === true ? ["stderr"] : ["stdout", "stderr"],
     }),
   };
-  return new remote.Command(
+  const merged = [
+    // The ledger's hook is first, so that it also knows of a step whose host does not answer.
+    dials ? hooked(order.parent, ({ ledger }) => ledger.inOrder()) : {},
+    optionsOnHost(target, order, { name, step, dials, hasDelete }),
+    own,
+    options,
+  ].reduce<pulumi.CustomResourceOptions>((all, one) => pulumi.mergeOptions(all, one), {});
+  const registered = new remote.Command(
     name,
     {
       ...args,
@@ -114,11 +121,11 @@ export function command(
       // The plugin would send it as environment variables, which sshd refuses with a warning at every update.
       addPreviousOutputInEnv: false,
     },
-    pulumi.mergeOptions(
-      pulumi.mergeOptions(optionsOnHost(target, order, { name, step, dials, hasDelete }), own),
-      options,
-    ),
+    merged,
   );
+  const isKept = merged.ignoreChanges?.some((input) => ["*", "stdin"].includes(input));
+  ledgerOf(order.parent).watch(name, registered, isKept ? undefined : { create, stdin });
+  return registered;
 }
 
 /** What a resource does on its host. */

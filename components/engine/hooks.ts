@@ -4,12 +4,14 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import { ConnectionHooks } from "./connectionHook";
 import { isMocked } from "./isMocked";
+import { Ledger } from "./ledger";
 import { replacementHook, type KeptFor } from "./replacementHook";
 import { warningHook } from "./warningHook";
 
 /** The hooks of one cluster in one run. Each is registered when a resource first needs it. */
 export class ClusterHooks {
   readonly connection: ConnectionHooks;
+  readonly ledger: Ledger;
 
   private readonly keeping = new Map<KeptFor, pulumi.ResourceHook>();
   private warning?: pulumi.ResourceHook;
@@ -23,6 +25,7 @@ export class ClusterHooks {
     private readonly existing: ReadonlySet<string>,
   ) {
     this.connection = new ConnectionHooks(cluster);
+    this.ledger = new Ledger(cluster, existing);
   }
 
   /** The hooks of a resource that must not be replaced. */
@@ -46,10 +49,12 @@ export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): voi
   hooksBelow.set(cluster, hooks);
 }
 
-/** Lets a resource inherit the hooks of its parent, as it inherits the providers. */
-export const inheritHooks: pulumi.ResourceTransformation = ({ resource, opts: { parent } }) => {
+/** Lets a resource inherit the hooks of its parent, as it inherits the providers, and enters it in the cluster's ledger. */
+export const inheritHooks: pulumi.ResourceTransformation = (args) => {
+  const { parent } = args.opts;
   const hooks = parent && hooksBelow.get(parent);
-  if (hooks) hooksBelow.set(resource, hooks);
+  if (hooks) hooksBelow.set(args.resource, hooks);
+  hooks?.ledger.note(args);
   return undefined;
 };
 
@@ -58,8 +63,16 @@ export function hooked(
   parent: pulumi.Resource | undefined,
   choose: (hooks: ClusterHooks) => pulumi.ResourceHookBinding,
 ): Pick<pulumi.ResourceOptions, "hooks"> {
-  if (isMocked()) return {};
+  return isMocked() ? {} : { hooks: choose(hooksOf(parent)) };
+}
+
+/** The ledger of the cluster that this resource is a part of. */
+export function ledgerOf(resource: pulumi.Resource): Ledger {
+  return hooksOf(resource).ledger;
+}
+
+function hooksOf(parent: pulumi.Resource | undefined): ClusterHooks {
   const hooks = parent && hooksBelow.get(parent);
   if (hooks === undefined) throw new Error("a resource with hooks must be a part of a cluster");
-  return { hooks: choose(hooks) };
+  return hooks;
 }

@@ -1,21 +1,75 @@
 // Keeps in the state whether a run has begun to change hosts, and whether it has ended.
 import * as pulumi from "@pulumi/pulumi";
 
+import { ledgerOf } from "../engine/hooks";
 import { RecordKeeper } from "../engine/recordKeeper";
-import type { RunRecord, Runs } from "./unfinished";
+import type { StackState } from "./state";
+import type { RunRecord } from "./unfinished";
 
 /** Records that a run has got this far. After a failure before that, the state keeps the former record. */
-export class RunMark extends RecordKeeper {
-  /** @param cluster the name of the cluster's component. */
+class RunMark extends RecordKeeper {
   constructor(
-    cluster: string,
-    point: keyof Runs,
-    record: RunRecord,
-    { parent, after }: { parent: pulumi.Resource; after: readonly (pulumi.Resource | undefined)[] },
+    name: string,
+    record: Promise<RunRecord | undefined>,
+    opts: pulumi.ComponentResourceOptions,
   ) {
-    const dependsOn = after.filter((one) => one !== undefined);
-    super("kubeadm-ha:index:Run", `${cluster}-run-${point}`, { parent, dependsOn });
+    super("kubeadm-ha:index:Run", name, opts);
     // Secrets go into the digests, from which a short one could be guessed.
-    this.registerOutputs({ record: pulumi.secret(JSON.stringify(record)) });
+    this.registerOutputs(
+      record.then((one) => (one ? { record: pulumi.secret(JSON.stringify(one)) } : {})),
+    );
   }
+}
+
+/**
+ * Records that a run may change hosts from now on.
+ *
+ * @param cluster the name of the cluster's component.
+ */
+export function markBeginning(
+  cluster: string,
+  record: RunRecord,
+  opts: pulumi.ComponentResourceOptions,
+): void {
+  new RunMark(`${cluster}-run-begun`, Promise.resolve(record), opts);
+}
+
+/** When a run counts as ended. */
+export interface End {
+  /** The cluster's component. */
+  readonly parent: pulumi.Resource;
+  /** The last steps. */
+  readonly after: readonly (pulumi.Resource | undefined)[];
+  /** See `Ledger.close`. */
+  readonly isWhole: Promise<boolean>;
+  /** The setting of this name. */
+  readonly protect: boolean;
+}
+
+/**
+ * Records that a run has ended. One that has left steps out keeps the former record.
+ *
+ * In a protected cluster this resource is protected, too, and depends on all others. A `pulumi destroy` without a preview deletes every
+ * resource on which no protected one depends, and only then fails.
+ */
+export function markEnd(
+  state: StackState,
+  record: RunRecord,
+  { parent, after, isWhole, protect }: End,
+): void {
+  const hasEnded = isWhole.catch(() => false);
+  const mark: pulumi.Resource = new RunMark(
+    `${state.cluster}-run-ended`,
+    hasEnded.then((ended) => (ended ? record : state.runs.ended)),
+    protect
+      ? { parent, protect, dependsOn: hasEnded.then(() => allBut(mark, parent)) }
+      : { parent, dependsOn: after.filter((one) => one !== undefined) },
+  );
+}
+
+/** A cluster's other resources. They go by their URNs, because `dependsOn` takes a component for its children, and drops one without any. */
+function allBut(own: pulumi.Resource, cluster: pulumi.Resource): pulumi.Input<pulumi.Resource>[] {
+  return ledgerOf(cluster)
+    .resources.filter((one) => one !== own)
+    .map(({ urn }) => urn.apply((known) => new pulumi.DependencyResource(known)));
 }

@@ -134,7 +134,7 @@ describe("every Command", () => {
 
   it("waits until its host answers before it connects, and explains a connection that fails", () => {
     const before = each(({ options }) => [options.beforeCreate, options.beforeUpdate]);
-    const contact = ["kubeadm-ha-contact-cluster"];
+    const contact = ["kubeadm-ha-order-cluster", "kubeadm-ha-contact-cluster"];
     expect(before).toEqual(each((one) => (isTeardown(one) ? [[], []] : [contact, contact])));
     // `pulumi destroy` would need the hook, too, and does not run the program that has it.
     expect(each(({ options }) => options.onError)).toEqual(

@@ -1,0 +1,145 @@
+// Pulumi does not tell a program its flags, and goes on after a step that it has left out or that has failed. So the program compares
+// what it has asked of each step with the step's outputs (docs/design.md#runs-that-leave-steps-out).
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { isInCluster, nameIn, typeIn } from "../urns";
+import { settle } from "./settle";
+
+/** What a Command's outputs repeat once it has run. */
+export interface Asked {
+  readonly create: string | undefined;
+  readonly stdin: pulumi.Output<string>;
+}
+
+/** The fix for a run that does not do all that the settings ask for. */
+export const runWhole =
+  "  fix: run `pulumi up` without --target and --exclude, or set the settings back; leave out --run-program in `refresh` and `destroy`";
+
+/** Knows which steps of one cluster a run has done, and stops a run that would do harm without the others. */
+export class Ledger {
+  private readonly dependencies = new Map<pulumi.Resource, pulumi.ResourceOptions["dependsOn"]>();
+  /** Each resource of this run, as its type and name. */
+  private readonly registered = new Set<string>();
+  private readonly steps = new Map<string, remote.Command>();
+  private readonly verdicts: Promise<void>[] = [];
+  /** The steps that Pulumi has begun to run, by name. */
+  private readonly begun = new Set<string>();
+  /** The steps that are due and not done, with their names. */
+  private readonly undone = new Map<pulumi.Resource, string>();
+  private hook?: pulumi.ResourceHook;
+
+  /**
+   * @param cluster the name of the cluster's component.
+   * @param existing the URNs that the state had when the run began.
+   */
+  constructor(
+    private readonly cluster: string,
+    private readonly existing: ReadonlySet<string>,
+  ) {}
+
+  /** Notes a resource below the cluster's component. */
+  note({ resource, type, name, opts }: pulumi.ResourceTransformationArgs): void {
+    this.registered.add(`${type} ${name}`);
+    this.dependencies.set(resource, opts.dependsOn);
+  }
+
+  /**
+   * Finds out whether a step gets done.
+   *
+   * @param asked `undefined` for a step that ignores changes, and so is done once it exists.
+   */
+  watch(name: string, step: remote.Command, asked: Asked | undefined): void {
+    if (pulumi.runtime.isDryRun()) return;
+    this.steps.set(name, step);
+    this.verdicts.push(
+      isDone(step, asked).then((done) => void (done || this.undone.set(step, name))),
+    );
+  }
+
+  /** The hooks that keep a step from running without the steps before it. Such a run then ends like one that was interrupted. */
+  inOrder(): pulumi.ResourceHookBinding {
+    this.hook ??= new pulumi.ResourceHook(`kubeadm-ha-order-${this.cluster}`, async ({ name }) => {
+      this.begun.add(name);
+      const step = this.steps.get(name);
+      const missing = step && this.undone.size > 0 && (await this.undoneBefore(step));
+      if (missing) {
+        throw new Error(`${name} cannot run before ${missing}, which was left out\n${runWhole}`);
+      }
+    });
+    return { beforeCreate: [this.hook], beforeUpdate: [this.hook] };
+  }
+
+  /**
+   * Waits for all steps. Call it when the last one has been registered.
+   *
+   * @returns whether all are done; true in a preview.
+   * @throws RunError if a step has failed, or if Pulumi would delete a resource of the cluster although steps were left out. Pulumi deletes
+   *   nothing after a program has failed.
+   */
+  async close(): Promise<boolean> {
+    // This also waits for the steps that are registered in the meantime.
+    for (const verdict of this.verdicts) await verdict;
+    const undone = [...this.undone.values()];
+    if (undone.length === 0) return true;
+    const failed = undone.filter((name) => this.begun.has(name));
+    if (failed.length > 0) {
+      throw new pulumi.RunError(
+        `${some(failed)} failed, so this run removes no host and deletes nothing\n` +
+          "  fix: correct what the step's error names and run `pulumi up` again, or set the settings back",
+      );
+    }
+    const dropped = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);
+    if (dropped.length > 0) {
+      throw new pulumi.RunError(
+        `this run has left out ${some(undone)}, so it must not delete ${some(dropped)}; no host was removed\n${runWhole}`,
+      );
+    }
+    await pulumi.log.warn(
+      `this run has left out ${some(undone)}, so the cluster does not have all its settings yet`,
+    );
+    return false;
+  }
+
+  /** The resources that have been registered below the cluster's component. */
+  get resources(): pulumi.Resource[] {
+    return [...this.dependencies.keys()];
+  }
+
+  /** The name of a step that is not done, and that a resource depends on, directly or not. */
+  private async undoneBefore(resource: pulumi.Resource): Promise<string | undefined> {
+    const reached = new Set([resource]);
+    for (const next of reached) {
+      const name = this.undone.get(next);
+      if (name !== undefined) return name;
+      const { known } = await settle(pulumi.output(this.dependencies.get(next) ?? []));
+      for (const earlier of [known?.value ?? []].flat()) reached.add(earlier);
+    }
+    return undefined;
+  }
+
+  private isDropped(urn: string): boolean {
+    const name = nameIn(urn);
+    const isOwn = isInCluster(urn) && name.startsWith(`${this.cluster}-`);
+    return isOwn && !this.registered.has(`${typeIn(urn)} ${name}`);
+  }
+}
+
+/**
+ * A step that was left out has its former outputs, or unknown ones if it is new. Those of a step that has failed, or that follows such a
+ * step, are unknown, and with SDK 3.270 an error.
+ */
+async function isDone(step: remote.Command, asked: Asked | undefined): Promise<boolean> {
+  const repeats = pulumi
+    .all([step.create, step.stdin, asked?.stdin])
+    .apply(([create, stdin, wanted]) => !asked || (create === asked.create && stdin === wanted));
+  return settle(repeats).then(
+    ({ known }) => known?.value === true,
+    () => false,
+  );
+}
+
+function some(names: readonly string[]): string {
+  const shown = names.slice(0, 3).join(", ");
+  return names.length > 3 ? `${shown} and ${names.length - 3} more` : shown;
+}
