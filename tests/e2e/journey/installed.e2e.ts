@@ -15,7 +15,9 @@ import {
 } from "../support/suite/threeMachines";
 
 // The project's backend stays set: `pulumi login --local`, which `init` would run, ignores $HOME and uses the real one.
-const project = new Project({ PULUMI_CONFIG_PASSPHRASE: undefined });
+// npm asks the registry, because its cache may not know the newest SDK of Pulumi.
+const online = { npm_config_prefer_offline: undefined };
+const project = new Project({ ...online, PULUMI_CONFIG_PASSPHRASE: undefined });
 // Another folder of the same user.
 const fromGit = new Project({ HOME: project.home, PULUMI_BACKEND_URL: `file://${project.home}` });
 
@@ -33,6 +35,12 @@ describe("in an empty folder, the README's commands", () => {
     const printed = await followIn(project, readmeCommands(project, "--pod-network flannel"));
     expect(printed).toMatch(/^prod is healthy /m);
     await allRolesWork();
+  });
+
+  it("bring the newest SDK of Pulumi that the registry has", async () => {
+    const newest = await project.output("npm", ["view", "@pulumi/pulumi", "version"]);
+    const installed = JSON.parse(project.read("node_modules/@pulumi/pulumi/package.json"));
+    expect(installed.version).toBe(newest.trim());
   });
 
   it("give kubectl a kubeconfig that works, and that only its owner can read", async () => {
