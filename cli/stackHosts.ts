@@ -1,7 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
-
+import type { ClusterLock } from "../components/lock/clusterLock";
+import { lockHostsOf } from "../components/lock/lockHosts";
+import { StackAccess } from "../components/ssh/stackAccess";
 import { broughtProgram, inspectionProgram, type BroughtStep } from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
@@ -9,13 +8,11 @@ import { ownOutput } from "../components/steps/ownOutput";
 import type { InspectionStep, Step, StepParameters } from "../components/steps/steps";
 import type { TurnSteps } from "../components/steps/turnSteps";
 import { assignments } from "../components/steps/assignments";
-import { knownHostsName } from "../config/sources/knownHosts";
-import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
-import { keyForOpenSsh } from "../config/sources/sshPrivateKey";
 import type { SshLogin } from "../config/facts/logins";
 import type { Role } from "../config/facts/topology";
+import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
-import { attachSsh, runSsh, sshArguments } from "./sshClient";
+import { attachSsh, runSsh } from "./sshClient";
 import type { Stack } from "./stack";
 
 /** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
@@ -27,32 +24,45 @@ export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
   return hosts.flatMap((_, i) => (i % size === 0 ? [hosts.slice(i, i + size)] : []));
 }
 
+/** The steps with which a command begins to disturb a host. */
+const disturbingSteps: readonly Step[] = [
+  "begin-turn",
+  "begin-maintenance",
+  "begin-drill",
+  "defragment-etcd",
+];
+
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
 export class StackHosts {
-  /** For files that ssh reads. It is deleted when this process ends: the key must not stay there. */
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
-  /** The file with the private key; `undefined` with an SSH agent. */
-  private readonly key: string | undefined;
+  private readonly access: StackAccess;
+  private clusterLock: ClusterLock | undefined;
 
   /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
   constructor(
     private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
     advice = "",
   ) {
-    const { logins, bastion } = stack.settings;
-    const known = [...logins.values(), ...(bastion === undefined ? [] : [bastion])].flatMap(
-      ({ host, port, hostKey }) =>
-        hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
-    );
-    writeFileSync(path.join(this.folder, "known_hosts"), known.join(""));
-    this.key = stack.settings.spec.ssh.agent ? undefined : this.keyFile();
-    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+    this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
+    process.once("exit", () => this.access.remove());
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.once(signal, () => {
         process.stderr.write(advice);
         process.exit(130);
       });
     }
+  }
+
+  /**
+   * Takes the cluster's lock, until this process ends. If it is lost, no further disturbance of a host begins.
+   *
+   * @param operation the command, such as `kubeadm-ha maintenance`.
+   * @returns the lock's holder.
+   * @throws Failure if another operation is under way.
+   */
+  async lock(operation: string): Promise<string> {
+    const hosts = lockHostsOf(this.stack.settings, this.access);
+    this.clusterLock = await lockForCommand(operation, () => hosts);
+    return this.clusterLock.holder;
   }
 
   /**
@@ -90,7 +100,7 @@ export class StackHosts {
     parameters: StepParameters[S],
   ): Promise<number> {
     const { command, input } = this.inspection(host, step, parameters);
-    return attachSsh([...this.arguments(host), command], input);
+    return attachSsh([...this.access.arguments(host), command], input);
   }
 
   /** Runs the step of a release. */
@@ -120,7 +130,11 @@ export class StackHosts {
    */
   logIn(host: string, command: string): Promise<number> {
     const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
-    return attachSsh([terminal, ...this.arguments(host), ...(command === "" ? [] : [command])]);
+    return attachSsh([
+      terminal,
+      ...this.access.arguments(host),
+      ...(command === "" ? [] : [command]),
+    ]);
   }
 
   /** Runs a step with the scripts of this release, whichever the host has. */
@@ -148,7 +162,8 @@ export class StackHosts {
     input: string,
     timeLimit: AbortSignal | undefined,
   ): Promise<string> {
-    const args = [...this.arguments(host), command];
+    if (disturbingSteps.includes(step)) await this.clusterLock?.confirm();
+    const args = [...this.access.arguments(host), command];
     const { code, stdout: printed, stderr } = await runSsh(args, input, timeLimit);
     const stdout = ownOutput(printed);
     if (code === 0) return stdout;
@@ -171,29 +186,8 @@ export class StackHosts {
     throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
   }
 
-  /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
-  private keyFile(): string {
-    const { sshPrivateKey: secret, settings } = this.stack;
-    const own = absolutePath(settings.spec.ssh.privateKeyFile ?? "");
-    const text = keyForOpenSsh(secret ?? readLocalFile(own) ?? "");
-    const isUsable =
-      secret === undefined &&
-      (statSync(own).mode & 0o077) === 0 &&
-      readFileSync(own, "utf8") === text;
-    if (isUsable) return own;
-    const copy = path.join(this.folder, "key");
-    writeFileSync(copy, text, { mode: 0o600 });
-    return copy;
-  }
-
   private loginOf(host: string): SshLogin {
     return loginOf(this.stack.settings, host);
-  }
-
-  private arguments(host: string): string[] {
-    const { bastion } = this.stack.settings;
-    const knownHosts = path.join(this.folder, "known_hosts");
-    return sshArguments({ knownHosts, key: this.key, bastion }, this.loginOf(host));
   }
 }
 

@@ -1,3 +1,5 @@
+import type { ClusterLock } from "../../components/lock/clusterLock";
+import { lockHost, type LockHost } from "../../components/lock/lockHosts";
 import { conversionProgram } from "../../components/steps/bundle";
 import type { ConversionSteps } from "../../components/steps/conversionSteps";
 import { timeLimit } from "../../components/steps/stepCommand";
@@ -9,6 +11,7 @@ import { Logins, parseTargets } from "../adopt/logins";
 import { nodesIn, type NodeFacts } from "../adopt/nodeObjects";
 import { apiOf } from "../adopt/readCluster";
 import { endpointIn, isWithoutLoadBalancer, readRecord } from "../adopt/record";
+import { lockForCommand } from "../commandLock";
 import { Failure } from "../failure";
 import { cannotConnect, Connections } from "../setup/connections";
 import { overridesOf } from "../setup/options";
@@ -33,6 +36,8 @@ export interface ReachedNode extends NodeFacts {
 
 /** A running cluster that no stack has yet. */
 export interface Cluster {
+  /** Takes the cluster's lock, until this process ends. @throws Failure if another operation is under way. */
+  lock(): Promise<void>;
   /** Runs steps on the host that the user has named, also while the API is down. @param name that of its Node, if it is known. */
   onFirst(name?: string): RunStep;
   /** Asks the API for kubeadm's ClusterConfiguration and the Nodes. @throws Failure */
@@ -49,9 +54,19 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
   const overrides = overridesOf(options);
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 
+  const forLock = (name: string, login: SshLogin): LockHost =>
+    lockHost(
+      { name, isControlPlane: true },
+      login.user,
+      connections.loginArguments(logins.access, login),
+    );
+  let lockHosts = [forLock(logins.first.name, logins.firstLogin)];
+  let lock: ClusterLock | undefined;
+
   const runner =
     (name: string, login: SshLogin): RunStep =>
-    (step, parameters) => {
+    async (step, parameters) => {
+      if (step === "drain-node") await lock?.confirm();
       const run = async (script: string): Promise<SshResult> => {
         // The host ends the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;
@@ -64,6 +79,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
     };
 
   return {
+    async lock() {
+      lock = await lockForCommand("kubeadm-ha convert", () => lockHosts);
+    },
     onFirst: (name = logins.first.name) => runner(name, logins.firstLogin),
     async read() {
       const get = apiOf(logins.first);
@@ -80,6 +98,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
           `--ssh names ${logins.unusedNames.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
         );
       }
+      lockHosts = hosts
+        .filter((_, i) => nodes[i]?.role === "control-plane")
+        .map((host) => forLock(host.name, logins.loginOf(host)));
       return hosts.map((host, i) => ({
         ...(nodes[i] as NodeFacts),
         run: runner(host.name, logins.loginOf(host)),

@@ -20,6 +20,7 @@ export async function convert(
   options: ConvertOptions,
   { say, confirm }: User,
 ): Promise<void> {
+  if (options.dryRun !== true) await cluster.lock();
   // The API, which the plan needs, may be down until this host is finished.
   const { begun } = await layoutOf(cluster.onFirst(), "");
   if (begun !== undefined) {

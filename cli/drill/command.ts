@@ -40,6 +40,7 @@ async function run(fault: Fault, options: StackOptions & { readonly yes?: true }
     await confirmFault(fault, spec, { input: process.stdin, output: process.stderr });
   const access = accessOf(await stack.kubeconfig());
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
+  await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   try {

@@ -68,6 +68,7 @@ async function run(
 
 /** It is not tried on another host after a failure, because the first one may still be at work. */
 async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
+  await hosts.lock("kubeadm-ha etcd defragment");
   try {
     const step = hosts.run(host, "defragment-etcd", { HOST_NAME: host, MEMBERS });
     process.stdout.write(await withProgress(`${host}: defragmenting etcd's members`, step));

@@ -18,6 +18,8 @@ interface Options extends StackOptions, TurnOptions {
   readonly reboot: "needed" | "always";
 }
 
+const caller = "kubeadm-ha maintenance";
+
 /** `kubeadm-ha maintenance`. */
 export function createCommand(): Command {
   const command = stackCommand("maintenance", {
@@ -66,8 +68,11 @@ async function run(names: string[], options: Options): Promise<void> {
   };
   const { spec } = stack.settings;
   const rules = withOverrides(rulesOf(spec), options);
-  const turns = new NodeTurns(spec, hosts, "kubeadm-ha maintenance", rules, printLines);
-  if (options.dryRun !== true) return maintain(spec, wanted, hosts, turns, printLines);
+  const turns = new NodeTurns(spec, hosts, caller, rules, printLines);
+  if (options.dryRun !== true) {
+    await hosts.lock(caller);
+    return maintain(spec, wanted, hosts, turns, printLines);
+  }
   const preview = await previewMaintenance(spec, wanted, hosts, turns);
   if (options.json) printLines(JSON.stringify({ version: 1, ...preview }, undefined, 2));
   else printLines(...maintenanceLines(preview));

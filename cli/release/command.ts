@@ -30,24 +30,21 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   const { spec } = stack.settings;
   const state = await stack.state();
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
-  const release = new Release(
-    spec,
-    hostsToRelease(stack.settings, state),
-    new StackHosts(stack),
-    print,
-  );
+  const hosts = new StackHosts(stack);
+  const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
   const check = async (): Promise<void> => {
     refuseRunUnderWay(await stack.exportState());
     await withProgress("checking the hosts", release.check());
   };
 
   print(releasePlan(spec));
-  await check();
   if (options.yes !== true) {
-    await requireConfirmation("Release this cluster?");
-    // The answer may have taken long.
     await check();
+    await requireConfirmation("Release this cluster?");
   }
+  await hosts.lock("kubeadm-ha release");
+  // The answer may have taken long.
+  await check();
   // This also covers a signal, which ends the process at once.
   const warn = (): void => void process.stderr.write(`${unfinished}\n`);
   process.once("exit", warn);

@@ -15,6 +15,8 @@ interface Options extends StackOptions, TurnOptions {
   readonly json?: true;
 }
 
+const caller = "kubeadm-ha restart-pods";
+
 /** `kubeadm-ha restart-pods`. */
 export function createCommand(): Command {
   const command = stackCommand("restart-pods", {
@@ -41,8 +43,11 @@ async function run(options: Options): Promise<void> {
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",
   );
   const rules = withOverrides(rulesOf(spec), options);
-  const turns = new NodeTurns(spec, hosts, "kubeadm-ha restart-pods", rules, printLines);
-  if (options.dryRun !== true) return restartPods(spec, turns, printLines);
+  const turns = new NodeTurns(spec, hosts, caller, rules, printLines);
+  if (options.dryRun !== true) {
+    await hosts.lock(caller);
+    return restartPods(spec, turns, printLines);
+  }
   const preview = await previewRestarts(spec, turns);
   if (options.json) printLines(JSON.stringify({ version: 1, ...preview }, undefined, 2));
   else printLines(...previewLines(preview, withMayInterrupt));

@@ -2,11 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { sshArguments } from "../../components/ssh/arguments";
 import type { SshLogin } from "../../config/facts/logins";
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
-import { runSsh, sshArguments, type SshResult } from "../sshClient";
+import { runSsh, type SshResult } from "../sshClient";
 import { targetText } from "./target";
 
 /** How to get to the hosts. */
@@ -39,10 +40,15 @@ export class Connections {
     script: string,
     milliseconds = timeLimit,
   ): Promise<SshResult> {
+    const args = [...this.loginArguments(access, login), "bash -s"];
+    return runSsh(args, script, AbortSignal.timeout(milliseconds));
+  }
+
+  /** The arguments of `ssh` for a login, up to the command. */
+  loginArguments(access: Access, login: SshLogin): string[] {
     // Without a key file ssh would also try the default ones, which Pulumi does not.
     const onlyAgent = access.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
-    const args = [...onlyAgent, ...this.arguments(access, login), "bash -s"];
-    return runSsh(args, script, AbortSignal.timeout(milliseconds));
+    return [...onlyAgent, ...this.arguments(access, login)];
   }
 
   /**

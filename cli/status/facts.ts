@@ -107,6 +107,9 @@ export interface LeaseFacts {
   readonly age: number | null;
   /** For how long it holds. */
   readonly seconds: number | null;
+  /** Only there for the cluster's lock: who has it, and since when, in ISO 8601. */
+  readonly holder?: string | null;
+  readonly since?: string | null;
 }
 
 /** A pod. The restarts and times are those of its container with the most restarts. */

@@ -1,3 +1,4 @@
+import { holderText } from "../../components/lock/holder";
 import { duration } from "../duration";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
@@ -24,6 +25,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
     `${title}  ${status.endpoint}`,
     "",
     ...layersOf(status, paint),
+    ...row("under way", status.operation ? [paint("yellow", holderText(status.operation))] : []),
     ...row("behind", behindLines(status.behind ?? [])),
     ...(newestBackup === null ? [] : row("backup", [`${duration(-until(newestBackup))} ago`])),
     ...(certificatesExpire === null

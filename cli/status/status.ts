@@ -1,3 +1,4 @@
+import type { Held } from "../../components/lock/holder";
 import type { NamedSpec } from "../../config/schema/spec";
 import { endpointText } from "../../config/facts/topology";
 import { behindOf, type Behind } from "./behind";
@@ -5,6 +6,7 @@ import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
+import { operationOf } from "./operation";
 import type { Probe } from "./probe";
 import { newestBackupOf, problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
@@ -27,6 +29,8 @@ export interface Status extends Cluster {
   readonly newerPatch: string | null;
   /** Hosts that a run, a maintenance, a backup or a drill is changing. */
   readonly changing: readonly string[];
+  /** Only there while an operation has the cluster's lock, which is no problem. */
+  readonly operation?: Held;
   /** What could not be read although the API answers. Its problems are missing, and StatusIncomplete says so. */
   readonly unchecked: readonly string[];
   /** `null` without `--probe`, and if the API is unavailable. */
@@ -84,6 +88,7 @@ export function statusOf(known: Known): Status {
   });
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
   const behind = behindOf(spec, cluster.nodes);
+  const operation = operationOf(answers);
   const expire = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
   );
@@ -99,6 +104,7 @@ export function statusOf(known: Known): Status {
       expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
     newerPatch: newerPatch ?? null,
     changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
+    ...(operation && { operation }),
     unchecked,
     probe: probe ?? null,
     ...(waiting && { waiting }),

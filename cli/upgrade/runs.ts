@@ -1,6 +1,7 @@
 // Runs `pulumi up` for one version after the other.
 import { spawn } from "node:child_process";
 
+import { holderVariable } from "../../components/lock/holder";
 import { Failure } from "../failure";
 import type { VersionInFile } from "./versionInFile";
 
@@ -32,9 +33,10 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Runs `pulumi up` with this process's terminal. After a signal it waits for Pulumi, which finishes its running steps and saves the state.
  *
  * @param options those that choose the stack.
+ * @param holder that of the cluster's lock, which the run shares.
  */
-export async function pulumiUp(options: readonly string[]): Promise<boolean> {
-  const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" };
+export async function pulumiUp(options: readonly string[], holder: string): Promise<boolean> {
+  const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true", [holderVariable]: holder };
   const args = ["up", "--yes", "--skip-preview", ...options];
   const child = spawn("pulumi", args, { env, stdio: "inherit" });
   let isInterrupted = false;

@@ -64,7 +64,8 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
     return;
   }
 
-  const survey = new Survey(spec, new StackHosts(stack));
+  const hosts = new StackHosts(stack);
+  const survey = new Survey(spec, hosts);
   const asked = { target, via: options.via ?? [], position, stackFile, state };
   const report = await withProgress("asking the hosts", reportOf(asked, survey));
   print(options.json ? jsonOf(report) : reportText(report, spec));
@@ -82,9 +83,10 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   if (options.dryRun) return;
   if (!options.yes) await confirm();
 
+  const holder = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
-  await runInTurn({ versions, file, print, up: () => pulumiUp(flags) });
+  await runInTurn({ versions, file, print, up: () => pulumiUp(flags, holder) });
   print(`\n${arrived}`);
 }
 

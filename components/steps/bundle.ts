@@ -94,6 +94,12 @@ export function inspectionProgram(step: InspectionStep): string {
   return `${[...shared, step].map(script).join("")}main; exit\n`;
 }
 
+/** The program of `lock-cluster`. It runs every few seconds, so it is short, and writes nothing to the journal. */
+export function lockProgram(): string {
+  const shared = ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"];
+  return `${[...shared, "lock-cluster"].map(script).join("")}main </dev/null; exit\n`;
+}
+
 /** The steps that a command can bring with the shared scripts of a role. */
 export type BroughtStep = "hand-over" | "read-route" | "compare-objects" | keyof TurnSteps;
 

@@ -116,6 +116,13 @@ export interface OperationSteps {
   "list-etcd-members": EtcdHostsParameters;
   "defragment-etcd": EtcdHostsParameters;
   drift: { HOST_NAME: string; CLUSTER_ID: string };
+  "lock-cluster": {
+    HOST_NAME: string;
+    ACTION: "take" | "end" | "leave" | "look";
+    /** See `newHolder`. */
+    HOLDER: string;
+    LEASE_SECONDS: string;
+  };
   "begin-drill": {
     HOST_NAME: string;
     ACTION: "kill" | "stop" | "isolate";

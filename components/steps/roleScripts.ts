@@ -91,6 +91,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // kubernetes/
   node: nodes,
   cluster: controlPlanes,
+  "cluster-lock": controlPlanes,
   "pod-networks": nodes,
   "pod-range": nodes,
   "network-routes": nodes,
@@ -178,6 +179,7 @@ type InstalledStep = Exclude<
   | "hand-over"
   | "read-route"
   | "preview-turns"
+  | "lock-cluster"
   | "compare-objects"
   | ConversionStep
   | RegistryStep

@@ -35,6 +35,12 @@ export class FakeHosts {
   /** What `begin-turn` prints. */
   beginning = "begun\n";
 
+  /** Why the cluster's lock is refused; empty if it is free. */
+  refusal = "";
+
+  readonly lock: StackHosts["lock"] = (operation) =>
+    this.refusal === "" ? Promise.resolve(operation) : Promise.reject(new Failure(this.refusal));
+
   readonly run = ((name: string, step: string, parameters: Record<string, string>) => {
     this.calls.push(`${name} ${step}`);
     return Promise.resolve().then(() => this.answer(name, step, parameters));

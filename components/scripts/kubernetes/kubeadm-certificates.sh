@@ -64,14 +64,21 @@ renew_kubelet_certificate() {
   run_logged systemctl restart kubelet
 }
 
-# renew_certificates END [OPTION...]: renews those that expire before END, which is in seconds since 1970. The options are for `kubeadm
-# certs renew`. Pulumi renews the certificates of an external etcd.
-renew_certificates() {
-  local name names
+# certificates_ending END: prints the names of those that expire before END, which is in seconds since 1970.
+certificates_ending() {
+  local names
   names=$(kubeadm certs check-expiration -o json 2>>"$LOG" | jq -r --argjson limit "$1" '.certificates[]
     | select((.missing or .externallyManaged) | not) | select((.expirationDate | fromdateiso8601) < $limit) | .name') || names=$OWN_CERTIFICATES
   # An interrupted run may have renewed some without restarting their components.
   if [[ -f $RENEWING ]]; then names+=$'\n'$(<"$RENEWING"); fi
+  printf '%s' "$names"
+}
+
+# renew_certificates END [OPTION...]: renews those that expire before END. The options are for `kubeadm certs renew`. Pulumi renews the
+# certificates of an external etcd.
+renew_certificates() {
+  local name names
+  names=$(certificates_ending "$1")
   [[ -n $names ]] || return 0
   write_if_changed "$RENEWING" 0600 "$names"
   note "renewing certificates: ${names//$'\n'/ }"
@@ -84,12 +91,20 @@ renew_certificates() {
 # year up to 1.32 and for three years since. Only from 1.36 on does it restart by itself when that ends. So an older one is restarted when
 # its serving certificate is renewed, and also when the loopback certificate ends within 30 days.
 api_server_must_restart() {
-  local host manifest=$MANIFESTS/kube-apiserver.yaml
-  grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$manifest" || return 1
-  ! grep -qsE '^apiserver( |$)' "$RENEWING" || return 0
-  host=$(sed -n 's/.*--advertise-address=//p' "$manifest")
-  [[ $(timeout 10 openssl s_client -connect "$host:6443" -servername apiserver-loopback-client </dev/null 2>/dev/null |
-    openssl x509 -noout -checkend $((30 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
+  { needs_restarts && grep -qsE '^apiserver( |$)' "$RENEWING"; } || loopback_certificate_ends 30
+}
+
+needs_restarts() {
+  grep -qs 'kube-apiserver:v1\.3[0-5]\.' "$MANIFESTS/kube-apiserver.yaml"
+}
+
+# loopback_certificate_ends DAYS: succeeds if that certificate of an API server before 1.36 ends within so many days.
+loopback_certificate_ends() {
+  local server
+  needs_restarts || return 1
+  server=$(own_api_server)
+  [[ $(timeout 10 openssl s_client -connect "${server#https://}" -servername apiserver-loopback-client </dev/null 2>/dev/null |
+    openssl x509 -noout -checkend $(($1 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
 # restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, because

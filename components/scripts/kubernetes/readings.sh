@@ -85,7 +85,8 @@ read_waiting_pods() {
 }
 
 read_leases() {
-  read_lists leases '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds})}' \
+  read_lists leases '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds}
+    + if .metadata.name == "kubeadm-ha" then {holder: .spec.holderIdentity, since: .spec.acquireTime} else {} end)}' \
     /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 }
 

@@ -42,6 +42,7 @@ const on =
   };
 
 const cluster: Cluster = {
+  lock: () => (failing === "lock" ? Promise.reject(new Failure("locked")) : Promise.resolve()),
   onFirst: on,
   read: () => record("read").then(() => ({ configuration, nodes })),
   reach: (all) => {
@@ -73,6 +74,14 @@ it("converts the nodes that need it, workers first, and drains each from another
     "cp2 return-node cp1": { API_SERVERS: "10.0.0.1 10.0.0.2 10.0.0.3" },
   });
   expect(said).not.toContain("API to be down");
+});
+
+it("does nothing beside another operation, except in a dry run", async () => {
+  failing = "lock";
+  await expect(run()).rejects.toThrow("locked");
+  expect(order()).toEqual([]);
+  await run({ dryRun: true });
+  expect(order()).toEqual(["read"]);
 });
 
 it.each([

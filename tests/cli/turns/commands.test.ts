@@ -60,6 +60,13 @@ describe.each([
   });
   const steps = () => ["begin", "end"].map((step) => fleet.given.get(`cp1 ${step}-turn w1`));
 
+  it("contacts no host beside another operation, except in a dry run", async () => {
+    fleet.refusal = "another operation is under way";
+    await expect(run(command)).rejects.toThrow(fleet.refusal);
+    expect(fleet.calls).toEqual([]);
+    expect(await run(command, "--dry-run")).toBe(0);
+  });
+
   it("gives the steps of a turn the stack file's settings", async () => {
     const [before, after] = ["a", "b"].map((one) => ({
       name: one,

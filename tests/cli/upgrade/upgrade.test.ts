@@ -22,6 +22,7 @@ jest.mock("../../../cli/upgrade/runs", () => ({
 }));
 jest.mock("../../../cli/stackHosts", () => ({
   StackHosts: class {
+    lock = async (operation: string) => `${operation} by ada`;
     readRoute = async (_: string, { QUESTION, ITEMS }: any) =>
       (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
   },
@@ -108,7 +109,7 @@ it("shows the route, runs each minor version, and changes nothing but the versio
     "No checksum, package or image is missing.",
   ]);
   expect(ran).toEqual(["1.32.13", "1.33.13", "1.34.3"]);
-  expect(pulumiUp).toHaveBeenLastCalledWith(["--stack", "prod"]);
+  expect(pulumiUp).toHaveBeenLastCalledWith(["--stack", "prod"], "kubeadm-ha upgrade by ada");
   expect(readFileSync(file, "utf8")).toBe(textWith("1.34.3"));
   expect(statSync(file).mode & 0o777).toBe(0o640);
   await upgrade("1.34.3");

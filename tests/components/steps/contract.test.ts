@@ -121,6 +121,7 @@ it("every step has a script, and every script is installed on the hosts of some 
       "hand-over",
       "hand-over-files",
       "hand-over-records",
+      "lock-cluster",
       "peers",
       "preflight",
       "preflight-ipv6",

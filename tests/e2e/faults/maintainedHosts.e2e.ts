@@ -1,6 +1,7 @@
 import { eventually } from "../support/eventually";
 import { maintain, offerUpdate, whileHostsReboot } from "../support/faults/maintenance";
 import { bootsOf } from "../support/faults/reboots";
+import { testTwoCallers } from "../support/faults/twoCallers";
 import { deploy, expectAvailable } from "../support/restore/workload";
 import type { Edit } from "../support/suite/stackFile";
 import { allRolesWork, machines, three, threeMachines } from "../support/suite/threeMachines";
@@ -79,3 +80,5 @@ describe("kubeadm-ha maintenance", () => {
     expect(await three.outputOf("w1", "dpkg-query -W -f '${Version}' kha-update")).toBe("2");
   });
 });
+
+describe("two callers", () => testTwoCallers(three, withWorker()));

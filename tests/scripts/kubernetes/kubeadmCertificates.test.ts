@@ -173,6 +173,48 @@ describe("the timer on a control plane", () => {
     expect(host.started()).toEqual([]);
   });
 
+  describe("and the cluster's lock", () => {
+    /** Lets the API answer the lock's requests. @param holder who has the lock, if anybody. */
+    const lockedBy = (holder?: string): void => {
+      const renewTime = new Date().toISOString();
+      const lease = { spec: { holderIdentity: holder, leaseDurationSeconds: 600, renewTime } };
+      if (holder) host.write("/lease", JSON.stringify(lease));
+      host.extendStub(
+        "kubectl",
+        `case $* in
+          *" get --raw "*/leases/*) cat /lease 2>/dev/null || { echo "(NotFound)"; exit 1; }; exit ;;
+          *" create --raw "*/leases*) cat >/lease; exit ;;
+          *" delete --raw "*/leases/*) rm /lease; exit ;;
+        esac`,
+      );
+    };
+    const order = (): string[] =>
+      host.calls().flatMap((call) => /(create|delete) --raw|certs renew/.exec(call)?.[0] ?? []);
+
+    it("has the lock while it renews", () => {
+      lockedBy();
+      host.setCertificates({ "scheduler.conf": inDays(29) });
+      expect(run()).toEqual(succeeded);
+      expect(order()).toEqual(["create --raw", "certs renew", "delete --raw"]);
+    });
+
+    it("does not ask for the lock if nothing is due", () => {
+      host.setCertificates({ "scheduler.conf": inDays(32) });
+      expect(run()).toEqual(succeeded);
+      expect(host.calls("kubectl")).toEqual([]);
+    });
+
+    it.each([
+      [10, []],
+      [7, ["certs renew"]],
+    ])("beside another operation, %i days before the end, does this: %j", (days, calls) => {
+      lockedBy("kubeadm-ha maintenance");
+      host.setCertificates({ "scheduler.conf": inDays(days) });
+      expect(run()).toEqual(succeeded);
+      expect(order()).toEqual(calls);
+    });
+  });
+
   it("writes no kubeconfig for a user who shall have none any more", () => {
     host.update({}, { KUBECONFIG_USER: "admin" });
     expect(host.has(kubeconfig)).toBe(true);

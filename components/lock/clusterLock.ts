@@ -1,0 +1,183 @@
+// Lets one disruptive operation at a time work on a cluster (docs/design.md#the-clusters-lock). It does not load Pulumi's library.
+import { setTimeout as pause } from "node:timers/promises";
+
+import { holderText, newHolder, type Held } from "./holder";
+import { awaitLeftWork, type Listener } from "./leftWork";
+import type { LockHost } from "./lockHosts";
+
+/** The times of a lock, in milliseconds. */
+export interface LockTimes {
+  /** After which the Lease of a killed holder expires. */
+  readonly lease: number;
+  /** Between two renewals. */
+  readonly renewal: number;
+  /** Between two questions while something is awaited. */
+  readonly pause: number;
+  /** For hosts that still work for a former holder. */
+  readonly work: number;
+}
+
+const usualTimes: LockTimes = { lease: 45_000, renewal: 10_000, pause: 2_000, work: 600_000 };
+
+/** What a {@link ClusterLock} needs. */
+export interface LockOptions extends Listener {
+  /** The command that wants the lock, such as `kubeadm-ha maintenance`. */
+  readonly operation: string;
+  /** Is called for each question, because a caller may get to know more hosts. */
+  readonly hosts: () => readonly LockHost[];
+  /** Makes the error that ends the caller. */
+  readonly refusal: (text: string) => Error;
+  /** The holder of a command that has started this process. That command gives the lock up. */
+  readonly inherited?: string | undefined;
+  readonly times?: LockTimes;
+}
+
+/** A line of `take_cluster_lock` in cluster-lock.sh. */
+type Answer =
+  | (Held & { readonly state: "taken" | "held"; readonly renewed: string })
+  | { readonly state: "unavailable"; readonly reasons: readonly string[] };
+
+/** The lock of one cluster. It is renewed in the background from {@link take} until {@link close}, or until the process ends. */
+export class ClusterLock {
+  /** Who does what, as other callers hear it. */
+  readonly holder: string;
+
+  private readonly times: LockTimes;
+  /** The control plane that has answered last, and is asked first. */
+  private answering: string | undefined;
+  private askedAt = 0;
+  private asking: Promise<Answer> | undefined;
+  private renewals: NodeJS.Timeout | undefined;
+  private hasBegun = false;
+  /** Who has taken the lock away, in words. */
+  private successor: string | undefined;
+
+  constructor(private readonly options: LockOptions) {
+    this.holder = options.inherited ?? newHolder(options.operation);
+    this.times = options.times ?? usualTimes;
+  }
+
+  /**
+   * Takes the lock, and waits for what an unfinished operation has left. Without the API there is no lock, and the caller goes on.
+   *
+   * @returns whether the caller has the lock.
+   * @throws the refusal if another operation is under way.
+   */
+  async take(): Promise<boolean> {
+    const answer = await this.askUntilDecided();
+    this.renewals = setInterval(() => void this.renew(), this.times.renewal).unref();
+    // The listeners of the hosts' owner delete the files that `ssh` needs.
+    process.prependOnceListener("exit", this.atExit);
+    if (answer.state === "unavailable") {
+      this.options.warn(
+        `going on without the cluster's lock, because no API server stores it (${answer.reasons.join("; ")})\n` +
+          "  fix: make sure yourself that nobody else works on this cluster",
+      );
+      return false;
+    }
+    if (![this.holder, ""].includes(answer.holder)) await this.follow(answer);
+    return true;
+  }
+
+  /** Must precede each step that disturbs the cluster. @throws the refusal if another operation has taken the lock meanwhile. */
+  async confirm(): Promise<void> {
+    this.hasBegun = true;
+    // Timers do not run while a laptop sleeps.
+    if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
+    if (this.successor === undefined) return;
+    throw this.options.refusal(
+      `stopped, because the cluster's lock now belongs to ${this.successor}\n` +
+        `  fix: when that has ended, run \`${this.options.operation}\` again, which goes on here`,
+    );
+  }
+
+  /** Gives the lock up. @param hasFinished if not, the next holder looks for what this operation has left. */
+  close(hasFinished: boolean): void {
+    if (this.renewals === undefined) return;
+    clearInterval(this.renewals);
+    this.renewals = undefined;
+    process.off("exit", this.atExit);
+    if (this.answering === undefined || this.options.inherited !== undefined) return;
+    const request = this.request(hasFinished || !this.hasBegun ? "end" : "leave");
+    // If neither answers, the Lease expires.
+    this.controlPlanes()
+      .slice(0, 2)
+      .some((host) => host.askAtOnce(request));
+  }
+
+  private readonly atExit = (code: number): void => this.close(code === 0);
+
+  /** Only a renewal tells a living holder from one that was killed, whose Lease expires. */
+  private async askUntilDecided(): Promise<Answer> {
+    const first = await this.ask();
+    if (first.state !== "held") return first;
+    let seen = first;
+    const deadline = Date.now() + 2 * this.times.lease;
+    this.options.say(`waiting to see whether this is under way: ${holderText(seen)}`);
+    while (seen.renewed === first.renewed && Date.now() < deadline) {
+      await pause(this.times.pause);
+      const answer = await this.ask();
+      if (answer.state === "taken") return answer;
+      if (answer.state === "held") seen = answer;
+    }
+    throw this.options.refusal(
+      `another operation is under way on this cluster: ${holderText(seen)}; nothing was changed\n` +
+        `  fix: wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/teams.md)`,
+    );
+  }
+
+  private async follow(held: Held): Promise<void> {
+    const { hosts, refusal } = this.options;
+    const former = holderText(held);
+    const patience = { limit: this.times.work, pause: this.times.pause };
+    const ask = (host: LockHost): ReturnType<LockHost["ask"]> => host.ask(this.request("look"));
+    // Until the look has ended, the next holder must look too.
+    this.hasBegun = true;
+    const busy = await awaitLeftWork(hosts(), ask, { ...this.options, former, patience });
+    if (busy.length > 0) {
+      throw refusal(
+        `still at work for ${former}: ${busy.join(", ")}; nothing was changed\n` +
+          `  fix: see \`kubeadm-ha logs ${busy[0]}\`, and try again when that step or reboot has ended`,
+      );
+    }
+    this.hasBegun = false;
+  }
+
+  private async renew(): Promise<void> {
+    if (this.successor !== undefined) return;
+    const answer = await (this.asking ??= this.ask().finally(() => (this.asking = undefined)));
+    if (answer.state === "held") this.successor = holderText(answer);
+  }
+
+  private async ask(): Promise<Answer> {
+    const reasons: string[] = [];
+    for (const host of this.controlPlanes()) {
+      this.askedAt = Date.now();
+      const [state, text = "", since = "", renewed = ""] = await host
+        .ask(this.request("take"))
+        .then(
+          (lines) => lines.findLast(([word]) => word !== "") ?? [],
+          (error: Error) => ["unavailable", error.message],
+        );
+      if (state === "taken" || state === "held") {
+        this.answering = host.name;
+        return { state, holder: text, since, renewed };
+      }
+      reasons.push(`${host.name}: ${text || "no answer"}`);
+    }
+    return { state: "unavailable", reasons };
+  }
+
+  private controlPlanes(): readonly LockHost[] {
+    const rank = ({ name }: LockHost): number => Number(name !== this.answering);
+    return this.options
+      .hosts()
+      .filter(({ isControlPlane }) => isControlPlane)
+      .toSorted((one, other) => rank(one) - rank(other));
+  }
+
+  private request(ACTION: "take" | "end" | "leave" | "look"): Parameters<LockHost["ask"]>[0] {
+    const LEASE_SECONDS = String(Math.ceil(this.times.lease / 1000));
+    return { ACTION, HOLDER: this.holder, LEASE_SECONDS };
+  }
+}

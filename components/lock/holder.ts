@@ -1,0 +1,38 @@
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+
+/** In this environment variable, a command that has the cluster's lock names its holder to the runs of Pulumi that it starts. */
+export const holderVariable = "KUBEADM_HA_LOCK_HOLDER";
+
+/**
+ * Who does what, in words that no other holder has, such as `kubeadm-ha drill by ada@laptop (process 4711, 5f3a09c2)`. A pipeline is
+ * named by its job's address.
+ */
+export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.env): string {
+  const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = env;
+  const ofGitHub =
+    GITHUB_RUN_ID && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}`;
+  const user = env["USER"] ?? env["LOGNAME"] ?? env["USERNAME"] ?? "somebody";
+  const who = CI_JOB_URL || ofGitHub || `${user}@${hostname()}`;
+  return plain(
+    `${operation} by ${who} (process ${process.pid}, ${randomBytes(4).toString("hex")})`,
+  );
+}
+
+/** Replaces each character that would need quoting in JSON, or that a terminal might act on. */
+export function plain(text: string): string {
+  return text.replaceAll(/[^\w .,:/@()+-]/g, "_");
+}
+
+/** The operation that has the cluster's lock. */
+export interface Held {
+  /** See {@link newHolder}. */
+  readonly holder: string;
+  /** ISO 8601. */
+  readonly since: string;
+}
+
+/** Says who has the lock since when. */
+export function holderText({ holder, since }: Held): string {
+  return `${plain(holder)}, since ${plain(since).slice(0, 19).replace("T", " ")} UTC`;
+}

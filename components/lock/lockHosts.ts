@@ -1,0 +1,67 @@
+// Runs the step `lock-cluster` with the program `ssh`, in the commands and in Pulumi's program alike.
+import { execFile, spawnSync } from "node:child_process";
+
+import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
+import { loginOf } from "../engine/connection";
+import type { AccessSettings, StackAccess } from "../ssh/stackAccess";
+import { assignments } from "../steps/assignments";
+import { lockProgram } from "../steps/bundle";
+import { asRoot } from "../steps/stepCommand";
+import type { StepParameters } from "../steps/steps";
+
+type Request = Omit<StepParameters["lock-cluster"], "HOST_NAME">;
+
+/** A host that the holder of the lock can ask. */
+export interface LockHost {
+  readonly name: string;
+  /** Only control planes can take the lock. */
+  readonly isControlPlane: boolean;
+  /** @returns the fields of each line that the step has printed. @throws Error with the reason why it has not run. */
+  ask(request: Request): Promise<readonly (readonly string[])[]>;
+  /** Asks while the process ends, when nothing can be awaited any more. @returns whether the step has succeeded. */
+  askAtOnce(request: Request): boolean;
+}
+
+/** How long a host may take, in milliseconds. A holder must reach a second control plane before its Lease expires. */
+const timeout = 15_000;
+
+/** @param ssh the arguments of `ssh` for this host, up to the command. */
+export function lockHost(
+  { name, isControlPlane }: Pick<LockHost, "name" | "isControlPlane">,
+  user: string,
+  ssh: readonly string[],
+): LockHost {
+  const args = [...ssh, `${asRoot("lock-cluster", user)} bash -s`];
+  // The line break ends what the login shell has printed.
+  const inputOf = (request: Request): string =>
+    `echo\n${assignments({ HOST_NAME: name, ...request })}${lockProgram()}`;
+  return {
+    name,
+    isControlPlane,
+    ask: (request) =>
+      new Promise((resolve, reject) => {
+        const { stdin } = execFile("ssh", args, { timeout }, (error, stdout, stderr) => {
+          if (error === null) return resolve(stdout.split("\n").map((line) => line.split("\t")));
+          const silence = error.code === "ENOENT" ? "the program ssh is missing" : "no answer";
+          reject(new Error(stderr.trim().split("\n").at(-1) || silence));
+        });
+        stdin?.on("error", () => undefined).end(inputOf(request));
+      }),
+    askAtOnce: (request) =>
+      spawnSync("ssh", args, { input: inputOf(request), timeout }).status === 0,
+  };
+}
+
+/** The hosts of a stack that serve the API and may be contacted. What is left on a worker shows in its Node. */
+export function lockHostsOf(settings: AccessSettings, access: StackAccess): LockHost[] {
+  const { spec } = settings;
+  const hosts = [...spec.controlPlanes, ...etcdMembersOf(spec), ...loadBalancerHostsOf(spec)];
+  const names = new Set(hosts.flatMap(({ name, maintenance }) => (maintenance ? [] : name)));
+  return [...names].map((name) =>
+    lockHost(
+      { name, isControlPlane: spec.controlPlanes.some((one) => one.name === name) },
+      loginOf(settings, name).user,
+      access.arguments(name),
+    ),
+  );
+}

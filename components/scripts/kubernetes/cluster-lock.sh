@@ -1,0 +1,84 @@
+# The cluster's lock, which admits one disruptive operation at a time (docs/design.md#the-clusters-lock). It is the Lease kube-system/kubeadm-ha.
+# These functions also run on control planes that no stack has prepared, so they use only kubectl and kubeadm's own credential.
+
+LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
+LEASE_CREDENTIAL=/etc/kubernetes/admin.conf
+
+own_api_server() {
+  sed -n 's|.*--advertise-address=\([0-9.]*\).*|https://\1:6443|p' /etc/kubernetes/manifests/kube-apiserver.yaml 2>/dev/null
+}
+
+# ask_own_api ARGUMENTS...: prints kubectl's answer or its error. The endpoint is not asked, because the operation may be changing it.
+ask_own_api() {
+  kubectl --kubeconfig "$LEASE_CREDENTIAL" --request-timeout=5s --server="$(own_api_server)" "$@" 2>&1
+}
+
+# read_cluster_lock: sets LEASE to the Lease in JSON, or to nothing if there is none. After a failure, LEASE has the error.
+read_cluster_lock() {
+  LEASE=$(ask_own_api get --raw "$LEASES/kubeadm-ha") && return
+  [[ $LEASE == *'(NotFound)'* ]] && LEASE=''
+}
+
+# lease_field NAME: prints a text or a number of LEASE.
+lease_field() {
+  local pattern="\"$1\": *(\"([^\"]*)\"|([0-9]+))"
+  [[ ! $LEASE =~ $pattern ]] || printf '%s' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
+}
+
+# lease_holds: succeeds if LEASE has not expired. A time far in the future comes from a wrong clock, and must not lock everybody out.
+lease_holds() {
+  local renewed seconds age
+  renewed=$(lease_field renewTime) seconds=$(lease_field leaseDurationSeconds)
+  age=$(($(date +%s) - $(date -d "${renewed:-@0}" +%s)))
+  ((${age#-} < ${seconds:-0}))
+}
+
+# write_cluster_lock HOLDER SECONDS [TIME]: replaces LEASE. The API refuses that if another caller has written the Lease since it was read.
+write_cluster_lock() {
+  local format=+%Y-%m-%dT%H:%M:%S.000000Z request=(create --raw "$LEASES") since
+  since=$(date -u "$format")
+  [[ -z $LEASE ]] || request=(replace --raw "$LEASES/kubeadm-ha")
+  [[ $(lease_field holderIdentity) != "$1" ]] || since=$(lease_field acquireTime)
+  ask_own_api "${request[@]}" -f - <<END
+{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kubeadm-ha","resourceVersion":"$(lease_field resourceVersion)"},
+"spec":{"holderIdentity":"$1","leaseDurationSeconds":$2,"acquireTime":"$since","renewTime":"$(date -u -d "${3:-now}" "$format")"}}
+END
+}
+
+# take_cluster_lock HOLDER SECONDS: takes or renews the lock, and prints a line with tabs between its fields:
+#   taken HOLDER SINCE         the holder of the former Lease, if there was one
+#   held HOLDER SINCE RENEWED  another caller has the lock
+#   unavailable REASON         the API does not answer, or does not store the Lease
+take_cluster_lock() {
+  local LEASE said _
+  for _ in 1 2 3; do
+    read_cluster_lock || { said=$LEASE && break; }
+    if [[ $(lease_field holderIdentity) != "$1" ]] && lease_holds; then
+      describe_lease held
+      return
+    fi
+    if said=$(write_cluster_lock "$1" "$2"); then
+      describe_lease taken
+      return
+    fi
+    [[ $said == *'('@(Conflict|AlreadyExists|NotFound)')'* ]] || break
+  done
+  printf 'unavailable\t%s\n' "$(last_words "$said")"
+}
+
+describe_lease() {
+  printf '%s\t%s\t%s\t%s\n' "$1" "$(lease_field holderIdentity)" "$(lease_field acquireTime)" "$(lease_field renewTime)"
+}
+
+# end_cluster_lock HOLDER [unfinished]: gives the lock up, if this holder has it. The Lease of an unfinished operation stays as an expired
+# one, which makes the next holder look for what the operation has left.
+end_cluster_lock() {
+  local LEASE
+  read_cluster_lock || return 1
+  [[ $(lease_field holderIdentity) == "$1" ]] || return 0
+  if [[ -n ${2:-} ]]; then
+    write_cluster_lock "$1" 1 @0
+  else
+    ask_own_api delete --raw "$LEASES/kubeadm-ha" -f - <<<"{\"preconditions\":{\"resourceVersion\":\"$(lease_field resourceVersion)\"}}"
+  fi >/dev/null
+}

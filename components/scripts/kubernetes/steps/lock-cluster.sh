@@ -1,0 +1,24 @@
+# Works with the cluster's lock for HOLDER (cluster-lock.sh). It brings its own program, and writes nothing on the host. ACTION is one of these:
+# - `take` takes or renews the lock for LEASE_SECONDS;
+# - `end` gives it up, and `leave` does so for an operation that has not finished;
+# - `look` prints what such an operation has left: `busy` while this host still works for it, and `out HOST COMMAND` for each host that is
+#   out of service. It also runs on load balancers and etcd's hosts.
+: "${HOST_NAME:?}" "${ACTION:?}" "${HOLDER:?}" "${LEASE_SECONDS:?}"
+
+main() {
+  case $ACTION in
+    take) take_cluster_lock "$HOLDER" "$LEASE_SECONDS" ;;
+    end) end_cluster_lock "$HOLDER" ;;
+    leave) end_cluster_lock "$HOLDER" unfinished ;;
+    look) look_for_work ;;
+  esac
+}
+
+look_for_work() {
+  if { [[ -e $LOCK ]] && ! flock --nonblock --shared "$LOCK" true; } || [[ -e $REBOOTING ]] ||
+    systemctl is-active -q kubeadm-ha-end-drill.timer; then echo busy; fi
+  [[ ! -e $IN_MAINTENANCE ]] || printf 'out\t%s\tkubeadm-ha maintenance\n' "$HOST_NAME"
+  [[ -f $LEASE_CREDENTIAL ]] || return 0
+  ask_own_api get --raw /api/v1/nodes |
+    jq -r "$TURN_OF_NODE"' .items[] | select(turn | . and .kind != "returned") | ["out", .metadata.name, turn.by] | @tsv' 2>/dev/null || true
+}

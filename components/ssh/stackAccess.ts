@@ -1,0 +1,59 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { knownHostsName } from "../../config/sources/knownHosts";
+import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
+import { keyForOpenSsh } from "../../config/sources/sshPrivateKey";
+import type { StackSettings } from "../../config/sources/stackSettings";
+import { loginOf } from "../engine/connection";
+import { sshArguments } from "./arguments";
+
+/** What says how to reach the hosts of a stack. */
+export type AccessSettings = Pick<StackSettings, "spec" | "logins" | "bastion">;
+
+/** The files with which `ssh` logs in to a stack's hosts: the stack's key, and the host keys that the stack knows. */
+export class StackAccess {
+  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private readonly knownHosts = path.join(this.folder, "known_hosts");
+  /** The file with the private key; `undefined` with an SSH agent. */
+  private readonly key: string | undefined;
+
+  /** @param privateKey the key's text. Default: that of the file `ssh.privateKeyFile`. */
+  constructor(
+    private readonly settings: AccessSettings,
+    privateKey: string | undefined,
+  ) {
+    const { logins, bastion, spec } = settings;
+    const known = [...logins.values(), ...(bastion === undefined ? [] : [bastion])].flatMap(
+      ({ host, port, hostKey }) =>
+        hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
+    );
+    writeFileSync(this.knownHosts, known.join(""));
+    this.key = spec.ssh.agent ? undefined : this.keyFile(privateKey);
+  }
+
+  /** The arguments of `ssh` for a host, up to the command. */
+  arguments(host: string): string[] {
+    const { knownHosts, key, settings } = this;
+    return sshArguments({ knownHosts, key, bastion: settings.bastion }, loginOf(settings, host));
+  }
+
+  /** Deletes the files. The owner must call this, because they may include a copy of the key. */
+  remove(): void {
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
+  private keyFile(privateKey: string | undefined): string {
+    const own = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
+    const text = keyForOpenSsh(privateKey ?? readLocalFile(own) ?? "");
+    const found = statSync(own, { throwIfNoEntry: false });
+    const isUsable =
+      found?.isFile() === true && (found.mode & 0o077) === 0 && readFileSync(own, "utf8") === text;
+    if (isUsable) return own;
+    const copy = path.join(this.folder, "key");
+    writeFileSync(copy, text, { mode: 0o600 });
+    return copy;
+  }
+}
