@@ -60,7 +60,7 @@ export class StackHosts {
    * @throws Failure if another operation is under way.
    */
   async lock(operation: string): Promise<string> {
-    const hosts = lockHostsOf(this.stack.settings, this.access);
+    const hosts = lockHostsOf(this.stack.settings, this.stack.sshPrivateKey);
     this.clusterLock = await lockForCommand(operation, () => hosts);
     return this.clusterLock.holder;
   }

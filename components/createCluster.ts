@@ -35,6 +35,7 @@ import { takeClusterOver } from "./kubernetes/takeOver";
 import { protectCluster, verifyCluster } from "./kubernetes/verify";
 import { addWorkers } from "./kubernetes/workerNode";
 import { LoadBalancer } from "./loadBalancer/loadBalancer";
+import { lockForRun } from "./lock/runLock";
 import type { ClientAccess, Health } from "./outputs";
 import { adoptedId } from "./pki/adoptedId";
 import { ClusterPki } from "./pki/clusterPki";
@@ -87,6 +88,7 @@ export async function createCluster(
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;
+  const lock = await lockForRun(parent, state, config, run.hasWork);
   const backupSettings = config.backupCredentials.apply((credentials) =>
     renderBackupSettings(spec.backup, credentials),
   );
@@ -192,7 +194,8 @@ export async function createCluster(
   const ended = [verified, ...balancersVerified, ...backups.steps, encrypted];
   const applied = applyManifests(cluster, members.first, ended, opts);
   const left = leaveEndpoint(cluster, move, members, [...ended, applied]);
-  new RunMark(name, "ended", run.ended, { parent, after: [...ended, applied, left] });
+  const end = new RunMark(name, "ended", run.ended, { parent, after: [...ended, applied, left] });
+  lock?.endsWith(end);
   checkRestoredPods(cluster, controlPlanes.first, [...ended, applied]);
 
   return {

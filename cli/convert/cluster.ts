@@ -55,11 +55,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
   const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
 
   const forLock = (name: string, login: SshLogin): LockHost =>
-    lockHost(
-      { name, isControlPlane: true },
-      login.user,
-      connections.loginArguments(logins.access, login),
-    );
+    lockHost({ name, isControlPlane: true }, login.user, () => ({
+      args: connections.loginArguments(logins.access, login),
+    }));
   let lockHosts = [forLock(logins.first.name, logins.firstLogin)];
   let lock: ClusterLock | undefined;
 

@@ -30,6 +30,9 @@ const retriedFor = 60_000;
  * never retried.
  */
 export class ConnectionHooks {
+  /** See `beforeEachStep`. */
+  guard?: (step: Dialling["step"]) => Promise<void>;
+
   private readonly remembered = new Map<string, Remembered>();
   private readonly contacts: Contacts = new Map();
   private before?: pulumi.ResourceHook[];
@@ -47,9 +50,12 @@ export class ConnectionHooks {
   of(name: string, command: Dialling, hasDelete: boolean): pulumi.ResourceHookBinding {
     this.remembered.set(name, { ...command });
     this.before ??= [
-      new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, (args) =>
-        beforeConnecting(this.remembered.get(args.name), this.contacts),
-      ),
+      new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, async (args) => {
+        const command = this.remembered.get(args.name);
+        if (command === undefined) return;
+        await this.guard?.(command.step);
+        await beforeConnecting(command, this.contacts);
+      }),
     ];
     this.onError ??= [
       new pulumi.ErrorHook(
@@ -65,11 +71,7 @@ export class ConnectionHooks {
   }
 }
 
-async function beforeConnecting(
-  command: Remembered | undefined,
-  contacts: Contacts,
-): Promise<void> {
-  if (command === undefined) return;
+async function beforeConnecting(command: Remembered, contacts: Contacts): Promise<void> {
   const { host, step } = command;
   try {
     await firstContact(host.bastion ?? host.login, contacts);

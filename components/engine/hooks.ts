@@ -46,6 +46,12 @@ export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): voi
   hooksBelow.set(cluster, hooks);
 }
 
+/** Lets a function run before each step of a cluster. If it throws, the step fails before its host is contacted. */
+export function beforeEachStep(cluster: pulumi.Resource, guard: ConnectionHooks["guard"]): void {
+  const hooks = hooksBelow.get(cluster);
+  if (hooks) hooks.connection.guard = guard;
+}
+
 /** Lets a resource inherit the hooks of its parent, as it inherits the providers. */
 export const inheritHooks: pulumi.ResourceTransformation = ({ resource, opts: { parent } }) => {
   const hooks = parent && hooksBelow.get(parent);

@@ -79,9 +79,15 @@ export class ClusterLock {
     return true;
   }
 
-  /** Must precede each step that disturbs the cluster. @throws the refusal if another operation has taken the lock meanwhile. */
-  async confirm(): Promise<void> {
+  /**
+   * Must precede each step that disturbs the cluster.
+   *
+   * @param givesWay whether the caller stops for another holder.
+   * @throws the refusal if another operation has taken the lock meanwhile.
+   */
+  async confirm(givesWay = true): Promise<void> {
     this.hasBegun = true;
+    if (!givesWay) return;
     // Timers do not run while a laptop sleeps.
     if (Date.now() - this.askedAt > 2 * this.times.renewal) await this.renew();
     if (this.successor === undefined) return;
@@ -97,8 +103,13 @@ export class ClusterLock {
     clearInterval(this.renewals);
     this.renewals = undefined;
     process.off("exit", this.atExit);
+    if (hasFinished) this.hasBegun = false;
+    this.giveUp();
+  }
+
+  private giveUp(): void {
     if (this.answering === undefined || this.options.inherited !== undefined) return;
-    const request = this.request(hasFinished || !this.hasBegun ? "end" : "leave");
+    const request = this.request(this.hasBegun ? "leave" : "end");
     // If neither answers, the Lease expires.
     this.controlPlanes()
       .slice(0, 2)
@@ -144,9 +155,11 @@ export class ClusterLock {
   }
 
   private async renew(): Promise<void> {
-    if (this.successor !== undefined) return;
+    if (this.renewals === undefined || this.successor !== undefined) return;
     const answer = await (this.asking ??= this.ask().finally(() => (this.asking = undefined)));
     if (answer.state === "held") this.successor = holderText(answer);
+    // A renewal that was under way at the end may have taken the lock again.
+    if (answer.state === "taken" && this.renewals === undefined) this.giveUp();
   }
 
   private async ask(): Promise<Answer> {

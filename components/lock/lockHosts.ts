@@ -3,7 +3,7 @@ import { execFile, spawnSync } from "node:child_process";
 
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
 import { loginOf } from "../engine/connection";
-import type { AccessSettings, StackAccess } from "../ssh/stackAccess";
+import { StackAccess, type AccessSettings } from "../ssh/stackAccess";
 import { assignments } from "../steps/assignments";
 import { lockProgram } from "../steps/bundle";
 import { asRoot } from "../steps/stepCommand";
@@ -25,13 +25,16 @@ export interface LockHost {
 /** How long a host may take, in milliseconds. A holder must reach a second control plane before its Lease expires. */
 const timeout = 15_000;
 
-/** @param ssh the arguments of `ssh` for this host, up to the command. */
+/** The arguments of `ssh` for a host up to the command, and what deletes the files that they name. */
+export type Login = () => { readonly args: readonly string[]; readonly remove?: () => void };
+
+/** A host with this login user. */
 export function lockHost(
   { name, isControlPlane }: Pick<LockHost, "name" | "isControlPlane">,
   user: string,
-  ssh: readonly string[],
+  login: Login,
 ): LockHost {
-  const args = [...ssh, `${asRoot("lock-cluster", user)} bash -s`];
+  const command = `${asRoot("lock-cluster", user)} bash -s`;
   // The line break ends what the login shell has printed.
   const inputOf = (request: Request): string =>
     `echo\n${assignments({ HOST_NAME: name, ...request })}${lockProgram()}`;
@@ -40,28 +43,39 @@ export function lockHost(
     isControlPlane,
     ask: (request) =>
       new Promise((resolve, reject) => {
-        const { stdin } = execFile("ssh", args, { timeout }, (error, stdout, stderr) => {
+        const { args, remove } = login();
+        const child = execFile("ssh", [...args, command], { timeout }, (error, stdout, stderr) => {
+          remove?.();
           if (error === null) return resolve(stdout.split("\n").map((line) => line.split("\t")));
           const silence = error.code === "ENOENT" ? "the program ssh is missing" : "no answer";
           reject(new Error(stderr.trim().split("\n").at(-1) || silence));
         });
-        stdin?.on("error", () => undefined).end(inputOf(request));
+        child.stdin?.on("error", () => undefined).end(inputOf(request));
       }),
-    askAtOnce: (request) =>
-      spawnSync("ssh", args, { input: inputOf(request), timeout }).status === 0,
+    askAtOnce: (request) => {
+      const { args, remove } = login();
+      const { status } = spawnSync("ssh", [...args, command], { input: inputOf(request), timeout });
+      remove?.();
+      return status === 0;
+    },
   };
 }
 
-/** The hosts of a stack that serve the API and may be contacted. What is left on a worker shows in its Node. */
-export function lockHostsOf(settings: AccessSettings, access: StackAccess): LockHost[] {
+/**
+ * The hosts of a stack that serve the API and may be contacted. What is left on a worker shows in its Node.
+ *
+ * @param privateKey see `StackAccess`.
+ */
+export function lockHostsOf(settings: AccessSettings, privateKey: string | undefined): LockHost[] {
   const { spec } = settings;
   const hosts = [...spec.controlPlanes, ...etcdMembersOf(spec), ...loadBalancerHostsOf(spec)];
   const names = new Set(hosts.flatMap(({ name, maintenance }) => (maintenance ? [] : name)));
-  return [...names].map((name) =>
-    lockHost(
-      { name, isControlPlane: spec.controlPlanes.some((one) => one.name === name) },
-      loginOf(settings, name).user,
-      access.arguments(name),
-    ),
-  );
+  return [...names].map((name) => {
+    const isControlPlane = spec.controlPlanes.some((one) => one.name === name);
+    // A copy of the key lasts for one question, because Ctrl-C ends Pulumi's program before it can delete anything.
+    return lockHost({ name, isControlPlane }, loginOf(settings, name).user, () => {
+      const access = new StackAccess(settings, privateKey);
+      return { args: access.arguments(name), remove: () => access.remove() };
+    });
+  });
 }

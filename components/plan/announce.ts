@@ -26,7 +26,7 @@ import { wantedOf } from "./wanted";
  *
  * @param name that of the cluster's component.
  * @param encryptsSecrets see the function of that name.
- * @returns what this run records of itself, and the turns of its nodes.
+ * @returns what this run records of itself, the turns of its nodes, and whether the plan has any action.
  * @throws RunError if the plan refuses the run.
  */
 export async function announcePlan(
@@ -35,7 +35,7 @@ export async function announcePlan(
   config: ClusterConfig,
   encryptsSecrets: boolean,
   keys: KeyChange,
-): Promise<Unfinished["next"] & { readonly rollout: Rollout }> {
+): Promise<Unfinished["next"] & { readonly rollout: Rollout; readonly hasWork: boolean }> {
   const wanted = wantedOf({
     ...config,
     secretFiles: (await settle(config.secretFiles)).known?.value,
@@ -57,7 +57,8 @@ export async function announcePlan(
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  return { ...unfinishedOf(runs, asked, await unreachable(config, unfinished)).next, rollout };
+  const { next } = unfinishedOf(runs, asked, await unreachable(config, unfinished));
+  return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
 
 /**

@@ -184,6 +184,7 @@ it("a holder whose machine has slept stops before its next step, and never takes
   jest.setSystemTime(Date.now() + 600_000);
   killed();
   await expect(lock.confirm()).rejects.toThrow("now belongs to kubeadm-ha maintenance by ada");
+  await lock.confirm(false);
   await jest.advanceTimersByTimeAsync(100_000);
   expect(lease?.holder).toBe("kubeadm-ha maintenance by ada");
 });
