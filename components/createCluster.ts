@@ -36,6 +36,7 @@ import { takeClusterOver } from "./kubernetes/takeOver";
 import { protectCluster, verifyCluster } from "./kubernetes/verify";
 import { addWorkers } from "./kubernetes/workerNode";
 import { LoadBalancer } from "./loadBalancer/loadBalancer";
+import { lockForRun } from "./lock/runLock";
 import type { ClientAccess, Health } from "./outputs";
 import { adoptedId } from "./pki/adoptedId";
 import { ClusterPki } from "./pki/clusterPki";
@@ -90,6 +91,7 @@ export async function createCluster(
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;
+  const lock = await lockForRun(parent, state, config, run.hasWork);
   const backupSettings = config.backupCredentials.apply((credentials) =>
     renderBackupSettings(spec.backup, credentials),
   );
@@ -200,7 +202,9 @@ export async function createCluster(
   // Pulumi deletes what has left the stack file once the program has ended without an error, also after `--continue-on-error` or `--target`.
   const isWhole = ledgerOf(parent).close().catch(throwPlainly);
   const after = [...ended, applied, left];
-  markEnd(state, run.ended, { parent, after, isWhole, protect: spec.protect });
+  const hasEnded = isWhole.catch(() => false);
+  const end = markEnd(state, run.ended, { parent, after, hasEnded, protect: spec.protect });
+  void hasEnded.then((whole) => whole && lock?.endsWith(end));
 
   return {
     // Whatever uses the kubeconfig needs a cluster that works.

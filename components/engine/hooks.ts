@@ -49,6 +49,12 @@ export function provideHooks(cluster: pulumi.Resource, hooks: ClusterHooks): voi
   hooksBelow.set(cluster, hooks);
 }
 
+/** Lets a function run before each step of a cluster. If it throws, the step fails before its host is contacted. */
+export function beforeEachStep(cluster: pulumi.Resource, guard: ConnectionHooks["guard"]): void {
+  const hooks = hooksBelow.get(cluster);
+  if (hooks) hooks.connection.guard = guard;
+}
+
 /** Lets a resource inherit the hooks of its parent, as it inherits the providers, and enters it in the cluster's ledger. */
 export const inheritHooks: pulumi.ResourceTransformation = (args) => {
   const { parent } = args.opts;

@@ -40,8 +40,8 @@ export interface End {
   readonly parent: pulumi.Resource;
   /** The last steps. */
   readonly after: readonly (pulumi.Resource | undefined)[];
-  /** See `Ledger.close`. */
-  readonly isWhole: Promise<boolean>;
+  /** Whether all steps are done: see `Ledger.close`. */
+  readonly hasEnded: Promise<boolean>;
   /** The setting of this name. */
   readonly protect: boolean;
 }
@@ -55,9 +55,8 @@ export interface End {
 export function markEnd(
   state: StackState,
   record: RunRecord,
-  { parent, after, isWhole, protect }: End,
-): void {
-  const hasEnded = isWhole.catch(() => false);
+  { parent, after, hasEnded, protect }: End,
+): pulumi.Resource {
   const mark: pulumi.Resource = new RunMark(
     `${state.cluster}-run-ended`,
     hasEnded.then((ended) => (ended ? record : state.runs.ended)),
@@ -65,6 +64,7 @@ export function markEnd(
       ? { parent, protect, dependsOn: hasEnded.then(() => allBut(mark, parent)) }
       : { parent, dependsOn: after.filter((one) => one !== undefined) },
   );
+  return mark;
 }
 
 /** A cluster's other resources. They go by their URNs, because `dependsOn` takes a component for its children, and drops one without any. */
