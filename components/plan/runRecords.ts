@@ -57,11 +57,14 @@ export function markEnd(
   record: RunRecord,
   { parent, after, hasEnded, protect }: End,
 ): pulumi.Resource {
+  const others: Promise<pulumi.Input<pulumi.Resource>[]> = hasEnded.then(() =>
+    protect ? allBut(mark, parent) : [],
+  );
   const mark: pulumi.Resource = new RunMark(
     `${state.cluster}-run-ended`,
     hasEnded.then((ended) => (ended ? record : state.runs.ended)),
     protect
-      ? { parent, protect, dependsOn: hasEnded.then(() => allBut(mark, parent)) }
+      ? { parent, protect, dependsOn: others }
       : { parent, dependsOn: after.filter((one) => one !== undefined) },
   );
   return mark;

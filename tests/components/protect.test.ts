@@ -25,10 +25,17 @@ it("with `protect: true`, a protected resource depends on the teardown and the c
   expect(cleaning.filter(({ urn }) => !kept.has(urn)).map(({ name }) => name)).toEqual([]);
 });
 
-it("nothing else is protected: hosts can be removed, and a refused `pulumi destroy` names one resource", async () => {
+it("the record of the run's end is protected, and depends on all other resources of the cluster", async () => {
+  const product = await plan(stackFile(shape, { ...agent, protect: true }));
+  const end = product.get("kubeadm-ha:index:Run", "run-ended");
+  const others = product.resources.filter((one) => one !== end && one.parent !== "");
+  expect([...end.dependencies].sort()).toEqual(others.map(({ urn }) => urn).sort());
+});
+
+it("nothing else is protected, so hosts can be removed", async () => {
   const { resources } = await plan(stackFile(shape, { ...agent, protect: true }));
   const names = resources.filter(({ options }) => options.protect).map(({ name }) => name);
-  expect(names).toEqual(["protection"]);
+  expect(names).toEqual(["protection", "run-ended"]);
 });
 
 it("nothing is protected by default", async () => {
