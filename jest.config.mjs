@@ -1,7 +1,7 @@
 /**
  * The tests that need no hosts. `scripts` runs the shell scripts with stubs in place of kubeadm, apt and others. `validation` lets
  * the real programs (kubeadm, etcd, HAProxy …) check the configuration that the product writes for them, and builds them first.
- * Scenarios on real hosts: jest.e2e.config.mjs.
+ * `engine` runs the packed package with the real Pulumi, against hosts that only pretend. Scenarios on real hosts: jest.e2e.config.mjs.
  */
 export const common = {
   rootDir: import.meta.dirname,
@@ -42,6 +42,11 @@ export default {
       ...common,
       displayName: "validation",
       testMatch: ["<rootDir>/tests/validation/**/*.test.ts"],
+    },
+    {
+      ...common,
+      displayName: "engine",
+      testMatch: ["<rootDir>/tests/engine/**/*.test.ts"],
     },
   ],
 };

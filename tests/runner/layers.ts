@@ -33,6 +33,7 @@ export const layers: readonly Layer[] = [
   { name: "scripts", slow: true, run: () => jest(["--selectProjects", "scripts"]) },
   { name: "go", slow: true, run: goTests },
   { name: "validation", slow: true, run: () => jest(["--selectProjects", "validation"]) },
+  { name: "engine", slow: true, run: () => jest(["--selectProjects", "engine"]) },
   { name: "e2e", run: testScenarios },
 ];
 

@@ -1,0 +1,103 @@
+import type { Settings, Site } from "../support/site";
+
+/** A failure at each kind of step, in the order of a run, and the stack file with which the user then goes on. */
+const failures = [
+  ["w3 login", "former"],
+  ["w3 preflight", "same"],
+  ["w3 claim", "former"],
+  ["w3 prepare", "same"],
+  ["w3 certificates-worker", "former"],
+  ["cp1 check-members", "same"],
+  ["cp1 begin-turn", "former"],
+  ["cp1 update-control-plane", "former"],
+  ["cp1 end-turn", "same"],
+  ["w3 join", "former"],
+  ["cp1 addons", "same"],
+  ["w1 update-worker", "former"],
+  ["cp1 reconcile-members", "same"],
+  ["cp1 verify", "former"],
+  ["cp1 check-backups", "same"],
+  ["cp1 apply-manifests", "former"],
+] as const;
+
+/** The cases in which a step fails. */
+export function failingSteps(site: Site): void {
+  /** Runs each kind of step: w3 takes the place of w2, the kubelets restart, and there is an add-on. */
+  const edit = (): Settings => ({
+    ...site.workers("w1", "w3"),
+    kubernetes: { version: "1.34.3", kubelet: { maxPods: 99 } },
+    metricsServer: true,
+  });
+
+  async function expectW2Kept(command: string, failing: string, env = {}): Promise<void> {
+    const urns = site.urns();
+    const { ran, output } = await site.fail(command, { edit: edit(), failing, env });
+    expect(output).toMatch(/fails on demand|rejects the stack's SSH key/);
+    expect(ran.filter((step) => step.startsWith("w2 "))).toEqual([]);
+    expect(site.urns()).toEqual(expect.arrayContaining(urns));
+    expect((await site.records()).ended).toEqual(site.firstRecords.ended);
+  }
+
+  async function expectGreenRun(file: "former" | "same"): Promise<void> {
+    await site.succeed("up", file === "same" ? { edit: edit() } : {});
+    const { nodes, erased } = site.hosts.world;
+    expect([...nodes].sort()).toEqual(["cp1", "w1", file === "same" ? "w3" : "w2"]);
+    expect(erased.filter((host) => host !== "w3")).toEqual(file === "same" ? ["w2"] : []);
+  }
+
+  describe("a run that replaces w2 with w3 keeps w2", () => {
+    it.each(failures)(
+      "with --continue-on-error if `%s` fails; the %s file gives a green run",
+      async (failing, file) => {
+        await expectW2Kept("up --continue-on-error", failing);
+        await expectGreenRun(file);
+      },
+    );
+
+    it.each([
+      ["up --continue-on-error", "w3 login"],
+      ["up --continue-on-error --refresh --run-program", "w3 join"],
+      ["up", "cp1 reconcile-members"],
+    ])("without checkpoints, in `%s`, if `%s` fails", async (command, failing) => {
+      await expectW2Kept(command, failing, { PULUMI_SKIP_CHECKPOINTS: "true" });
+      await expectGreenRun("former");
+    });
+  });
+
+  describe("with --continue-on-error", () => {
+    it.each(["w2 release", "w2 teardown"])("a removal goes on after `%s`", async (failing) => {
+      const edit = site.workers("w1");
+      await site.fail("up --continue-on-error", { edit, failing });
+      expect(site.hosts.world.erased).toEqual([]);
+      await site.succeed("up", { edit });
+      expect(site.hosts.world.erased).toEqual(["w2"]);
+    });
+
+    it("a change of the credentials that fails keeps the former ones until it has ended", async () => {
+      const [edit, urns] = [{ keys: { credentials: 2 } }, site.urns()];
+      await site.fail("up --continue-on-error", { edit, failing: "w1 certificates-worker" });
+      expect(site.urns()).toEqual(expect.arrayContaining(urns));
+      await site.succeed("up", { edit });
+      expect(site.urns().filter((urn) => urn.endsWith("-kubeconfig-1"))).toEqual([]);
+    });
+
+    it("--replace erases no host whose claim could not be made again", async () => {
+      await site.fail("up --continue-on-error --replace **Command::*", { failing: "w1 claim" });
+      await site.succeed("up");
+      expect(site.hosts.world).toMatchObject({
+        erased: [],
+        claimed: new Set(["lb", "cp1", "w1", "w2"]),
+      });
+    });
+
+    it.each(["lb configure-load-balancer", "cp1 init"])(
+      "the first run goes on after `%s`",
+      async (failing) => {
+        site.returnTo(site.empty);
+        expect((await site.fail("up --continue-on-error", { failing })).ran).toContain(failing);
+        expect((await site.succeed("up")).ran).toContain(failing);
+        expect([...site.hosts.world.nodes].sort()).toEqual(["cp1", "w1", "w2"]);
+      },
+    );
+  });
+}

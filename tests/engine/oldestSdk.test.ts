@@ -1,0 +1,3 @@
+import { casesWith } from "./cases/all";
+
+casesWith("oldest");
