@@ -44,13 +44,15 @@ export function endpointActions(situation: Situation): Action[] {
   );
   const balancers = runs
     ? action("change", `install the load balancer on ${listed(changed)}`, changed)
-    : action("delete", `remove the load balancer from ${listed(changed)}`, changed);
+    : action("delete", `remove the load balancer from ${listed(changed)}`, changed, {
+        interrupts: true,
+      });
   const dropped = droppedEndpoint(situation);
   const text = `give up the former load balancer at ${dropped}; clients that still use it lose the API`;
   return [
     ...moveActions(situation),
     ...(changed.length > 0 ? [balancers] : []),
-    ...(dropped === undefined ? [] : [action("delete", text, [])]),
+    ...(dropped === undefined ? [] : [action("delete", text, [], { interrupts: true })]),
   ];
 }
 

@@ -34,6 +34,12 @@ export const actionKinds = [
   "change",
 ] as const;
 
+/** What a person should approve before a pipeline does it (docs/plan.md#what-needs-an-approval). */
+export const approvalReasons = ["erases", "restores", "interrupts"] as const;
+
+/** One of {@link approvalReasons}. */
+export type ApprovalReason = (typeof approvalReasons)[number];
+
 /** One line of a plan. */
 export interface Action {
   readonly kind: (typeof actionKinds)[number];
@@ -45,6 +51,7 @@ export interface Action {
   readonly mayRestart: readonly Restart[];
   /** Whether the Kubernetes API is unavailable for a while. */
   readonly apiAway: boolean;
+  readonly needsApproval: readonly ApprovalReason[];
 }
 
 /** A warning, or a reason why a run must not begin. */
@@ -59,6 +66,8 @@ export interface Plan {
   readonly cluster: string;
   /** The most serious first. */
   readonly actions: readonly Action[];
+  /** The reasons of all actions. */
+  readonly needsApproval: readonly ApprovalReason[];
   /** The pools whose kubelets are older than the control planes after this run. Only there if there are any. */
   readonly behind?: readonly HeldPool[];
   readonly warnings: readonly Objection[];
@@ -69,16 +78,41 @@ export interface Plan {
 /** If this environment variable names a file, the program appends each cluster's `WrittenPlan` to it, as a line of JSON. */
 export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
+/** What an action does besides that which its kind says. */
+export interface Effects extends Partial<Pick<Action, "restarts" | "mayRestart" | "apiAway">> {
+  /** It deletes objects of the user's. */
+  readonly erases?: boolean;
+  /** It ends pods or locks clients out, even if no service restarts. */
+  readonly interrupts?: boolean;
+}
+
 /** An action. Without `effects` it restarts nothing. */
 export function action(
   kind: Action["kind"],
   text: string,
   hosts: readonly string[],
-  effects: Partial<Pick<Action, "restarts" | "mayRestart" | "apiAway">> = {},
+  effects: Effects = {},
 ): Action {
-  const { restarts = [], mayRestart = [], apiAway = false } = effects;
+  const { restarts = [], mayRestart = [], apiAway = false, erases, interrupts } = effects;
   const whole = apiAway ? `${text}; the API is away meanwhile` : text;
-  return { kind, text: whole, hosts, restarts, mayRestart, apiAway };
+  const applies: Readonly<Record<ApprovalReason, boolean>> = {
+    erases: erases === true || kind === "erase" || kind === "forget",
+    restores: kind === "restore",
+    interrupts: interrupts === true || apiAway || restarts.length + mayRestart.length > 0,
+  };
+  const needsApproval = approvalReasons.filter((reason) => applies[reason]);
+  return { kind, text: whole, hosts, restarts, mayRestart, apiAway, needsApproval };
+}
+
+/** The part of a plan that follows from its actions. */
+export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | "needsApproval"> {
+  const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
+  return {
+    actions: actions.toSorted((one, other) => rank(one) - rank(other)),
+    needsApproval: approvalReasons.filter((reason) =>
+      actions.some(({ needsApproval }) => needsApproval.includes(reason)),
+    ),
+  };
 }
 
 /** Each of these services on each of these hosts. */

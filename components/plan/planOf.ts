@@ -11,7 +11,7 @@ import { nodeActions } from "./actions/nodes";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
-import { action, actionKinds, type Action, type Plan } from "./plan";
+import { action, withActions, type Action, type Plan } from "./plan";
 import { encryptionWarnings, fixedSettingRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
@@ -67,13 +67,10 @@ export function planOf(
     restoreRefusals,
     keyRefusals,
   ];
-  const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
   const behind = heldPoolsOf(wanted.spec);
   const plan = {
     cluster: wanted.spec.name,
-    actions: actions
-      .map((one) => inDoubt(one, unfinished))
-      .toSorted((one, other) => rank(one) - rank(other)),
+    ...withActions(actions.map((one) => inDoubt(one, unfinished))),
     ...(behind.length > 0 && { behind }),
     warnings: [
       encryptionWarnings,

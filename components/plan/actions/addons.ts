@@ -1,6 +1,6 @@
 // The lines of a plan about the objects of the add-ons and of metrics-server.
 import { manifestObjects, pruningOf, type AppliedObject } from "../../addons/objects";
-import { action, type Action } from "../plan";
+import { action, type Action, type Effects } from "../plan";
 import type { Situation } from "../situation";
 import { listed } from "../words";
 
@@ -43,15 +43,18 @@ export function addonActions({ state, wanted: { spec, addons } }: Situation): Ac
     kind: Action["kind"],
     objects: readonly string[],
     text: (list: string) => string,
-  ): Action[] => (objects.length === 0 ? [] : [action(kind, text(listed(objects, 3)), [])]);
+    effects?: Effects,
+  ): Action[] =>
+    objects.length === 0 ? [] : [action(kind, text(listed(objects, 3)), [], effects)];
   return [
-    ...line("delete", withData, (list) => `DELETE WITH ALL DATA: ${list}`),
-    ...line("delete", deleted, (list) => `delete ${list}`),
+    ...line("delete", withData, (list) => `DELETE WITH ALL DATA: ${list}`, { erases: true }),
+    ...line("delete", deleted, (list) => `delete ${list}`, { erases: true }),
     ...line("create", titles(created), (list) => `create ${list}`),
     ...line(
       "change",
       titles(changed),
       (list) => `change ${list}; a changed workload restarts its pods`,
+      { interrupts: true },
     ),
     ...line(
       "change",

@@ -58,7 +58,7 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
     hadWorkers && nodesForPods(spec).length === 0 ? "; no node is left for your pods" : "";
   const give = `give up ${listed(gone)} as lost, and remove what the cluster has of ${gone.length > 1 ? "them" : "it"}`;
   return [
-    action("erase", `drain and erase ${listed(nodes)}${left}`, nodes),
+    action("erase", `drain and erase ${listed(nodes)}${left}`, nodes, { interrupts: true }),
     action("erase", `erase ${listed(others)}`, others),
     action("forget", give + (nodes.length === 0 ? left : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);

@@ -84,6 +84,7 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
       "delete",
       `evict the pods of ${listed(evicting)} that do not tolerate the new taint${left}`,
       evicting,
+      { interrupts: true },
     ),
     action("change", `change the labels or taints of ${listed(changed)}${left}`, changed),
   ].filter(({ hosts }) => hosts.length > 0);

@@ -19,7 +19,7 @@ function revocation({ wanted: { keys } }: Situation): Action[] {
   const text = former.sharesKubeconfig
     ? "revoke the join credential, and give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you replace the cluster's CA, because an earlier release has issued it"
     : "revoke the stack's kubeconfig and the join credential, and issue new ones";
-  return [action("change", `${text}; nothing restarts`, [])];
+  return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }
 
 function change(situation: Situation): Action[] {

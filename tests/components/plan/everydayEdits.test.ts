@@ -70,6 +70,18 @@ it("none of these edits is refused", () => {
   expect(Object.values(plans).flatMap(({ refusals }) => refusals)).toEqual([]);
 });
 
+it.each([
+  ["no-edit", []],
+  ["new-cluster", []],
+  ["add-worker", []],
+  ["remove-worker", ["erases", "interrupts"]],
+  ["api-server-argument", ["interrupts"]],
+  ["labels-and-taints", ["interrupts"]],
+  ["restore-with-other-edits", ["erases", "restores", "interrupts"]],
+])("the edit %s needs an approval for %j", (name, reasons) => {
+  expect(plans[name]?.needsApproval).toEqual(reasons);
+});
+
 it("a run prints its plan", async () => {
   await register(edited(file, edits["remove-worker"]!), { state });
   expect(pulumi.log.info).toHaveBeenLastCalledWith(planText(plans["remove-worker"]!));
@@ -116,7 +128,13 @@ it.each([
   ],
 ])("an unchanged stack file with %s has an empty plan", async (_name, same) => {
   const { plan } = await beginRun(await stateAfter(same), same);
-  expect(plan).toEqual({ cluster: "test", actions: [], warnings: [], refusals: [] });
+  expect(plan).toEqual({
+    cluster: "test",
+    actions: [],
+    needsApproval: [],
+    warnings: [],
+    refusals: [],
+  });
 });
 
 it("a setting of one node restarts only that node's service", async () => {
@@ -197,7 +215,9 @@ it("the objects that leave an add-on are named, with what happens to their data"
     [settings("2"), object("ConfigMap", "new")],
     ["PersistentVolumeClaim/shop/logs", "Namespace/old"],
   );
-  expect((await beginRun(before, second)).plan.actions.map(({ text }) => text)).toEqual([
+  const { plan } = await beginRun(before, second);
+  expect(plan.needsApproval).toEqual(["erases", "interrupts"]);
+  expect(plan.actions.map(({ text }) => text)).toEqual([
     "DELETE WITH ALL DATA: PersistentVolumeClaim/shop/logs and Namespace/old",
     "delete Service/shop/web",
     "create ConfigMap/shop/new",

@@ -46,7 +46,7 @@ it("reads the fixes of errors once, and not those of warnings", () => {
 it("tells a refusal before any step from one on a host", () => {
   const run = runOf("    error: nothing was changed");
   expect(outcomeOf(run)).toBe("refused");
-  const plan = { cluster: "x", actions: [], warnings: [], refusals: [] };
+  const plan = { cluster: "x", actions: [], needsApproval: [], warnings: [], refusals: [] };
   expect(outcomeOf({ ...run, plan })).toBe("failed");
 });
 

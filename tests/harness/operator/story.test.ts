@@ -48,7 +48,7 @@ class Model implements Site {
 
   async up(replace: readonly string[], interruption?: Interruption): Promise<Run> {
     const { file } = this;
-    const plan = { cluster: "x", actions: [], warnings: [], refusals: [] };
+    const plan = { cluster: "x", actions: [], needsApproval: [], warnings: [], refusals: [] };
     const run = { code: 1, plan, interrupted: false };
     const fail = (fix: string): Run => ({
       ...run,
@@ -130,7 +130,7 @@ it("an application that blocks is allowed to pause, but only until the end of it
     const { file, applied } = site;
     const disturbs = file.settings["kubelet"] !== applied.settings["kubelet"];
     if (!disturbs || interruptible(file).length > 0) return up(...args);
-    const plan = { cluster: "x", actions: [], warnings: [], refusals: [] };
+    const plan = { cluster: "x", actions: [], needsApproval: [], warnings: [], refusals: [] };
     const output = "Diagnostics:\nerror: no\nfix: set kubernetes.rollout.mayInterrupt: [a/shop]";
     return { code: 1, plan, interrupted: false, output };
   };
