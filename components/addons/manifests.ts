@@ -12,6 +12,7 @@ import { caValidityHours, Certificates } from "../pki/certificates";
 import { certificateSuffix, keysInUse } from "../pki/keyState";
 import { previewOf } from "./preview";
 import { metricsServerHost, metricsServerManifest } from "./render/metricsServer";
+import { manifestParameters, metricsServerWithoutKeys } from "./render/parameters";
 
 /**
  * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
@@ -29,16 +30,11 @@ export function applyManifests(
   if (!spec.metricsServer && spec.addons.length === 0 && !isInState(`${name}-manifests`))
     return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, opts);
-  const nodes = nodesOf(spec).length;
   const applied = runStep(
     `${name}-apply-manifests`,
     "apply-manifests",
     first.target,
-    {
-      METRICS_SERVER: spec.metricsServer ? metricsServer(cluster, nodes, parent) : "",
-      ADDONS: JSON.stringify(config.addons),
-      MAY_DELETE: spec.addonsMayDelete.join("\n"),
-    },
+    manifestParameters(spec, config.addons, (nodes) => metricsServer(cluster, nodes, parent)),
     {
       parent,
       dependsOn: after,
@@ -55,8 +51,7 @@ export function applyManifests(
     new Part(type, `${name}-${own}`, previewOf(addon), options);
   };
   if (spec.metricsServer) {
-    const none = { caCertificate: "", certificate: "", key: "" };
-    const manifest = metricsServerManifest(nodes, none);
+    const manifest = metricsServerWithoutKeys(nodesOf(spec).length);
     show("MetricsServer", "metrics-server", { name: "metrics-server", manifest });
   }
   for (const addon of config.addons) {

@@ -1,11 +1,8 @@
 import { createHash } from "node:crypto";
 
 import { isCustom, type GroupKind } from "../../config/facts/kinds";
-import { nodesOf } from "../../config/facts/topology";
 import { isTree } from "../../config/schema/fragments/tree";
-import type { Spec } from "../../config/schema/spec";
 import { isClusterScoped, kindDefinedBy, objectsOf, type Addon } from "../../config/sources/addons";
-import { metricsServerManifest } from "./render/metricsServer";
 
 /** An object that the step `apply-manifests` applies. */
 export interface AppliedObject extends GroupKind {
@@ -22,10 +19,8 @@ export interface AppliedObject extends GroupKind {
   readonly defines: GroupKind | undefined;
 }
 
-/** The parameters of the step `apply-manifests`, or the configuration that is wanted. */
-export type ManifestSource =
-  | { readonly ADDONS: string; readonly METRICS_SERVER: string }
-  | { readonly spec: Spec; readonly addons: readonly Addon[] };
+/** The parameters of the step `apply-manifests` that have objects. */
+export type ManifestSource = Readonly<Record<"ADDONS" | "METRICS_SERVER", string>>;
 
 /** The fields of metrics-server's manifest that depend on its certificate, which a configuration does not have. */
 const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certificate"];
@@ -39,10 +34,7 @@ const dataKinds = [
 
 /** The objects of metrics-server and of the add-ons, each once. An object that both have counts as the add-on's, which is applied later. */
 export function manifestObjects(source: ManifestSource): AppliedObject[] {
-  const [metrics, addons] =
-    "ADDONS" in source
-      ? [source.METRICS_SERVER, JSON.parse(source.ADDONS) as readonly Addon[]]
-      : [wantedMetricsServer(source.spec), source.addons];
+  const [metrics, addons] = [source.METRICS_SERVER, JSON.parse(source.ADDONS) as readonly Addon[]];
   const found = [
     { addon: undefined, objects: objectsOf({ name: "", manifest: metrics }) },
     ...addons.map((addon) => ({ addon: addon.name, objects: objectsOf(addon) })),
@@ -93,11 +85,6 @@ export function pruningOf(
 function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
   if (kind === "Namespace" && group === "") return name === inner.namespace;
   return defines?.kind === inner.kind && defines.group === inner.group;
-}
-
-function wantedMetricsServer(spec: Spec): string {
-  const none = { caCertificate: "", certificate: "", key: "" };
-  return spec.metricsServer ? metricsServerManifest(nodesOf(spec).length, none) : "";
 }
 
 /** The order of keys makes no difference. */

@@ -18,8 +18,8 @@ import { EtcdPki } from "./etcdPki";
 import { joinedAs, outputOf } from "../engine/printed";
 import { runStep, type StepInputs } from "../engine/command";
 import { digestOf } from "../engine/standIns";
-import { etcdEnvironment, etcdUnit } from "./render/member";
-import { etcdMemberLines, hostLines, joinedEtcdLines } from "../steps/records";
+import { memberParameters } from "./render/parameters";
+import { etcdMemberLines, joinedEtcdLines } from "../steps/records";
 import type { EtcdMember } from "./etcdBackups";
 import { prepareRestore } from "./restore";
 import { lastRestoreId } from "./restoreProgress";
@@ -289,17 +289,7 @@ export class EtcdCluster extends pulumi.ComponentResource {
   }
 
   private member(host: Host): Omit<StepInputs<"init-etcd">, "HOST_NAME"> {
-    const { version } = this;
     const { spec, etcd, pki } = this.args;
-    const { name, address } = host;
-    const isMonitored = spec.monitoring !== undefined;
-    return {
-      ADDRESS: address,
-      CLUSTER_ID: pki.clusterId,
-      ETCD_VERSION: version,
-      ETCD_ENVIRONMENT: etcdEnvironment({ ...etcd, version, name, address, isMonitored }),
-      ETCD_UNIT: etcdUnit({ version, service: etcd.service }),
-      MEMBERS: hostLines(this.hosts),
-    };
+    return memberParameters(spec, etcd, host, pki.clusterId);
   }
 }

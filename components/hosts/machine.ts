@@ -29,7 +29,7 @@ export class Machine extends pulumi.ComponentResource {
   /** Where steps for this machine run. */
   readonly target: StepTarget;
   /** The step that prepares it for its role. */
-  readonly preparation: PrepareParameters;
+  readonly preparation: PrepareParameters<pulumi.Input<string>>;
   /** The program of that step. */
   readonly program: Program;
   /** The check that changes nothing. Every machine's must pass before any is changed. */

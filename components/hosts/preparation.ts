@@ -22,8 +22,8 @@ import {
   loadBalancerHostsOf,
   nodesOf,
   loadBalancerOfRole,
+  type HostEntry,
 } from "../../config/facts/topology";
-import type { StepInputs } from "../engine/command";
 import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt";
 import {
   configParameters,
@@ -36,17 +36,26 @@ import { coversDefaultMirror } from "./render/registries";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/render/kubeadm";
 import { versionParameters } from "../kubernetes/render/versions";
 import { podNetworkOf } from "../network/podNetwork";
+import type { BuiltParameters } from "../steps/built";
+import type { PrepareStep } from "../steps/steps";
 import { adoptParameter } from "./adoptParameter";
-import type { HostArgs } from "./hostArgs";
 import { ipv6Parameter } from "./ipv6Parameter";
 import { etcdReleases, packagesOf } from "./packages";
 import { shutdownParameter } from "./shutdownParameter";
 
-/** The preparation a role needs, with its parameters. */
-export type PrepareParameters =
-  | { readonly step: "prepare-load-balancer"; readonly inputs: StepInputs<"prepare-load-balancer"> }
-  | { readonly step: "prepare-etcd"; readonly inputs: StepInputs<"prepare-etcd"> }
-  | { readonly step: "prepare-node"; readonly inputs: StepInputs<"prepare-node"> };
+/** The preparation a role needs, with its parameters. `T` is the type of the cluster's id. */
+export type PrepareParameters<T> = {
+  readonly [S in PrepareStep]: {
+    readonly step: S;
+    readonly inputs: BuiltParameters<S, T, "CLUSTER_ID"> & { readonly HOST_NAME: string };
+  };
+}[PrepareStep];
+
+/** A host, and what its preparation needs of the stack. */
+export interface HostToPrepare<T> extends HostEntry {
+  readonly config: Pick<ClusterConfig, "spec" | "aptKey" | "etcdChecksums">;
+  readonly clusterId: T;
+}
 
 /** Which of kubeadm's images a role runs: CoreDNS may be scheduled anywhere. */
 const workerImages = ["coredns", "kube-proxy", "pause"];
@@ -60,7 +69,7 @@ const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
 ];
 
 /** The parameters of a host's preparation: packages, runtime and images of its role. */
-export function prepareParameters(context: HostArgs): PrepareParameters {
+export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParameters<T> {
   const { role, host, config } = context;
   const base = baseParameters(context);
   switch (role) {
@@ -82,7 +91,7 @@ export function prepareParameters(context: HostArgs): PrepareParameters {
   }
 }
 
-function etcdParameters({ spec, etcdChecksums }: ClusterConfig) {
+function etcdParameters({ spec, etcdChecksums }: HostToPrepare<unknown>["config"]) {
   const { etcd } = spec;
   if (etcd.topology !== "external")
     throw new Error(`a host is for an external etcd, but the stack has ${etcd.topology} etcd`);
@@ -148,7 +157,7 @@ function heldKubeletParameters(
   };
 }
 
-function baseParameters({ host, role, config, clusterId }: HostArgs) {
+function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) {
   const { spec, aptKey } = config;
   return {
     ...adoptParameter(spec, host.name),

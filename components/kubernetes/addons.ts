@@ -5,13 +5,9 @@ import { previewOf } from "../addons/preview";
 import { runStep } from "../engine/command";
 import { Part } from "../engine/part";
 import { firstAvailable } from "../hosts/host";
-import { podNetworkOf } from "../network/podNetwork";
-import { yamlDocument } from "../text/yaml";
 import type { Cluster } from "./cluster";
 import type { JoinedNode } from "./join";
-import { clusterProofParameters, dualStackParameter } from "./render/clusterProof";
-import { drainRbac } from "./render/drainRbac";
-import { initConfiguration, kubeProxyConfiguration } from "./render/kubeadm";
+import { addonParameters } from "./render/addonParameters";
 
 /**
  * Registers what runs in the cluster itself: kube-proxy, CoreDNS and the pod network. They follow the members' check, which refuses
@@ -23,34 +19,17 @@ export function installAddons(
 ): remote.Command {
   const { name, spec, config } = cluster;
   const { host, joined } = firstAvailable(controlPlanes);
-  const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP } = clusterProofParameters(spec);
-  const manifest = podNetworkOf(spec).manifest(config.cniManifest) ?? "";
+  const parameters = addonParameters(cluster.settings, config, host);
   const chart = config.charts?.network;
-  const installed = runStep(
-    `${name}-addons`,
-    "addons",
-    host.target,
-    {
-      CNI_MANIFEST: manifest,
-      ...(chart && { CNI_CHART: JSON.stringify({ ...chart.applied, manifest: undefined }) }),
-      KUBEADM_CONFIG: initConfiguration(cluster.kubeadm, host),
-      KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(cluster.kubeadm)),
-      DRAIN_RBAC: drainRbac(),
-      DNS_ADDRESS,
-      DNS_DOMAIN,
-      POD_NETWORK_HELP,
-      ...dualStackParameter(spec),
-    },
-    {
-      parent: cluster.beforeJoins,
-      // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
-      // In a restore they wait for all joins, so that their failure leaves no control plane behind.
-      dependsOn: spec.restore ? controlPlanes.map((node) => node.joined) : [joined],
-      secret: chart !== undefined || hasSecretData(readManifest(manifest).objects),
-      publicOutput: true,
-      runsAgainFor: { RESTORED: cluster.restoreId },
-    },
-  );
+  const installed = runStep(`${name}-addons`, "addons", host.target, parameters, {
+    parent: cluster.beforeJoins,
+    // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
+    // In a restore they wait for all joins, so that their failure leaves no control plane behind.
+    dependsOn: spec.restore ? controlPlanes.map((node) => node.joined) : [joined],
+    secret: chart !== undefined || hasSecretData(readManifest(parameters.CNI_MANIFEST).objects),
+    publicOutput: true,
+    runsAgainFor: { RESTORED: cluster.restoreId },
+  });
   // With a chart the step's input is secret, so this shows the changes in a preview.
   const options = { parent: cluster.beforeJoins, dependsOn: [installed], protect: false };
   if (chart) new Part("PodNetwork", `${name}-pod-network`, previewOf(chart.shown), options);

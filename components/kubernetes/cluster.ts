@@ -1,7 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
-import { withProfile } from "../../config/profile/withProfile";
 import type { Spec } from "../../config/schema/spec";
 import { Part } from "../engine/part";
 import type { EtcdCluster } from "../etcd/etcdCluster";
@@ -9,7 +8,8 @@ import { lastRestoreId } from "../etcd/restoreProgress";
 import type { Hosts } from "../hosts/hosts";
 import type { ClusterPki } from "../pki/clusterPki";
 import type { Turns } from "../turns/turns";
-import { kubeadmCluster, type KubeadmCluster } from "./render/kubeadmCluster";
+import { clusterSettings, type ClusterSettings } from "./render/clusterSettings";
+import type { KubeadmCluster } from "./render/kubeadmCluster";
 
 /** What Kubernetes is built on. */
 export interface Foundation {
@@ -32,6 +32,8 @@ export interface Cluster extends Foundation {
   readonly spec: Spec;
   /** What all kubeadm configurations of this cluster share. */
   readonly kubeadm: KubeadmCluster;
+  /** What the builders of parameters take. */
+  readonly settings: ClusterSettings;
   /** The id of the last restore of etcd; empty for none. */
   readonly restoreId: string;
   /** The parent of the add-ons, and of the steps that come before the joins. */
@@ -46,12 +48,14 @@ export function clusterOn(
   foundation: Foundation,
   opts: pulumi.ComponentResourceOptions,
 ): Cluster {
-  const spec = withProfile(foundation.config.spec);
+  const settings = clusterSettings(foundation.config.spec, foundation.pki.encryptsSecrets);
+  const { effective: spec, kubeadm } = settings;
   return {
     ...foundation,
+    settings,
     name,
     spec,
-    kubeadm: { ...kubeadmCluster(spec), encryptsSecrets: foundation.pki.encryptsSecrets },
+    kubeadm,
     restoreId: lastRestoreId(name, spec.restore),
     beforeJoins: new Part("ClusterInitialization", name, {}, opts),
     afterJoins: new Part("ClusterVerification", name, {}, opts),

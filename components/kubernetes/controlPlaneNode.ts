@@ -1,7 +1,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { hasEntries, specOfHost } from "../../config/facts/ownSettings";
+import { hasEntries } from "../../config/facts/ownSettings";
 import type { ControlPlaneSpec } from "../../config/schema/spec";
 import { runStep, type StepInputs, type StepOptions } from "../engine/command";
 import { outputOf } from "../engine/printed";
@@ -10,11 +10,7 @@ import type { Host } from "../hosts/host";
 import { afterMaintenance } from "./afterMaintenance";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
-import { keysParameters } from "../pki/parameters";
-import { containerdConfig, serviceParameters } from "./render/containerd";
-import { initConfiguration, kubeletArguments } from "./render/kubeadm";
-import { apiServerNames } from "./render/kubeadmCluster";
-import { ownParameters } from "./render/ownSettings";
+import { controlPlaneUpdate, type ControlPlaneUpdate } from "./render/updateParameters";
 
 /** What all control planes of a cluster have in common. */
 export interface ControlPlaneSettings {
@@ -71,30 +67,18 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   }
 
   private runUpdate(dependsOn: StepOptions["dependsOn"]): remote.Command {
-    const { host, cluster, settings } = this;
-    const { spec, kubeadm, etcd } = cluster;
-    const etcdCas = cluster.config.etcdAccess?.authorities;
+    const { host, cluster } = this;
+    const { parameters, runsAgainFor } = this.builtUpdate();
     this.updated = runStep(
       `${host.resourceName}-update`,
       "update-control-plane",
       host.target,
-      {
-        ...this.updateParameters(),
-        ...(kubeadm.verifiesKubelets && { VERIFY_KUBELETS: "later" as const }),
-      },
+      parameters,
       {
         parent: cluster.beforeJoins,
-        runsAgainFor: {
-          FILES: settings.shownFiles,
-          CONTAINERD_CONFIG: containerdConfig(specOfHost(spec, this.spec).containerd.settings),
-          // Members that joined in a failed run change nothing else here if they have left the stack file again.
-          REMOVED: etcd?.membersRemoved ?? "",
-          // The snapshot may have other settings for kubelets.
-          ...(cluster.restoreId !== "" && { RESTORED: cluster.restoreId }),
-          ...(etcdCas && { ETCD_CAS: pulumi.unsecret(etcdCas.apply((text) => digestOf(text))) }),
-        },
+        runsAgainFor,
         dependsOn,
-        ...(kubeadm.verifiesKubelets && { publicOutput: true }),
+        ...(cluster.kubeadm.verifiesKubelets && { publicOutput: true }),
       },
     );
     return this.updated;
@@ -113,10 +97,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
       `${host.resourceName}-own-settings`,
       "update-control-plane",
       host.target,
-      {
-        ...this.updateParameters(),
-        ...(cluster.kubeadm.verifiesKubelets && { VERIFY_KUBELETS: "later" as const }),
-      },
+      this.builtUpdate().parameters,
       { parent: cluster.afterJoins, runsAgainFor: { JOINED_AS: uid }, dependsOn: [after] },
     );
   }
@@ -132,7 +113,7 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
         `${host.resourceName}-verify-kubelets`,
         "update-control-plane",
         host.target,
-        { ...this.updateParameters(), VERIFY_KUBELETS: "now" },
+        { ...this.builtUpdate().parameters, VERIFY_KUBELETS: "now" },
         {
           parent: cluster.afterJoins,
           runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
@@ -142,25 +123,18 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
     );
   }
 
-  private updateParameters(): Omit<StepInputs<"update-control-plane">, "HOST_NAME"> {
+  private builtUpdate(): ControlPlaneUpdate<pulumi.Input<string>> {
     const { host, cluster, settings } = this;
-    const { spec, kubeadm } = cluster;
-    return {
-      ADDRESS: host.address,
-      CLUSTER_ID: cluster.pki.clusterId,
-      KUBERNETES_VERSION: spec.kubernetes.version,
-      KUBEADM_CONFIG: initConfiguration(kubeadm, host),
-      CERTIFICATE_NAMES: apiServerNames(kubeadm).join(" "),
-      CERTIFICATES_UNTIL: settings.certificatesUntil,
-      KUBECONFIG_USER: host.kubeconfigUser,
-      ETCD_TOPOLOGY: spec.etcd.topology,
-      KUBELET_ARGUMENTS: kubeletArguments(specOfHost(spec, this.spec).kubernetes.kubeletArguments),
-      DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
-      ...serviceParameters(spec),
-      ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
-      ...keysParameters(cluster.pki.keys),
-      ...ownParameters(kubeadm, cluster.config.spec, this.spec),
-    };
+    const etcdCas = cluster.config.etcdAccess?.authorities;
+    return controlPlaneUpdate(cluster.settings, this.spec, cluster.pki.keys, {
+      clusterId: cluster.pki.clusterId,
+      certificatesUntil: settings.certificatesUntil,
+      kubeconfigUser: host.kubeconfigUser,
+      shownFiles: settings.shownFiles,
+      membersRemoved: cluster.etcd?.membersRemoved ?? "",
+      restoreId: cluster.restoreId,
+      etcdCas: etcdCas && pulumi.unsecret(etcdCas.apply((text) => digestOf(text))),
+    });
   }
 
   /** Makes the node a member of the cluster. */

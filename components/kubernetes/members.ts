@@ -7,7 +7,7 @@ import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
 import { formerParameter } from "../engine/formerParameters";
 import type { Host, HostWithSecrets } from "../hosts/host";
-import { memberLines, nodeMetadataLines, poolLines, schedulingLines } from "../steps/records";
+import { memberLines, poolLines } from "../steps/records";
 import { afterParameter, beforeParameter, rulesOf, rulesParameter } from "../turns/rules";
 import type { Cluster } from "./cluster";
 import { stackedIntermediate } from "./intermediateEtcd";
@@ -16,7 +16,7 @@ import { accessParameters } from "../pki/parameters";
 import { fixedSettings } from "./render/fixedSettings";
 import { imagesConfiguration } from "./render/kubeadm";
 import { networkCheckParameters } from "./render/networkCheck";
-import { labelsOf, taintsOf } from "./render/nodeMetadata";
+import { metadataParameter, schedulingParameter } from "./render/nodeMetadata";
 
 /** The nodes of the stack file, each with the identity of its machine. A worker that waits for a restore counts as one in maintenance. */
 export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
@@ -149,22 +149,13 @@ export function reconcileMembers(
       ...rulesParameter(rulesOf(spec, true)),
       ...beforeParameter(rollout),
       ...afterParameter(rollout),
-      NODES: pulumi
-        .output(
-          nodes.map(({ spec: node, uid }) => ({
-            name: node.name,
-            uid,
-            labels: labelsOf(node),
-            taints: taintsOf(node),
-          })),
-        )
-        .apply(nodeMetadataLines),
-      CONTROL_PLANES: schedulingLines(
-        spec.controlPlanes.map((node) => ({
-          name: node.name,
-          scheduling: node.schedulable ? "schedulable" : "dedicated",
-        })),
+      NODES: pulumi.all(nodes.map(({ uid }) => uid)).apply((uids) =>
+        metadataParameter(
+          nodes.map((node) => node.spec),
+          uids,
+        ),
       ),
+      CONTROL_PLANES: schedulingParameter(spec),
     },
     {
       parent: cluster.afterJoins,

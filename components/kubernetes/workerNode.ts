@@ -1,21 +1,15 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { specOfHost } from "../../config/facts/ownSettings";
 import type { NodeSpec } from "../../config/schema/spec";
 import { inBatches } from "../engine/batches";
 import { runStep, type StepOptions } from "../engine/command";
 import type { Host } from "../hosts/host";
-import { yamlDocument } from "../text/yaml";
 import { rolloutOrder } from "../turns/order";
 import { afterMaintenance } from "./afterMaintenance";
 import type { Cluster } from "./cluster";
 import { joinCluster, type JoinedNode } from "./join";
-import { keysParameters, tokenParameters } from "../pki/parameters";
-import { containerdConfig, serviceParameters } from "./render/containerd";
-import { imagesConfiguration, kubeletArguments, kubeletConfiguration } from "./render/kubeadm";
-import { kubeletPatch, patchesParameter } from "./render/ownSettings";
-import { versionParameters } from "./render/versions";
+import { workerUpdate } from "./render/updateParameters";
 
 /** What the steps of a {@link WorkerNode} wait for. */
 export interface WorkerOrder {
@@ -61,35 +55,11 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     this.registerOutputs();
   }
 
-  private update({ spec, kubeadm, pki }: Cluster, after: StepOptions["dependsOn"]): remote.Command {
-    const { kubernetes, containerd } = specOfHost(spec, this.spec);
-    return runStep(
-      `${this.host.resourceName}-update`,
-      "update-worker",
-      this.host.target,
-      {
-        ...versionParameters(spec, this.spec),
-        KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
-        DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
-        ...serviceParameters(spec),
-        ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
-        ...patchesParameter(kubeletPatch(this.spec)),
-        ...keysParameters(pki.keys),
-        ...tokenParameters(pki.keys),
-      },
-      {
-        parent: this,
-        // The kubelets' shared settings are in the cluster, and the preparation has brought containerd's, with the sandbox image.
-        runsAgainFor: {
-          KUBELET_CONFIG: yamlDocument(
-            kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
-          ),
-          CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-          IMAGES: imagesConfiguration(spec.kubernetes.version, kubernetes.cluster),
-        },
-        dependsOn: after,
-      },
-    );
+  private update({ settings, pki }: Cluster, dependsOn: StepOptions["dependsOn"]): remote.Command {
+    const { resourceName, target } = this.host;
+    const { parameters, runsAgainFor } = workerUpdate(settings, this.spec, pki.keys);
+    const options = { parent: this, runsAgainFor, dependsOn };
+    return runStep(`${resourceName}-update`, "update-worker", target, parameters, options);
   }
 }
 

@@ -1,22 +1,15 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { sharedFormerOf } from "../../config/facts/formerLoadBalancer";
 import type { ManagedLoadBalancerSpec, Spec } from "../../config/schema/spec";
-import {
-  loadBalancerHostsOf,
-  loadBalancerOnControlPlanes,
-  loadBalancerOfRole,
-} from "../../config/facts/topology";
+import { loadBalancerHostsOf, loadBalancerOnControlPlanes } from "../../config/facts/topology";
 import type { Host } from "../hosts/host";
 import type { Hosts } from "../hosts/hosts";
 import type { JoinedNode } from "../kubernetes/join";
 import type { ClusterPki } from "../pki/clusterPki";
 import { isInState } from "../engine/existingResources";
 import { runStep } from "../engine/command";
-import { balancerConfig, loadBalancerVerification, virtualIpParameters } from "./render/parameters";
-import { loadBalancerCheck } from "./render/loadBalancerCheck";
-import { keepalivedConfig } from "./render/keepalived";
+import { balancerOf, balancerParameters, loadBalancerVerification } from "./render/parameters";
 
 /** What a {@link LoadBalancer} needs. */
 export interface LoadBalancerArgs {
@@ -43,8 +36,7 @@ export class LoadBalancer extends pulumi.ComponentResource {
     super("kubeadm-ha:index:LoadBalancer", name, {}, opts);
     this.args = args;
     this.hosts = args.hosts.of(loadBalancerHostsOf(args.spec));
-    const [first] = this.hosts;
-    this.balancer = first && loadBalancerOfRole(first.role, args.spec);
+    this.balancer = balancerOf(args.spec);
     const configured: remote.Command[] = [];
     if (this.balancer !== undefined) {
       // New hosts come last, because the one that has the virtual IP must know them before they start.
@@ -98,30 +90,8 @@ export class LoadBalancer extends pulumi.ComponentResource {
       `${host.resourceName}-configure`,
       "configure-load-balancer",
       host.target,
-      {
-        ADDRESS: host.address,
-        KIND: balancer.kind,
-        PORT: String(balancer.port),
-        CA_CERTIFICATE: pki.caCertificate,
-        ...pki.droppedKeys,
-        BALANCER_CONFIG: balancerConfig(balancer, spec, host, pki.hasOwnCa),
-        BALANCER_CHECK: loadBalancerCheck(balancer),
-        ...virtualIpParameters(balancer, spec),
-        KEEPALIVED_CONFIG: this.keepalived(balancer, host),
-      },
+      balancerParameters(balancer, spec, host, pki),
       { parent: this, dependsOn: [host.prepared, previous] },
     );
-  }
-
-  private keepalived({ virtualIp, vrrp }: ManagedLoadBalancerSpec, own: Host): string {
-    if (virtualIp === undefined) return "";
-    return keepalivedConfig({
-      ...vrrp,
-      virtualIp,
-      formerVirtualIp: sharedFormerOf(this.args.spec)?.virtualIp,
-      own,
-      peers: this.hosts.filter((host) => host !== own),
-      position: this.hosts.indexOf(own),
-    });
   }
 }

@@ -10,7 +10,7 @@ import { resourcesInState } from "../engine/existingResources";
 import { untilItAnswers } from "../engine/firstContact";
 import { isMocked } from "../engine/isMocked";
 import { settle } from "../engine/settle";
-import { hasStandIn, withStandInsNamed } from "../engine/standIns";
+import { digestOf, hasStandIn, withStandInsNamed } from "../engine/standIns";
 import type { KeyChange } from "../pki/keyChange";
 import { hasOwnCa } from "../pki/keyState";
 import { addonsPart, clusterPart } from "../steps/repeats";
@@ -40,6 +40,9 @@ export async function announcePlan(
   const wanted = wantedOf({
     ...config,
     secretFiles: (await settle(config.secretFiles)).known?.value,
+    etcdCas:
+      config.etcdAccess &&
+      (await settle(config.etcdAccess.authorities.apply((text) => digestOf(text)))).known?.value,
     encryptsSecrets,
     keys,
     hasOwnCa: hasOwnCa(keys.next),

@@ -7,15 +7,9 @@ import { valueAt } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
 import { isTree, merge, type Tree } from "../text/merge";
 import { groupBy } from "./groupBy";
-import type { Service } from "./plan";
+import type { NodeService } from "./parameterEffects";
 import type { Parameters } from "./state";
 import { flattened, type Flat } from "./words";
-
-/** The services that a node's update restarts. */
-export type NodeService = Exclude<
-  Service,
-  "load-balancer" | "static-pod" | "kube-proxy" | "pod-network"
->;
 
 /** The static pods, and where kubeadm's ClusterConfiguration has their settings. */
 const sections = {
@@ -51,6 +45,32 @@ export function nodeSettings(parameters: Parameters): Readonly<Record<NodeServic
       ...flattened(cluster["imageRepository"], "imageRepository"),
     },
   };
+}
+
+/** The keys of kubeadm's ClusterConfiguration that the plan reads, that cannot change, or that change no static pod. */
+const knownSettings = [
+  ...[
+    "apiVersion",
+    "kind",
+    "clusterName",
+    "kubernetesVersion",
+    "controlPlaneEndpoint",
+    "networking",
+  ],
+  ...["encryptionAlgorithm", "certificateValidityPeriod", "caCertificateValidityPeriod"],
+  ...["apiServer", "controllerManager", "scheduler", "etcd", "imageRepository", "dns", "proxy"],
+];
+
+/** The other settings, such as `featureGates`. Only kubeadm knows which static pods they change. */
+export function otherSettings(cluster: Tree): Flat {
+  return flattened(
+    Object.fromEntries(Object.entries(cluster).filter(([key]) => !knownSettings.includes(key))),
+  );
+}
+
+/** The ClusterConfiguration in the parameters of a step. That of a control plane's update has the node's own settings. */
+export function kubeadmSettings(parameters: Parameters): Tree {
+  return documentsIn(parameters).cluster;
 }
 
 /** The KubeletConfiguration of a node, with its own settings. */

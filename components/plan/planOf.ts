@@ -8,6 +8,7 @@ import { inClusterActions } from "./actions/inCluster";
 import { keyActions } from "./actions/keys";
 import { intermediateEtcdActions } from "./actions/intermediateEtcd";
 import { nodeActions } from "./actions/nodes";
+import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
@@ -52,6 +53,7 @@ export function planOf(
     ...ofNodes,
     ...disturbing["use-endpoint"],
     ...disturbing["static-pods"],
+    ...preparationActions(situation),
     ...foundationActions(situation),
     ...inCluster,
     ...addonActions(situation),

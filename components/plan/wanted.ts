@@ -1,36 +1,34 @@
-// What a stack file asks for, in the parameters that the steps would get. So the plan compares like with like.
-import type { RenderedCharts } from "../../config/charts/renderCharts";
-import { specOfHost } from "../../config/facts/ownSettings";
-import { withProfile } from "../../config/profile/withProfile";
-import type { NodeSpec, Spec } from "../../config/schema/spec";
-import type { Addon } from "../../config/sources/addons";
+// What a stack file asks for. The steps' own builders turn it into parameters, so the plan compares like with like.
+import type { ClusterConfig } from "../../config/clusterConfig";
+import type { NodeSpec } from "../../config/schema/spec";
 import type { ControlPlaneFiles } from "../../config/sources/controlPlaneFiles";
-import type { StackSettings } from "../../config/sources/stackSettings";
-import { containerdConfig, serviceParameters } from "../kubernetes/render/containerd";
+import { clusterSettings, type ClusterSettings } from "../kubernetes/render/clusterSettings";
 import { shownFiles } from "../kubernetes/render/controlPlaneFiles";
 import {
-  imagesConfiguration,
-  initConfiguration,
-  kubeletArguments,
-  kubeletConfiguration,
-} from "../kubernetes/render/kubeadm";
-import { kubeadmCluster, type KubeadmCluster } from "../kubernetes/render/kubeadmCluster";
-import { kubeletPatch, ownParameters, patchesParameter } from "../kubernetes/render/ownSettings";
-import { versionParameters } from "../kubernetes/render/versions";
+  controlPlaneUpdate,
+  workerUpdate,
+  type ControlPlaneValues,
+} from "../kubernetes/render/updateParameters";
 import type { KeyChange } from "../pki/keyChange";
-import { yamlDocument } from "../text/yaml";
 import type { Parameters, StackState } from "./state";
 
 /** A stack file, with the local files that it names. */
-export interface Asked extends Pick<StackSettings, "spec" | "lostHosts" | "logins"> {
-  readonly cniManifest: string | undefined;
-  readonly addons: readonly Addon[];
-  /** Default: none. */
-  readonly charts?: RenderedCharts;
-  /** Whether the file has a list of workers, which may be empty. */
-  readonly listsWorkers: boolean;
+export interface Asked extends Pick<
+  ClusterConfig,
+  | "spec"
+  | "lostHosts"
+  | "logins"
+  | "cniManifest"
+  | "addons"
+  | "charts"
+  | "listsWorkers"
+  | "aptKey"
+  | "etcdChecksums"
+> {
   /** `undefined` if a preview does not know them. */
   readonly secretFiles: ControlPlaneFiles | undefined;
+  /** The digest of an existing etcd's CAs; `undefined` with another topology, and if a preview does not know them. */
+  readonly etcdCas: string | undefined;
   /** See `encryptsSecrets`. */
   readonly encryptsSecrets: boolean;
   readonly keys: KeyChange;
@@ -42,53 +40,42 @@ export interface Asked extends Pick<StackSettings, "spec" | "lostHosts" | "login
   readonly now: Date;
 }
 
-/** The same with what follows from it. */
-export interface Wanted extends Asked {
-  /** The settings, with those of the profile. */
-  readonly effective: Spec;
-  readonly kubeadm: KubeadmCluster;
-}
+/** A stack file with what follows from it. */
+export interface Wanted extends Asked, ClusterSettings {}
 
 /** Adds the profile's settings and kubeadm's. */
 export function wantedOf(asked: Asked): Wanted {
-  const effective = withProfile(asked.spec);
-  const kubeadm = { ...kubeadmCluster(effective), encryptsSecrets: asked.encryptsSecrets };
-  return { ...asked, effective, kubeadm };
+  return { ...asked, ...clusterSettings(asked.spec, asked.encryptsSecrets) };
 }
 
-/** Those parameters of a node's update that can restart something. */
+/** The parameters that a node's update will get. */
 export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec): Parameters {
-  const { spec, effective, kubeadm } = wanted;
-  const { kubernetes, containerd } = specOfHost(effective, node);
-  const ofAllNodes = {
-    ...versionParameters(spec, node),
-    KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
-    CONTAINERD_CONFIG: containerdConfig(containerd.settings),
-    ...serviceParameters(spec),
-    ...(spec.profile === "hardened" && { PROFILE: spec.profile }),
-  };
-  if (spec.controlPlanes.some(({ name }) => name === node.name)) {
-    return {
-      ...ofAllNodes,
-      KUBEADM_CONFIG: initConfiguration(kubeadm, node),
-      ...ownParameters(kubeadm, spec, node),
-      FILES: wantedFiles(state, wanted, node.name),
-    };
-  }
+  const { parameters, runsAgainFor } = wanted.spec.controlPlanes.some(
+    ({ name }) => name === node.name,
+  )
+    ? controlPlaneUpdate(wanted, node, wanted.keys.next, valuesOf(state, wanted, node.name))
+    : workerUpdate(wanted, node, wanted.keys.next);
+  return { ...parameters, ...runsAgainFor };
+}
+
+/** The plan comes before any resource, so a value that only the run finds out counts as unchanged. */
+function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlaneValues<string> {
+  const before = state.applied(`${host}-update`) ?? {};
+  const former = (name: string): string => before[name] ?? "";
   return {
-    ...ofAllNodes,
-    KUBELET_CONFIG: yamlDocument(
-      kubeletConfiguration(kubeadm.fragments.kubelet, kubeadm.verifiesKubelets),
-    ),
-    IMAGES: imagesConfiguration(spec.kubernetes.version, kubernetes.cluster),
-    ...patchesParameter(kubeletPatch(node)),
+    clusterId: former("CLUSTER_ID"),
+    certificatesUntil: former("CERTIFICATES_UNTIL"),
+    kubeconfigUser: former("KUBECONFIG_USER"),
+    membersRemoved: former("REMOVED"),
+    restoreId: former("RESTORED"),
+    shownFiles: wantedFiles(state, wanted, host) ?? former("FILES"),
+    etcdCas: wanted.etcdCas ?? before["ETCD_CAS"],
   };
 }
 
 /** The fingerprints of secret files are made with the key of the service accounts, which every control plane has got. */
 function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
   const key = state.applied(`${host}-certificates`)?.["SERVICE_ACCOUNT_KEY"];
-  if (key === undefined || wanted.secretFiles === undefined)
-    return state.applied(`${host}-update`)?.["FILES"];
+  if (key === undefined || wanted.secretFiles === undefined) return undefined;
   return shownFiles(wanted.effective.kubernetes.files, wanted.secretFiles, key);
 }

@@ -1,13 +1,74 @@
 import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
-import { loadBalancerHostsOf } from "../../../config/facts/topology";
+import {
+  loadBalancerHostsOf,
+  loadBalancerOfRole,
+  loadBalancerOnControlPlanes,
+} from "../../../config/facts/topology";
 import type { HostAddress, ManagedLoadBalancerSpec, Spec } from "../../../config/schema/spec";
+import type { BuiltParameters } from "../../steps/built";
+import type { DroppedKeysParameters } from "../../steps/keySteps";
 import type { LoadBalancerSteps, VirtualIpParameters } from "../../steps/loadBalancerSteps";
 import { hostLines } from "../../steps/records";
 import { haproxyBackend, haproxyConfig } from "./haproxy";
+import { keepalivedConfig } from "./keepalived";
+import { loadBalancerCheck } from "./loadBalancerCheck";
 import { nginxConfig } from "./nginx";
 
+/** The settings of the hosts in `loadBalancerHostsOf`; `undefined` if there are no such hosts. */
+export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
+  if (loadBalancerHostsOf(spec).length === 0) return undefined;
+  return loadBalancerOfRole(
+    loadBalancerOnControlPlanes(spec) ? "control-plane" : "load-balancer",
+    spec,
+  );
+}
+
+/** What a load balancer needs of the cluster's keys: see `ClusterPki`. `T` is an input of a resource, or in the plan a text. */
+export interface BalancerKeys<T> {
+  readonly caCertificate: T;
+  readonly hasOwnCa: boolean;
+  readonly droppedKeys: DroppedKeysParameters;
+}
+
+/** Builds the parameters of the step that configures a load balancer, for the run and for the plan. */
+export function balancerParameters<T>(
+  balancer: ManagedLoadBalancerSpec,
+  spec: Spec,
+  host: HostAddress,
+  keys: BalancerKeys<T>,
+): BuiltParameters<"configure-load-balancer", T, "CA_CERTIFICATE"> {
+  return {
+    ADDRESS: host.address,
+    KIND: balancer.kind,
+    PORT: String(balancer.port),
+    CA_CERTIFICATE: keys.caCertificate,
+    ...keys.droppedKeys,
+    BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
+    BALANCER_CHECK: loadBalancerCheck(balancer),
+    ...virtualIpParameters(balancer, spec),
+    KEEPALIVED_CONFIG: keepalivedOf(balancer, spec, host),
+  };
+}
+
+function keepalivedOf(
+  { virtualIp, vrrp }: ManagedLoadBalancerSpec,
+  spec: Spec,
+  own: HostAddress,
+): string {
+  if (virtualIp === undefined) return "";
+  const hosts = loadBalancerHostsOf(spec);
+  return keepalivedConfig({
+    ...vrrp,
+    virtualIp,
+    formerVirtualIp: sharedFormerOf(spec)?.virtualIp,
+    own,
+    peers: hosts.filter(({ name }) => name !== own.name),
+    position: hosts.findIndex(({ name }) => name === own.name),
+  });
+}
+
 /** The configuration of HAProxy or nginx on one host. @param hasOwnCa whether the cluster's CA is the user's. */
-export function balancerConfig(
+function balancerConfig(
   balancer: ManagedLoadBalancerSpec,
   spec: Spec,
   { address }: HostAddress,
@@ -25,7 +86,7 @@ export function balancerConfig(
 }
 
 /** What the steps of a load balancer are told about the virtual IP. */
-export function virtualIpParameters(
+function virtualIpParameters(
   { virtualIp, vrrp }: ManagedLoadBalancerSpec,
   spec: Spec,
 ): VirtualIpParameters {

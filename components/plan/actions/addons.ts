@@ -1,5 +1,6 @@
 // The lines of a plan about the objects of the add-ons and of metrics-server.
 import { manifestObjects, pruningOf, type AppliedObject } from "../../addons/objects";
+import { manifestParameters, metricsServerWithoutKeys } from "../../addons/render/parameters";
 import { action, type Action, type Effects } from "../plan";
 import type { Situation } from "../situation";
 import { listed } from "../words";
@@ -12,11 +13,13 @@ export function addonActions({ state, wanted: { spec, addons } }: Situation): Ac
     MAY_DELETE = "",
   } = state.applied("apply-manifests") ?? {};
   const mayDelete = spec.addonsMayDelete;
+  const next = manifestParameters(spec, addons, metricsServerWithoutKeys);
   // Large manifests take seconds to parse.
-  const isSame = ADDONS === JSON.stringify(addons) && MAY_DELETE === mayDelete.join("\n");
-  if (isSame && !spec.metricsServer && METRICS_SERVER === "") return [];
-  const applied = manifestObjects({ ADDONS: isSame ? "[]" : ADDONS, METRICS_SERVER });
-  const wanted = manifestObjects({ spec, addons: isSame ? [] : addons });
+  const isSame = ADDONS === next.ADDONS && MAY_DELETE === next.MAY_DELETE;
+  if (isSame && METRICS_SERVER + next.METRICS_SERVER === "") return [];
+  const unparsed = isSame && { ADDONS: "[]" };
+  const applied = manifestObjects({ ADDONS, METRICS_SERVER, ...unparsed });
+  const wanted = manifestObjects({ ...next, ...unparsed });
 
   const [before, after] = [byTitle(applied), byTitle(wanted)];
   const left = (fate: string): string[] =>

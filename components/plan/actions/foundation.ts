@@ -1,31 +1,38 @@
 // The lines of a plan about what Kubernetes stands on: the load balancers, and an external etcd.
-import {
-  etcdVersionOf,
-  loadBalancerHostsOf,
-  managedLoadBalancerOf,
-} from "../../../config/facts/topology";
-import { etcdEnvironment, etcdUnit } from "../../etcd/render/member";
-import { balancerConfig } from "../../loadBalancer/render/parameters";
+import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
+import { loadBalancerHostsOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { memberParameters } from "../../etcd/render/parameters";
+import { balancerOf, balancerParameters } from "../../loadBalancer/render/parameters";
 import { groupBy } from "../groupBy";
+import { balancerEffects, etcdMemberEffects, reasonsFor } from "../parameterEffects";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { because, differences, listed, ofHosts, type Flat } from "../words";
 
 /** Reloads and restarts of the load balancers, and restarts of etcd's members. */
 export function foundationActions(situation: Situation): Action[] {
-  return [...loadBalancers(situation), ...etcdMembers(situation)];
+  const { spec } = situation.wanted;
+  const former = specOfSeparateFormer(spec);
+  return [
+    ...loadBalancers(situation, spec),
+    ...(former ? loadBalancers(situation, former) : []),
+    ...etcdMembers(situation),
+  ];
 }
 
-function loadBalancers({ state, wanted, kept, isAlone }: Situation): Action[] {
-  const { spec, hasOwnCa } = wanted;
-  const balancer = managedLoadBalancerOf(spec);
+function loadBalancers({ state, wanted, kept, isAlone }: Situation, spec: Spec): Action[] {
+  const balancer = balancerOf(spec);
   if (balancer === undefined) return [];
   const [replaced, reloaded]: [string[], string[]] = [[], []];
   for (const host of loadBalancerHostsOf(spec)) {
     const before = state.applied(`${host.name}-configure`);
     if (before === undefined || !kept.some((one) => one.host.name === host.name)) continue;
-    if (before["KIND"] !== balancer.kind) replaced.push(host.name);
-    else if (before["BALANCER_CONFIG"] !== balancerConfig(balancer, spec, host, hasOwnCa))
+    // A change of keys has its own line.
+    const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
+    const after = balancerParameters(balancer, spec, host, keys);
+    if (before["KIND"] !== after.KIND) replaced.push(host.name);
+    else if (reasonsFor("load-balancer", balancerEffects, before, after).length > 0)
       reloaded.push(host.name);
   }
   return [
@@ -49,17 +56,17 @@ function loadBalancers({ state, wanted, kept, isAlone }: Situation): Action[] {
 function etcdMembers({ state, wanted: { spec }, kept, isAlone }: Situation): Action[] {
   const { etcd } = spec;
   if (etcd.topology !== "external") return [];
-  const version = etcdVersionOf(spec, etcd);
-  const isMonitored = spec.monitoring !== undefined;
-  const unit = etcdUnit({ version, service: etcd.service });
-  const changeOf = ({ host: { name, address } }: (typeof kept)[number]): string => {
-    const before = state.applied(`${name}-join`) ?? {};
+  const changeOf = ({ host }: (typeof kept)[number]): string => {
+    const before = state.applied(`${host.name}-join`) ?? {};
+    const after = memberParameters(spec, etcd, host, before["CLUSTER_ID"]);
     const was = before["ETCD_VERSION"];
-    if (was !== version) return `etcd ${was} → ${version}`;
-    const environment = etcdEnvironment({ ...etcd, version, name, address, isMonitored });
+    if (was !== after.ETCD_VERSION) return `etcd ${was} → ${after.ETCD_VERSION}`;
     return because([
-      ...differences(variablesIn(before["ETCD_ENVIRONMENT"] ?? ""), variablesIn(environment)),
-      ...(before["ETCD_UNIT"] === unit ? [] : ["etcd.service"]),
+      ...differences(
+        variablesIn(before["ETCD_ENVIRONMENT"] ?? ""),
+        variablesIn(after.ETCD_ENVIRONMENT),
+      ),
+      ...reasonsFor("etcd", etcdMemberEffects, before, after),
     ]);
   };
   const members = kept.filter(({ role }) => role === "etcd");

@@ -1,15 +1,19 @@
-// The lines of a plan about what is in the cluster itself: kube-proxy, the pod network, Secrets, and the Nodes' labels and taints.
+// The lines of a plan about what is in the cluster itself: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
+import { isDeepStrictEqual } from "node:util";
+
 import { load } from "js-yaml";
 
-import { nodesForPods, nodesOf } from "../../../config/facts/topology";
+import { firstControlPlaneOf, nodesForPods, nodesOf } from "../../../config/facts/topology";
 import { valueAt } from "../../../config/schema/fragments/tree";
-import { kubeProxyConfiguration } from "../../kubernetes/render/kubeadm";
-import { labelsOf, taintsOf } from "../../kubernetes/render/nodeMetadata";
-import { podNetworkOf } from "../../network/podNetwork";
+import { addonParameters } from "../../kubernetes/render/addonParameters";
+import { metadataParameter, schedulingParameter } from "../../kubernetes/render/nodeMetadata";
 import { namesOf } from "../members";
+import { kubeadmSettings } from "../nodeSettings";
+import { addonEffects, reasonsFor } from "../parameterEffects";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { because, differences, flattened, listed, ofHosts } from "../words";
+import type { Parameters } from "../state";
+import { because, differences, flattened, listed, ofHosts, type Flat } from "../words";
 
 /** Changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
@@ -17,34 +21,50 @@ export function inClusterActions(situation: Situation): Action[] {
 }
 
 function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
-  const { effective, kubeadm, cniManifest } = wanted;
   const before = state.applied("addons");
   if (before === undefined) return [];
-  const { cni } = effective.network;
-  const hasProxy =
-    !(cni.plugin === "cilium" && cni.replaceKubeProxy) &&
-    valueAt(effective.kubernetes.cluster, "proxy.disabled") !== true;
-  const [, formerRepository] =
-    /^imageRepository: (.*)$/m.exec(before["KUBEADM_CONFIG"] ?? "") ?? [];
-  const { imageRepository } = effective.kubernetes.cluster;
-  const proxy = differences(
-    flattened({
-      ...(load(before["KUBE_PROXY_CONFIG"] ?? "") as object),
-      imageRepository: formerRepository,
-    }),
-    flattened({ ...kubeProxyConfiguration(kubeadm), imageRepository }),
-  );
-  const manifest = podNetworkOf(effective).manifest(cniManifest) ?? "";
+  const after = addonParameters(wanted, wanted, firstControlPlaneOf(wanted.spec));
+  const { cni } = wanted.effective.network;
+  const [was, is] = [daemonSettings(before), daemonSettings(after)];
+  const has = (addon: string): boolean =>
+    valueAt(wanted.effective.kubernetes.cluster, `${addon}.disabled`) !== true;
+  const hasProxy = has("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
+  const [proxy, dns] = [differences(was.proxy, is.proxy), differences(was.dns, is.dns)];
+  const hasNewNetwork =
+    after.CNI_MANIFEST !== "" && reasonsFor("pod-network", addonEffects, before, after).length > 0;
   const restart = `restart kube-proxy on one node after the other: ${because(proxy)}`;
   const update = "update the pod network, whose own pods may restart on one node after the other";
   return [
     ...(hasProxy && proxy.length > 0
       ? [action("restart", restart, nodes, { restarts: onHosts(nodes, ["kube-proxy"]) })]
       : []),
-    ...(manifest !== "" && manifest !== before["CNI_MANIFEST"]
+    ...(has("dns") && dns.length > 0
+      ? [
+          action("restart", `replace the pods of CoreDNS: ${because(dns)}`, [], {
+            interrupts: true,
+          }),
+        ]
+      : []),
+    ...(hasNewNetwork
       ? [action("restart", update, nodes, { mayRestart: onHosts(nodes, ["pod-network"]) })]
       : []),
   ];
+}
+
+/** What restarts kube-proxy and CoreDNS, besides an upgrade. */
+function daemonSettings(parameters: Parameters): Record<"proxy" | "dns", Flat> {
+  const cluster = kubeadmSettings(parameters);
+  const { imageRepository } = cluster;
+  return {
+    proxy: flattened({
+      ...(load(parameters["KUBE_PROXY_CONFIG"] ?? "") as object),
+      imageRepository,
+    }),
+    dns: flattened({
+      imageRepository: valueAt(cluster, "dns.imageRepository") ?? imageRepository,
+      imageTag: valueAt(cluster, "dns.imageTag"),
+    }),
+  };
 }
 
 function encryption({ state, wanted, kept, isAlone }: Situation): Action[] {
@@ -57,26 +77,17 @@ function encryption({ state, wanted, kept, isAlone }: Situation): Action[] {
 }
 
 function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
-  const before = state.applied("reconcile-members");
-  const byName = (lines = ""): Map<string | undefined, string[]> =>
-    new Map(lines.split("\n").map((line) => [line.split(" ")[0], line.split(" ")]));
-  const [metadata, scheduling] = [byName(before?.["NODES"]), byName(before?.["CONTROL_PLANES"])];
-  const kept = new Set(nodes);
+  const before = metadataIn(state.applied("reconcile-members") ?? {});
+  const after = metadataIn({
+    NODES: metadataParameter(nodesOf(spec), []),
+    CONTROL_PLANES: schedulingParameter(spec),
+  });
   const [changed, evicting]: [string[], string[]] = [[], []];
-  for (const node of nodesOf(spec).filter(({ name }) => kept.has(name) && metadata.has(name))) {
-    const [, , labels, taints = ""] = metadata.get(node.name) ?? [];
-    const wasSchedulable = scheduling.get(node.name)?.[1] === "schedulable";
-    const isSchedulable = "schedulable" in node && node.schedulable === true;
-    const added = taintsOf(node)
-      .split(",")
-      .filter((one) => !taints.split(",").includes(one));
-    if (added.some((taint) => taint.endsWith(":NoExecute"))) evicting.push(node.name);
-    else if (
-      labels !== labelsOf(node) ||
-      taints !== taintsOf(node) ||
-      wasSchedulable !== isSchedulable
-    )
-      changed.push(node.name);
+  for (const name of nodes) {
+    const [was, is] = [before.get(name), after.get(name)];
+    if (was === undefined || is === undefined || isDeepStrictEqual(was, is)) continue;
+    const evicts = is.taints.some((one) => one.endsWith(":NoExecute") && !was.taints.includes(one));
+    (evicts ? evicting : changed).push(name);
   }
   const left = nodesForPods(spec).length > 0 ? "" : "; no node takes pods without tolerations";
   return [
@@ -88,4 +99,25 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
     ),
     action("change", `change the labels or taints of ${listed(changed)}${left}`, changed),
   ].filter(({ hosts }) => hosts.length > 0);
+}
+
+/** What the parameters of `reconcile-members` say of each node, by its name. */
+function metadataIn({
+  NODES = "",
+  CONTROL_PLANES = "",
+}: Parameters): Map<string, { labels: string; taints: string[]; isSchedulable: boolean }> {
+  const schedulable = new Set(CONTROL_PLANES.split("\n"));
+  return new Map(
+    NODES.split("\n").map((line) => {
+      const [name = "", , labels = "", taints = ""] = line.split(" ");
+      return [
+        name,
+        {
+          labels,
+          taints: taints.split(","),
+          isSchedulable: schedulable.has(`${name} schedulable`),
+        },
+      ];
+    }),
+  );
 }

@@ -6,11 +6,12 @@ import { tokenParameters } from "../../pki/parameters";
 import { namesOf } from "../members";
 import { action, onHosts, type Action, type Service } from "../plan";
 import type { Situation } from "../situation";
-import { inTurn } from "../words";
+import { inTurn, listed } from "../words";
+import { servicesOf } from "./hosts";
 
 /** A revocation, an extension of CAs, or a phase of a replacement. */
 export function keyActions(situation: Situation): Action[] {
-  return [...revocation(situation), ...change(situation)];
+  return [...revocation(situation), ...change(situation), ...missedChange(situation)];
 }
 
 function revocation({ wanted: { keys } }: Situation): Action[] {
@@ -39,6 +40,21 @@ function change(situation: Situation): Action[] {
   );
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
   return [restarting(situation, phaseText(replacement), changing, touchesKubelets)];
+}
+
+/** A node that returns from maintenance follows a change that the others have ended. */
+function missedChange({ state, wanted, kept }: Situation): Action[] {
+  const { former, next, hasEnded } = wanted.keys;
+  if (next.stage !== former.stage || !hasEnded) return [];
+  const behind = kept.filter(({ host }) => {
+    const before = state.applied(`${host.name}-update`);
+    return before !== undefined && Number(before["KEYS_STAGE"] ?? 0) < next.stage;
+  });
+  const hosts = behind.map(({ host }) => host.name);
+  const text = `let ${listed(hosts)} follow a change of keys, and restart what reads them`;
+  return hosts.length === 0
+    ? []
+    : [action("restart", text, hosts, { mayRestart: servicesOf(behind, wanted.spec) })];
 }
 
 function phaseText({ keys, phase }: Replacement): string {

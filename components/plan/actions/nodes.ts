@@ -6,7 +6,8 @@ import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
-import { nodeSettings, type NodeService } from "../nodeSettings";
+import { kubeadmSettings, nodeSettings, otherSettings } from "../nodeSettings";
+import { nodeUpdateEffects, reasonsFor, type NodeService } from "../parameterEffects";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import type { Parameters } from "../state";
@@ -39,6 +40,7 @@ export function nodeActions(situation: Situation): Action[] {
     ...heldUpgrades(situation, updates.filter(isHeld)),
     ...containerdChanges(situation, updates),
     ...restarts(situation, updates),
+    ...possibleRestarts(situation, updates),
     ...renewals(situation, updates),
   ];
 }
@@ -198,6 +200,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   return (service) => {
     const changes = [
       ...differences(was[service], is[service]),
+      ...reasonsFor(service, nodeUpdateEffects, before, after),
       ...(service === "containerd"
         ? differences(limit(before["OPEN_FILES"]), limit(after["OPEN_FILES"]))
         : []),
@@ -212,10 +215,39 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
   };
 }
 
+/** Changes of a control plane whose effect only the run finds out. */
+function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
+  const isStacked = wanted.spec.etcd.topology === "stacked";
+  const reasonsOf = ({ before, after }: Update): string =>
+    because([
+      ...differences(otherSettings(kubeadmSettings(before)), otherSettings(kubeadmSettings(after))),
+      ...(wanted.secretFiles === undefined ? ["secretFiles (not known yet)"] : []),
+      ...("ETCD_CAS" in after && wanted.etcdCas === undefined
+        ? ["etcd's CAs (not known yet)"]
+        : []),
+    ]);
+  const ofPlanes = updates.filter(({ after }) => "KUBEADM_CONFIG" in after);
+  return grouped(ofPlanes, reasonsOf).map(([why, hosts]) =>
+    action("restart", `restart the components that change on ${inTurn(hosts)}: ${why}`, hosts, {
+      mayRestart: onHosts(hosts, [
+        ...components,
+        ...(isStacked ? (["etcd"] as const) : []),
+        "kubelet",
+      ]),
+      apiAway: isAlone.apiServer,
+    }),
+  );
+}
+
 /** Only these two read their certificates when they start, and so did API servers before 1.36. */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
-  const isDue = ({ before }: Update): boolean =>
-    Date.parse(before["CERTIFICATES_UNTIL"] ?? "") <= wanted.now.getTime();
+  const validityIn = (one: Parameters): unknown =>
+    kubeadmSettings(one)["certificateValidityPeriod"];
+  // Another validity replaces the certificate from which CERTIFICATES_UNTIL comes.
+  const isDue = ({ before, after }: Update): boolean =>
+    "CERTIFICATES_UNTIL" in before &&
+    (Date.parse(before["CERTIFICATES_UNTIL"] ?? "") <= wanted.now.getTime() ||
+      validityIn(before) !== validityIn(after));
   const hosts = updates.filter(isDue).map(({ host }) => host);
   if (hosts.length === 0) return [];
   const text = `renew the certificates of ${listed(hosts)} that are due, and restart the components that need it`;

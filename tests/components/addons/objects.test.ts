@@ -3,6 +3,10 @@ import path from "node:path";
 
 import { manifestObjects, pruningOf } from "../../../components/addons/objects";
 import { metricsServerManifest } from "../../../components/addons/render/metricsServer";
+import {
+  manifestParameters,
+  metricsServerWithoutKeys,
+} from "../../../components/addons/render/parameters";
 import { builtInGroups } from "../../../config/facts/kinds";
 import { addonsOf } from "../../../config/sources/addons";
 import { specOf } from "../../support/spec";
@@ -20,7 +24,13 @@ const definition = (kind: string, scope: string): string =>
   );
 const spec = specOf(stackFile());
 const wantedOf = (manifest: string, namespace = "shop") =>
-  manifestObjects({ spec, addons: addonsOf({ addons: [{ name: "a", manifest, namespace }] }) });
+  manifestObjects(
+    manifestParameters(
+      spec,
+      addonsOf({ addons: [{ name: "a", manifest, namespace }] }),
+      metricsServerWithoutKeys,
+    ),
+  );
 const hook = text("batch/v1 Job", "name: wipe, annotations: { helm.sh/hook: pre-delete }");
 const app = text("a.test/v1 App", "name: root");
 const shop = [
@@ -60,7 +70,11 @@ it("gives the same metrics-server for the step and for the configuration", () =>
   });
   const applied = manifestObjects({ ADDONS: "[]", METRICS_SERVER });
   expect(applied.map(({ title }) => title)).toContain("APIService/v1beta1.metrics.k8s.io");
-  expect(manifestObjects({ spec: { ...spec, metricsServer: true }, addons: [] })).toEqual(applied);
+  expect(
+    manifestObjects(
+      manifestParameters({ ...spec, metricsServer: true }, [], metricsServerWithoutKeys),
+    ),
+  ).toEqual(applied);
 });
 
 it.each([

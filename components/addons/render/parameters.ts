@@ -1,0 +1,27 @@
+import { nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import type { Addon } from "../../../config/sources/addons";
+import type { BuiltParameters } from "../../steps/built";
+import { metricsServerManifest } from "./metricsServer";
+
+/**
+ * Builds the parameters of the step `apply-manifests`, for the run and for the plan.
+ *
+ * @param metricsServer renders its manifest for a number of nodes. The certificate in it is an output of resources.
+ */
+export function manifestParameters<T>(
+  spec: Spec,
+  addons: readonly Addon[],
+  metricsServer: (nodes: number) => T,
+): BuiltParameters<"apply-manifests", T | "", "METRICS_SERVER"> {
+  return {
+    METRICS_SERVER: spec.metricsServer ? metricsServer(nodesOf(spec).length) : "",
+    ADDONS: JSON.stringify(addons),
+    MAY_DELETE: spec.addonsMayDelete.join("\n"),
+  };
+}
+
+/** The manifest of metrics-server for a preview and a plan, which do not have its certificate. */
+export function metricsServerWithoutKeys(nodes: number): string {
+  return metricsServerManifest(nodes, { caCertificate: "", certificate: "", key: "" });
+}

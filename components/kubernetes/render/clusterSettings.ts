@@ -1,0 +1,19 @@
+import { withProfile } from "../../../config/profile/withProfile";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { kubeadmCluster, type KubeadmCluster } from "./kubeadmCluster";
+
+/** What the builders of parameters work from, for the steps and for the plan alike. */
+export interface ClusterSettings {
+  /** The settings of the stack file, without those of the profile. */
+  readonly spec: NamedSpec;
+  /** The settings, with those of the profile. */
+  readonly effective: NamedSpec;
+  /** What all kubeadm configurations of this cluster share. */
+  readonly kubeadm: KubeadmCluster;
+}
+
+/** Adds the profile's settings and kubeadm's. @param encryptsSecrets see the function of that name. */
+export function clusterSettings(spec: NamedSpec, encryptsSecrets: boolean): ClusterSettings {
+  const effective = withProfile(spec);
+  return { spec, effective, kubeadm: { ...kubeadmCluster(effective), encryptsSecrets } };
+}
