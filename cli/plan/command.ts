@@ -1,11 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-
 import { Option, type Command } from "commander";
 
-import { planFileVariable, type Plan } from "../../components/plan/plan";
-import type { WrittenPlan } from "../../components/plan/rollout";
+import type { Plan } from "../../components/plan/plan";
 import {
   markdownList,
   objectionText,
@@ -13,14 +8,14 @@ import {
   planText,
   refusalText,
 } from "../../components/plan/text";
-import { readLocalFile } from "../../config/sources/readLocalFile";
 import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
-import { runPulumi } from "../pulumi";
 import type { StackOptions } from "../stack";
 import { isBlocked, type TurnPreview } from "../turns/preview";
+import { checkedPlans, type CheckedPlan } from "./deletions";
 import { askCluster, liveLines } from "./live";
+import { preview } from "./preview";
 
 interface Options {
   readonly stack?: string;
@@ -32,7 +27,7 @@ interface Options {
 
 /** A plan as it is printed. */
 interface ShownPlan extends Plan {
-  /** Only with `--live`, and unless the plan is refused. */
+  /** Only with `--live`, and unless the plan is refused or its cluster has left the program. */
   readonly live?: TurnPreview;
 }
 
@@ -48,7 +43,7 @@ export function createCommand(): Command {
   return documentedCommand("plan", {
     summary: "say what the next `pulumi up` will restart, erase or refuse",
     description:
-      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake.",
+      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake.",
     examples: [
       ["plan --stack prod", "see what an edit will do"],
       ["plan --stack prod --live", "also see what becomes of the applications"],
@@ -68,7 +63,7 @@ export function createCommand(): Command {
 async function run(options: Options): Promise<void> {
   const plans: ShownPlan[] = [];
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
-    const asks = options.live === true && !isRefused(plan);
+    const asks = options.live === true && run !== undefined && !isRefused(plan);
     const live = asks && (await withProgress("asking the cluster", askCluster(run, options)));
     plans.push({ ...plan, ...(live && { live }) });
   }
@@ -95,34 +90,11 @@ function isRefused({ refusals }: Plan): boolean {
   return refusals.length > 0;
 }
 
-/** The plan of each cluster in a stack. Only the program knows its arguments, so the plans come from a preview. */
-export async function plansOf({ stack, configFile }: StackOptions): Promise<WrittenPlan[]> {
-  const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
-  const file = join(folder, "plans");
-  const written = (): WrittenPlan[] =>
-    (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
-  const args = [
-    ...["preview", "--color", "never", "--suppress-outputs", "--suppress-progress"],
-    ...(stack === undefined ? [] : ["--stack", stack]),
-    ...(configFile === undefined ? [] : ["--config-file", configFile]),
-  ];
-  try {
-    await runPulumi(args, "", { [planFileVariable]: file }).catch((error: unknown) => {
-      if (!written().some(isRefused)) throw withDiagnostics(error);
-    });
-    if (written().length > 0) return written();
-    throw new Failure(
-      "the program creates no cluster\n  fix: run this command in the folder of a cluster's project",
-    );
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-/** A preview prints the errors of its program on standard output. */
-function withDiagnostics(error: unknown): unknown {
-  if (!(error instanceof Failure)) return error;
-  const [, diagnostics] =
-    /^Diagnostics:\n([^]*?)(?:^Resources:|$(?![^]))/m.exec(error.printed) ?? [];
-  return diagnostics ? new Failure(`the preview has failed:\n${diagnostics.trimEnd()}`) : error;
+/** The plan of each cluster that the program or the stack has. @throws Failure */
+export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
+  const plans = checkedPlans(await preview(options));
+  if (plans.length > 0) return plans;
+  throw new Failure(
+    "the program creates no cluster\n  fix: run this command in the folder of a cluster's project",
+  );
 }

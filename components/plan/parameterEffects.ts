@@ -96,7 +96,7 @@ export const preparationEffects: EffectsOf<"prepare-node", "containerd"> = {
   HAS_LOAD_BALANCER: "harmless",
   APPROVES_KUBELETS: "harmless",
   // Only on a host with an HTTP proxy.
-  PROXY_EXCEPTIONS: { service: "containerd", why: "what is reached without it" },
+  PROXY_EXCEPTIONS: { service: "containerd", why: "the addresses that bypass it change" },
 };
 
 /** The configuration of a load balancer, which reloads. */

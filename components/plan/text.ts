@@ -1,11 +1,16 @@
 // A plan as plain text and as Markdown. The commands use it too, so it loads nothing else.
 import type { Objection, Plan } from "./plan";
 
+/** How the line about a cluster that has left the program begins. */
+export const wholeCluster = "ERASE THE WHOLE CLUSTER";
+
 /** The lines after "This run will". */
 function linesOf({ actions, behind = [] }: Plan): string[] {
   const isGentle = actions.every(
-    ({ kind, restarts, mayRestart }) =>
-      kind !== "restore" && restarts.length + mayRestart.length === 0,
+    ({ kind, text, restarts, mayRestart }) =>
+      kind !== "restore" &&
+      !text.startsWith(wholeCluster) &&
+      restarts.length + mayRestart.length === 0,
   );
   const isNew = actions.some(({ text }) => text.startsWith("create a cluster"));
   const nothing = `restart none of the cluster's services${actions.length === 0 ? ", and erase nothing" : ""}`;

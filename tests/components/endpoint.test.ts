@@ -153,6 +153,7 @@ describe("the plan", () => {
     );
     expect(await texts(before, moving)).toEqual([
       "move the endpoint from 192.168.1.11:6443 to 192.168.1.9:8443, and restart the kubelets that use it and kube-proxy; the former endpoint stays until you remove `formerLoadBalancer`",
+      expect.stringContaining("if the host has an HTTP proxy"),
       expect.stringContaining("update the pod network"),
       "install the load balancer on cp1, cp2 and cp3",
     ]);

@@ -29,7 +29,7 @@ function change(situation: Situation): Action[] {
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
-    return [restarting(situation, text, extended, true)];
+    return [restarting(situation, text, extended, { touchesKubelets: true })];
   }
   const { replacement } = next;
   if (replacement === undefined) return [];
@@ -39,7 +39,8 @@ function change(situation: Situation): Action[] {
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
-  return [restarting(situation, phaseText(replacement), changing, touchesKubelets)];
+  const erases = phase === "drop";
+  return [restarting(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
 }
 
 /** A node that returns from maintenance follows a change that the others have ended. */
@@ -72,7 +73,7 @@ function restarting(
   { kept, nodes, wanted, isAlone }: Situation,
   text: string,
   keys: readonly ReplaceableKey[],
-  touchesKubelets: boolean,
+  { touchesKubelets, erases = false }: { touchesKubelets: boolean; erases?: boolean },
 ): Action {
   if (keys.length === 0) return action("change", text, []);
   const controlPlanes = namesOf(kept, "control-plane");
@@ -97,6 +98,7 @@ function restarting(
       ],
       mayRestart: onHosts(kubelets, ["kube-proxy", "pod-network"]),
       apiAway: isAlone.apiServer || (etcd.length > 0 && isAlone.etcd),
+      erases,
     },
   );
 }

@@ -216,8 +216,16 @@ describe("restart-pods", () => {
 
 describe("plan", () => {
   const text = "restart the kubelet on w1";
-  const action = { kind: "restart", text, hosts: ["w1"], restarts: [{}], mayRestart: [] };
-  const shown = { cluster: "test", actions: [action], warnings: [], refusals: [] };
+  const needsApproval = ["interrupts"];
+  const action = {
+    kind: "restart",
+    text,
+    hosts: ["w1"],
+    restarts: [{}],
+    mayRestart: [],
+    needsApproval,
+  };
+  const shown = { cluster: "test", actions: [action], needsApproval, warnings: [], refusals: [] };
   const turn = (node: string, more = {}) => ({ node, step: "update", kind: "restart", ...more });
   const rules = { turns: { readySeconds: 50 }, removal: { alone: true } };
 
@@ -234,7 +242,7 @@ describe("plan", () => {
     const line = JSON.stringify({ ...shown, ...more, run: { component: "main", rollout } });
     jest.mocked(runPulumi).mockImplementation(async (_args, _input, environment: any) => {
       appendFileSync(environment[planFileVariable], `${line}\n`);
-      return "";
+      return "{}";
     });
   }
   beforeEach(() => {
