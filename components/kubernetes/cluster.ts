@@ -7,6 +7,7 @@ import type { EtcdCluster } from "../etcd/etcdCluster";
 import { lastRestoreId } from "../etcd/restoreProgress";
 import type { Hosts } from "../hosts/hosts";
 import type { ClusterPki } from "../pki/clusterPki";
+import type { StackState } from "../plan/state";
 import type { Turns } from "../turns/turns";
 import { clusterSettings, type ClusterSettings } from "./render/clusterSettings";
 import type { KubeadmCluster } from "./render/kubeadmCluster";
@@ -14,6 +15,8 @@ import type { KubeadmCluster } from "./render/kubeadmCluster";
 /** What Kubernetes is built on. */
 export interface Foundation {
   readonly config: ClusterConfig;
+  /** What earlier runs have done. */
+  readonly state: StackState;
   readonly pki: ClusterPki;
   readonly hosts: Hosts;
   /** The endpoint answers once these are there. */
@@ -56,7 +59,7 @@ export function clusterOn(
     name,
     spec,
     kubeadm,
-    restoreId: lastRestoreId(name, spec.restore),
+    restoreId: lastRestoreId(foundation.state, "check-members", spec.restore),
     beforeJoins: new Part("ClusterInitialization", name, {}, opts),
     afterJoins: new Part("ClusterVerification", name, {}, opts),
   };
