@@ -3,7 +3,9 @@ import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 
 import { isRemembered, stackState, type Outputs, type StackState } from "../plan/state";
+import { kubernetesProvidersIn } from "../plan/surroundings";
 import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../urns";
+import { unaliasedUrn } from "./formerParent";
 import { ClusterHooks, provideHooks } from "./hooks";
 import { isMocked } from "./isMocked";
 
@@ -28,7 +30,12 @@ export async function readState(name: string, component: pulumi.Resource): Promi
   const own = Object.entries(state).filter(
     ([urn]) => isInCluster(urn) && isRemembered({ type: typeIn(urn), name: nameIn(urn) }),
   );
-  return stackState(name, new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs])));
+  const resources = new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs]));
+  const surroundings = {
+    kubernetesProviders: kubernetesProvidersIn(state),
+    unaliasedUrn: await unaliasedUrn(name, component, Object.keys(state)),
+  };
+  return { ...stackState(name, resources), surroundings };
 }
 
 function stackName(): string {

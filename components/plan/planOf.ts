@@ -12,11 +12,13 @@ import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
+import { providerWarnings } from "./kubernetesProviders";
 import { action, withActions, type Action, type Plan } from "./plan";
 import { encryptionWarnings, fixedSettingRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
+import { parentRefusals } from "./refusals/parent";
 import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
 import { rolloutOf, type DisturbingActions, type Rollout } from "./rollout";
@@ -75,6 +77,7 @@ export function planOf(
     ...withActions(actions.map((one) => inDoubt(one, unfinished))),
     ...(behind.length > 0 && { behind }),
     warnings: [
+      providerWarnings,
       encryptionWarnings,
       endpointWarnings,
       removedInMaintenance,
@@ -82,6 +85,7 @@ export function planOf(
       emergencyWarnings,
     ].flatMap((warn) => warn(situation)),
     refusals: [
+      ...parentRefusals(situation),
       ...wanted.keys.refusals,
       ...(situation.exists ? judges.flatMap((judge) => judge(situation)) : []),
     ],

@@ -5,6 +5,7 @@ import type { SshLogin } from "../../config/facts/logins";
 import type { Role } from "../../config/facts/topology";
 import { pinsIn, recordIn, type SettingsRecord } from "../../config/sources/settingsRecord";
 import { readAssignments } from "../steps/assignments";
+import type { Surroundings } from "./surroundings";
 import type { RunRecord, Runs } from "./unfinished";
 
 /** The parameters of a step, by name. */
@@ -54,6 +55,7 @@ export interface StackState {
   /** The `KeyState` in JSON, with the private keys of the secret `pki`. */
   readonly keyRecord: string | undefined;
   readonly runs: Runs;
+  readonly surroundings: Surroundings;
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
   has(resource: string): boolean;
   /** The parameters with which a step last succeeded; `undefined` if it never has. */
@@ -127,6 +129,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     pins: pinsIn(outputs),
     keyRecord: text("pki", "keys"),
     runs: { begun: run("begun"), ended: run("ended") },
+    surroundings: { kubernetesProviders: [] },
     printed: (step) => text(step, "stdout") ?? "",
     publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
   };

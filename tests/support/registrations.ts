@@ -201,7 +201,9 @@ const typesInState: Readonly<Record<string, string>> = {
   ca: "kubeadm-ha:index:ClusterPki$tls:index/selfSignedCert:SelfSignedCert",
 };
 
+/** A resource outside the cluster goes by its whole URN. */
 function urnInState(name: string): string {
+  if (name.startsWith("urn:")) return name;
   const type = typesInState[name.split("-").at(-1) ?? ""] ?? "command:remote:Command";
   return `urn:pulumi:test::project::kubeadm-ha:index:HighlyAvailableCluster$${type}::${name}`;
 }
