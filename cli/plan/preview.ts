@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 
 import { planFileVariable } from "../../components/plan/plan";
 import type { WrittenPlan } from "../../components/plan/rollout";
@@ -79,7 +80,7 @@ function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
   const messages = (digestIn(error.printed)?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error" || severity === "info#err")
-    .map(({ message = "" }) => message.trimEnd().replaceAll(/^(?=.)/gm, "  "));
+    .map(({ message = "" }) => stripVTControlCharacters(message).trimEnd().replaceAll(/^(?=.)/gm, "  "));
   if (messages.length === 0) return error;
   return new Failure(`the preview has failed:\n${[...new Set(messages)].join("\n")}`);
 }
