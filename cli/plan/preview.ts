@@ -80,7 +80,11 @@ function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
   const messages = (digestIn(error.printed)?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error" || severity === "info#err")
-    .map(({ message = "" }) => stripVTControlCharacters(message).trimEnd().replaceAll(/^(?=.)/gm, "  "));
+    .map(({ message = "" }) =>
+      stripVTControlCharacters(message)
+        .trimEnd()
+        .replaceAll(/^(?=.)/gm, "  "),
+    );
   if (messages.length === 0) return error;
   return new Failure(`the preview has failed:\n${[...new Set(messages)].join("\n")}`);
 }

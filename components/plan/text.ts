@@ -9,6 +9,7 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
   const isGentle = actions.every(
     ({ kind, text, restarts, mayRestart }) =>
       kind !== "restore" &&
+      kind !== "restart" &&
       !text.startsWith(wholeCluster) &&
       restarts.length + mayRestart.length === 0,
   );

@@ -76,6 +76,24 @@ describe("the plan", () => {
   const planned = async (keys: KeyState, stack: object) =>
     (await beginRun(having(keys), stack)).plan;
 
+  it("needs an approval for erasing only when keys are dropped", async () => {
+    const trusting = await planned(firstKeys, inPhase("trust"));
+    const dropping = await planned(after(["trust", "switch"]), inPhase("drop"));
+    expect(trusting.needsApproval).toEqual(["interrupts"]);
+    expect(dropping.needsApproval).toEqual(["erases", "interrupts"]);
+  });
+
+  it("names the nodes that have missed a change", async () => {
+    const keys = after(["trust"], { only: ["sa"] });
+    const next = inPhase("trust", ["sa"]);
+    const followed = { ...having(keys), ...(await stateAfter(next, { state: having(keys) })) };
+    expect((await beginRun(followed, next)).plan.actions).toEqual([]);
+    const { plan } = await beginRun({ ...followed, "w2-update": created["w2-update"] }, next);
+    expect(plan.actions.map(({ text }) => text)).toEqual([
+      "let w2 follow a change of keys, and restart what reads them",
+    ]);
+  });
+
   it("says what restarts", async () => {
     const [action] = (await planned(firstKeys, inPhase("trust", ["etcd/ca"]))).actions;
     expect(action?.text).toBe(

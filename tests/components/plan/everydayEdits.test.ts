@@ -257,3 +257,16 @@ it("a program's preview does not take an unknown endpoint for a changed one", as
   expect(plan.refusals).toEqual([]);
   expect(plan.actions.map(({ text }) => text)).toContain("add the worker w3");
 });
+
+it("a program's preview does not take unknown secret files for unchanged ones", async () => {
+  const outputsInState = Object.fromEntries(
+    Object.entries(state).map(([name, one]) => [`cluster-${name}`, one]),
+  );
+  const args = () => ({ ...file, secretFiles: { "t.csv": late("token", "a") } });
+  const plan = await planWritten(() =>
+    runProgram(args, { preview: true, inState: Object.keys(outputsInState), outputsInState }),
+  );
+  expect(plan.actions.map(({ text }) => text)).toEqual([
+    "restart the components that change on cp1, cp2 and cp3, one after the other: secretFiles (not known yet)",
+  ]);
+});

@@ -20,7 +20,13 @@ import {
 } from "../../e2e/support/operator/wish";
 
 describe("the outcome", () => {
-  const plan = { cluster: "x", actions: [], needsApproval: [], warnings: [], refusals: [{ problem: "p", fix: "f" }] };
+  const plan = {
+    cluster: "x",
+    actions: [],
+    needsApproval: [],
+    warnings: [],
+    refusals: [{ problem: "p", fix: "f" }],
+  };
   const run = { code: 1, output: "nothing was changed", plan, interrupted: false };
 
   it("of a refusal has no step", () => {
