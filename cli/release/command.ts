@@ -5,6 +5,7 @@ import { requireConfirmation } from "../confirm";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
+import { refuseHalfDoneChange } from "./halfDoneChanges";
 import { hostsToRelease, refuseRunUnderWay } from "./hosts";
 import { Release } from "./release";
 import { releasePlan, stackAdvice, unfinished } from "./texts";
@@ -41,6 +42,7 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
     await withProgress("checking the hosts", release.check());
   };
 
+  refuseHalfDoneChange(state);
   print(releasePlan(spec));
   await check();
   if (options.yes !== true) {

@@ -72,7 +72,7 @@ function hasUnrecordedSettings({ kubernetes, controlPlanes, workers }: NamedSpec
 export function stackAdvice(spec: NamedSpec, stack: string, component: string): string {
   return list(`The cluster is released. To give up the stack ${stack}:`, [
     spec.etcd.topology === "external" &&
-      `FIRST save the key of etcd's CA, unless it is your own: ${component}-etcd-ca in \`pulumi stack export --show-secrets\``,
+      `FIRST save the key of etcd's CA, unless it is your own: ${component}-etcd-ca in \`pulumi stack export --show-secrets\`, with a number after that name if you have replaced the CA`,
     spec.backup.repository !== undefined && "save the password of the backup repository",
     spec.protect && "lift the protection: pulumi state unprotect --all",
     "run `pulumi destroy`, which leaves these hosts alone. But if your program also creates the machines, it would delete them: take only the cluster out of the program then, and run `pulumi up`",

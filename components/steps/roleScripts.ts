@@ -50,6 +50,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "prepare-base": everyHost,
   "teardown-folders": everyHost,
   maintenance: everyHost,
+  "unfinished-work": everyHost,
   networkd: everyHost,
   "service-updates": everyHost,
   monitoring: everyHost,

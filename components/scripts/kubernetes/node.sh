@@ -87,7 +87,8 @@ reset_kubeadm() {
   if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
   # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
   reset_network
-  rm -rf "$STATE"/{stopped-manifests,static-pods/former,former-manifests,former-kubelet,new-etcd-ca} "$BASELINES/update"
+  forget_work_after_reset
+  rm -rf "$BASELINES/update"
 }
 
 # reset_with RUNNER: runs `kubeadm reset`. Where it finds no cluster's settings, one of its phases empties /var/lib/etcd.

@@ -115,14 +115,29 @@ describe("the checks", () => {
   });
 
   it.each([
-    [`${state}/maintenance`, "its maintenance has not ended"],
-    [`${state}/cordoned`, "a run has not finished"],
-    [`${state}/former-manifests/etcd.yaml`, "a run has not finished"],
-    [`${state}/stopped-manifests/etcd.yaml`, "a run has not finished"],
-    [`${units}/kubelet.service.d/kubeadm-ha-former.conf`, "a run has not finished"],
-  ])("refuse a host with %s", (file, message) => {
+    [`${state}/maintenance`, "run `kubeadm-ha maintenance` again"],
+    [`${state}/conversion/begun`, "run the same `kubeadm-ha convert` again"],
+    [`${state}/pki/signer.crt`, "finish the replacement or call it off"],
+    ...[
+      ...["cordoned", "containerd-restart", "renewing-certificates", "new-etcd-ca", "etcd-image"],
+      ...["former-manifests", "former-kubelet", "former-etcd/files", "static-pods/former"],
+      ...["new-keys", "kubelet-restart", "awaits-serving-certificate", "etcd-ca-restart"],
+      ...["moving-to-endpoint", "intermediate-etcd", "kubeadm-restore", "former-pod-network.json"],
+      "stopped-manifests/etcd.yaml",
+    ].map((name) => [`${state}/${name}`, "finish it with `pulumi up`"]),
+    [`${units}/kubelet.service.d/kubeadm-ha-former.conf`, "finish it with `pulumi up`"],
+  ])("refuse a host with %s", (file, fix) => {
     host.write(file, "");
-    expect(handOver("check")).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+    const { code, stderr } = handOver("check");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/^cp1: hand-over: work is unfinished here: \w/);
+    expect(stderr).toContain(`(${file})\n  fix: ${fix}`);
+  });
+
+  it("accept the folders that finished work leaves empty", () => {
+    const folders = ["stopped-manifests", "static-pods", "pki/next"];
+    host.run(["mkdir", "-p", ...folders.map((name) => `${state}/${name}`)], "");
+    expect(handOver("check")).toEqual(succeeded);
   });
 
   it("refuse a host on which a step holds a lock, or a drill goes on", () => {
@@ -382,7 +397,7 @@ describe("after a takeover that has failed", () => {
   it("accepts a node that has failed its proof, once it has its former settings back", () => {
     host.write(`${state}/before-adoption/configuration.tar`, "");
     host.write(`${state}/former-kubelet/config.yaml`, "maxPods: 77\n");
-    expect(handOver("check").stderr).toContain("a run has not finished its work here");
+    expect(handOver("check").stderr).toContain("work is unfinished here");
     host.write("/var/lib/kubelet/config.yaml", "maxPods: 77\n");
     perform("check");
   });
@@ -392,7 +407,7 @@ describe("after a takeover that has failed", () => {
     host.write(`${state}/new-etcd-ca`, "");
     perform("check");
     host.write(`${state}/baselines/update/list`, "");
-    expect(handOver("check").stderr).toContain("a run has not finished its work here");
+    expect(handOver("check").stderr).toContain("work is unfinished here");
   });
 
   it("accepts a cluster without a record, and keeps the host's former configuration", () => {

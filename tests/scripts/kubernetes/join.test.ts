@@ -52,6 +52,23 @@ describe("a worker", () => {
     expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
   });
 
+  it("that is reset forgets the unfinished work on kubeadm's files, and no other", () => {
+    const ended = [
+      "new-keys",
+      "kubelet-restart",
+      "moving-to-endpoint",
+      "former-kubelet/config.yaml",
+    ];
+    const open = ["maintenance", "containerd-restart"];
+    host.write("/etc/kubernetes/pki/ca.crt", "");
+    for (const name of [...ended, ...open]) host.write(`/var/lib/kubeadm-ha/${name}`, "");
+    expect(host.join(worker).code).toBe(0);
+    expect(host.kubeadmCalls()).toEqual(["reset", "join"]);
+    expect([...ended, ...open].filter((name) => host.has(`/var/lib/kubeadm-ha/${name}`))).toEqual(
+      open,
+    );
+  });
+
   it("is retried if an API server that is still starting refuses it", () => {
     host.write(
       "/cluster/kubeadm-fails-once",

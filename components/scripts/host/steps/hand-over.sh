@@ -43,15 +43,13 @@ main() {
 
 # refuse_work_under_way: also refuses what a run has left half done, because only our files say how to finish it.
 refuse_work_under_way() {
-  local file
+  local file finisher meaning
   ! step_runs || die "a run of Pulumi, a backup or another command is at work here" "wait until it has ended, then $RUN_AGAIN"
-  [[ ! -e $IN_MAINTENANCE ]] || die "its maintenance has not ended" "$RUN_MAINTENANCE_AGAIN, then $RUN_AGAIN"
   ! systemctl is-active -q kubeadm-ha-end-drill.timer || die "a drill is under way" "wait until it has ended, then $RUN_AGAIN"
-  for file in "$STATE"/{cordoned,containerd-restart,renewing-certificates,new-etcd-ca,etcd-image,former-{manifests,kubelet,etcd/files}} \
-    "$STATE"/{stopped-manifests/*.yaml,static-pods/former} /etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf; do
-    [[ ! -e $file ]] || has_former_settings "$file" || die "a run has not finished its work here ($file)" \
-      "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md), then $RUN_AGAIN"
-  done
+  while read -r file finisher _ meaning; do
+    [[ -z $file ]] || has_former_settings "$file" ||
+      die "work is unfinished here: $meaning ($file)" "$(how_to_finish "$finisher"), then $RUN_AGAIN"
+  done <<<"$(unfinished_work)"
 }
 
 # has_former_settings FILE: succeeds for what a takeover has left on a node that runs with its own settings. No run may be able to finish

@@ -1,0 +1,60 @@
+# The one list of the files that say that work on this host has begun and not ended. Their names are a stored format: never change one.
+# All other files of $STATE are in docs/architecture.md#files-on-a-host, and a test fails for a file that is in neither place.
+
+# Each line has these columns:
+# - the marker, which may be a pattern, and is in $STATE unless it begins with a slash;
+# - what finishes the work: see how_to_finish;
+# - `reset` if the work is about files that `kubeadm reset` deletes, so that it ends with them, and else `-`;
+# - what the marker means.
+UNFINISHED_WORK="\
+maintenance                maintenance -     its maintenance has not ended
+conversion/begun           convert     -     its conversion has not ended
+pki/signer.crt             keys        -     a replacement of the cluster's CA has not ended
+new-keys                   up          reset static pods have not read the new keys
+kubelet-restart            up          reset the kubelet has not read its new CAs or its new certificate
+awaits-serving-certificate up          reset the kubelet has not got its new serving certificate
+renewing-certificates      up          reset a renewal of certificates has not ended
+etcd-ca-restart            up          reset etcd or the API server has not read etcd's new CA
+new-etcd-ca                up          reset the API server has not read the new CA of the existing etcd
+moving-to-endpoint         up          reset components have not restarted for the new endpoint
+former-manifests           up          reset new manifests of the control plane are not proved
+former-kubelet             up          reset new settings of the kubelet or containerd are not proved
+static-pods/former         up          reset a change of your static pods is not proved
+intermediate-etcd          up          reset an intermediate release of etcd is not proved
+stopped-manifests/*.yaml   up          reset static pods are stopped
+kubeadm-restore            up          -     a restore has not set this control plane up
+former-*.json              up          -     new settings of kube-proxy or the pod network are on trial
+former-etcd/files          up          -     the takeover of this etcd member has not ended
+containerd-restart         up          -     containerd has not started with its new settings
+etcd-image                 up          -     an image of etcd is still unpacked or mounted
+cordoned                   up          -     an earlier release has cordoned this node
+/etc/systemd/system/kubelet.service.d/kubeadm-ha-former.conf up - the former kubelet runs, because an upgrade has failed"
+
+# unfinished_work: prints a line `FILE FINISHER RESET MEANING` for each marker that this host has.
+unfinished_work() {
+  local marker finisher reset meaning file
+  while read -r marker finisher reset meaning; do
+    [[ $marker == /* ]] || marker=$STATE/$marker
+    for file in $marker; do
+      [[ ! -e $file ]] || echo "$file $finisher $reset $meaning"
+    done
+  done <<<"$UNFINISHED_WORK"
+}
+
+# how_to_finish FINISHER: prints the fix for a message.
+how_to_finish() {
+  case $1 in
+    up) printf %s "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md)" ;;
+    keys) printf %s "finish the replacement or call it off (kubeadm-ha/docs/replacing-keys.md)" ;;
+    maintenance) printf %s "$RUN_MAINTENANCE_AGAIN" ;;
+    convert) printf %s "run the same \`kubeadm-ha convert\` again" ;;
+  esac
+}
+
+# forget_work_after_reset: removes the markers of the work that `kubeadm reset` has made pointless.
+forget_work_after_reset() {
+  local file reset
+  while read -r file _ reset _; do
+    [[ $reset != reset ]] || rm -rf "$file"
+  done <<<"$(unfinished_work)"
+}
