@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 
+import { invisibleIn, retype } from "../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
 import { Failure } from "./failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
@@ -82,11 +83,22 @@ export function readPulumiYaml(
     if (!(error instanceof YAMLException)) throw error;
     // The error's own message quotes the lines around it, which may have a secret.
     const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
+    const fix =
+      invisibleFix(text, line) ??
+      "correct that line or the one before; indent with spaces, and write each key once";
     throw new Failure(
-      `${shown} is no valid YAML: ${error.reason} (line ${line + 1}, column ${column + 1})\n  fix: correct that line or the one before; indent with spaces, and write each key once`,
+      `${shown} is no valid YAML: ${error.reason} (line ${line + 1}, column ${column + 1})\n  fix: ${fix}`,
     );
   }
   throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);
+}
+
+/** Names the last invisible character up to the line of an error, by its index. YAML may only notice such a fault some lines later. */
+function invisibleFix(text: string, lastLine: number): string | undefined {
+  const lines = text.split(/\r\n?|\n/).slice(0, lastLine + 1);
+  const found = lines.map((line) => invisibleIn(line.replace(/(^| )#.*/, "")));
+  const index = found.findLastIndex((one) => one !== undefined);
+  return index === -1 ? undefined : `line ${index + 1} has ${found[index] ?? ""}; ${retype}`;
 }
 
 /** Bytes that are no UTF-8 have become the replacement character. */

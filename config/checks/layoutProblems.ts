@@ -1,4 +1,5 @@
 import { specSchema } from "../schema/spec";
+import { invisibleIn, madeVisible, retype, withoutInvisible } from "../sources/invisibleCharacters";
 import { secretKeys } from "../sources/stackFile";
 import { settingOf, type StackText } from "../sources/stackText";
 import type { Problem } from "./problem";
@@ -20,6 +21,7 @@ export function layoutProblems(text: StackText): Problem[] {
     ...duplicateProblems(text),
     ...columnZeroProblems(text),
     ...prefixProblems(text),
+    ...invisibleKeyProblems(text),
     ...(text.hasMoreDocuments ? [afterSeparator] : []),
   ];
 }
@@ -28,7 +30,7 @@ export function layoutProblems(text: StackText): Problem[] {
 export function layoutWarnings(text: StackText): string[] {
   return ignoredKeys(text).map(
     (key) =>
-      `Pulumi ignores the key ${key} (${placeOf(key, text, "top")}), because it is not below \`config:\`.\n  fix: indent it if it belongs to a setting; else remove it, or rename it to x-${key}`,
+      `Pulumi ignores the key ${madeVisible(key)} (${placeOf(key, text, "top")}), because it is not below \`config:\`.\n  fix: indent it if it belongs to a setting; else remove it, or rename it to x-${withoutInvisible(key)}`,
   );
 }
 
@@ -67,6 +69,22 @@ function prefixProblems(text: StackText): Problem[] {
   });
 }
 
+/**
+ * Keys that an invisible character hides from the program. As indentation, it leaves a setting in column 0. After a colon, it makes the
+ * next word a part of the key, which Pulumi then takes for that of another project.
+ */
+function invisibleKeyProblems(text: StackText): Problem[] {
+  const foreign = Object.keys(text.config).filter((key) => !settingOf(key, text.project));
+  return [...ignoredKeys(text), ...foreign].flatMap((key) => {
+    const found = invisibleIn(key);
+    const [path = ""] = withoutInvisible(key).replace(`${text.project}:`, "").trim().split(":");
+    if (found === undefined || ![...settings, "config"].includes(path)) return [];
+    const line = text.lines.findIndex((one) => one.includes(key)) + 1;
+    const place = line === 0 ? "its key" : `line ${line}`;
+    return [{ path, message: `Pulumi ignores it, because ${place} has ${found}; ${retype}` }];
+  });
+}
+
 /** The keys in column 0 that have no effect. One with a YAML anchor has it through its aliases. */
 function ignoredKeys(text: StackText): string[] {
   return Object.keys(text.top).filter(
@@ -87,7 +105,7 @@ function placeOf(key: string, text: StackText, level: Level): string {
 /** The index of the line that begins with a key. Sections may have a key of the same name, with more indentation. */
 function lineOf(key: string, { lines }: StackText, level: Level): number | undefined {
   const found = lines.flatMap((line, index) => {
-    const [, indentation, , name] = /^( *)(["']?)([^\s"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
+    const [, indentation, , name] = /^( *)(["']?)([^ \t"']+)\2 *:(?:\s|$)/.exec(line) ?? [];
     const isHere = name === key && (indentation === "") === (level === "top");
     return isHere ? [{ index, depth: indentation?.length ?? 0 }] : [];
   });

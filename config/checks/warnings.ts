@@ -7,6 +7,7 @@ import type { StackFile } from "../sources/stackFile";
 import { addonWarnings } from "./addonWarnings";
 import { adviceOf } from "./advice";
 import { withEmptySections } from "./emptySections";
+import { invisibleWarnings } from "./invisibleProblems";
 import { layoutWarnings } from "./layoutProblems";
 import { registryAdvice } from "./registryAdvice";
 import { conflictWarnings } from "./rules/all";
@@ -20,6 +21,7 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
   return [
     ...ofLayout,
+    ...invisibleWarnings(file.values),
     ...sizeWarnings(file),
     ...adviceOf(spec),
     ...(spec.network.allowConflicts === true

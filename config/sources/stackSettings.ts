@@ -16,6 +16,8 @@ import type { SecretKey, StackFile } from "./stackFile";
 import type { HostEntry } from "../facts/topology";
 import { validate } from "../checks/validate";
 import { withEmptySections } from "../checks/emptySections";
+import { withInvisibleNamed } from "../checks/invisibleProblems";
+import { madeVisible } from "./invisibleCharacters";
 import { layoutProblems } from "../checks/layoutProblems";
 import type { Problem } from "../checks/problem";
 import { sizeProblems } from "../checks/sizeProblems";
@@ -87,7 +89,9 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
     ...ownKeysProblems(file, etcd?.topology),
     ...(etcd?.topology === "existing" ? etcdAccessProblems(file) : []),
   ];
-  if (!validation.ok || problems.length > 0) throw invalid(fileName, problems);
+  if (!validation.ok || problems.length > 0) {
+    throw invalid(fileName, withInvisibleNamed(problems, file.values));
+  }
   const { spec } = validation;
   return { ...separateLostHosts({ ...spec, name: spec.name ?? defaultName }), ...loginsOf(spec) };
 }
@@ -112,7 +116,9 @@ function invalid(fileName: string, problems: readonly Problem[]): InvalidStackFi
 
 /** The message about the problems of a stack file, each with its path. */
 export function problemsText(fileName: string, problems: readonly Problem[]): string {
-  const lines = sortProblems(problems).map(({ path, message }) => `  ${path}: ${message}`);
+  const lines = sortProblems(problems).map(({ path, message }) =>
+    madeVisible(`  ${path}: ${message}`),
+  );
   const count = problems.length === 1 ? "a problem" : `${problems.length} problems`;
   return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
 }

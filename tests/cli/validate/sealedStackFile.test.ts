@@ -106,3 +106,10 @@ it.each([
   expect(() => read(text)).toThrow(message);
   expect(() => read(text)).not.toThrow("hunter2");
 });
+
+it("names the invisible character that makes a file no YAML", () => {
+  const text = "config:\n  name: a # b\u00A0c\n  protect:\u00A0true\n\n  workers: [] #\u00A0\n";
+  expect(() => read(text)).toThrow(
+    /is no valid YAML: .*\n {2}fix: line 3 has a no-break space \(U\+00A0\); delete/,
+  );
+});

@@ -180,3 +180,65 @@ it.each(["jdoe@corp.example", "John.Doe", "4711a"])("%s can be the login user", 
   pass(valid.replace("admin", user));
   expect(loadConfig().logins.get("cp1")?.user).toBe(user);
 });
+
+describe("an invisible character", () => {
+  const fix = "; delete that character, or type an ordinary space in its place";
+  const noBreak = `a no-break space (U+00A0)${fix}`;
+
+  it.each([
+    ["after a key", `${valid}  protect\u00A0: true\n`, `protect<U+00A0>: this key has ${noBreak}`],
+    [
+      "as a part of the indentation",
+      `${valid}  \u00A0protect: true\n`,
+      `<U+00A0>protect: this key has ${noBreak}`,
+    ],
+    [
+      "as the whole indentation",
+      `${valid}\u00A0\u00A0protect: true\n`,
+      `protect: Pulumi ignores it, because line 10 has ${noBreak}`,
+    ],
+    [
+      "after the colon of a setting",
+      `${valid}  backup:\u00A0enabled: false\n`,
+      `backup: Pulumi ignores it, because line 10 has ${noBreak}`,
+    ],
+    [
+      "after a colon inside { }",
+      valid.replace("name: cp1", "name:\u00A0cp1"),
+      `controlPlanes[0].name:<U+00A0>cp1: this key has ${noBreak}`,
+    ],
+    ["after a boolean", `${valid}  protect: true\u00A0\n`, `protect: its value has ${noBreak}`],
+    [
+      "in an address",
+      valid.replace("192.0.2.11", "192.0.2.11\u200B"),
+      `controlPlanes[0].address: its value has an invisible character (U+200B)${fix}`,
+    ],
+    [
+      "in the name of a file",
+      valid.replace("/key,", "/key\u2009,"),
+      `ssh.privateKeyFile: its value has an unusual space (U+2009)${fix}`,
+    ],
+  ])("is named %s", async (_, text, problem) => {
+    expect(await problems(text)).toContain(problem);
+  });
+
+  const withArgument = (value: string): string =>
+    valid.replace(
+      "version: 1.37.2",
+      `$&, cluster: { apiServer: { extraArgs: [{ name: oidc-client-id, value: "${value}" }] } }`,
+    );
+  const warnings = (): string[] =>
+    warn.mock.calls.map(([text]) => text).filter((text) => text.includes("(U+"));
+
+  it("gets a warning where any text is valid", async () => {
+    expect(await problems(withArgument("kubernetes\u00A0"))).toEqual([]);
+    expect(warnings()).toEqual([
+      `kubernetes.cluster.apiServer.extraArgs[0].value: its value has ${noBreak.replace("; ", ".\n  fix: ")}`,
+    ]);
+  });
+
+  it("is accepted in comments, and in texts of other alphabets", async () => {
+    expect(await problems(`# a\u00A0note\n${withArgument("é\u00A0!")}`)).toEqual([]);
+    expect(warnings()).toEqual([]);
+  });
+});
