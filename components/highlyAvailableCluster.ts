@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ClusterConfig } from "../config/clusterConfig";
 import { clusterOptions, createCluster, type Created } from "./createCluster";
 import { readExistingResources } from "./engine/existingResources";
+import { throwPlainly } from "./engine/plainError";
 import { addressesOf, inventoryOf } from "./hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "./outputs";
 import { clusterType } from "./urns";
@@ -34,7 +35,9 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** @param config a validated stack file. */
   constructor(name: string, config: ClusterConfig, opts?: pulumi.ComponentResourceOptions) {
     super(clusterType, name, {}, clusterOptions(opts));
-    const created = readExistingResources().then(() => createCluster(name, config, this));
+    const created = readExistingResources()
+      .then(() => createCluster(name, config, this))
+      .catch(throwPlainly);
     this.created = created;
     const { endpoint, nodes, etcdEndpoints } = addressesOf(config);
     this.endpoint = endpoint;

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { clusterOptions, createCluster, type Created } from "../components/createCluster";
 import { readExistingResources } from "../components/engine/existingResources";
+import { throwPlainly } from "../components/engine/plainError";
 import { withoutStandIns } from "../components/engine/standIns";
 import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
@@ -41,7 +42,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   ) {
     // Pulumi would store the arguments in the state, also the secrets among them.
     super(clusterType, name, {}, clusterOptions(opts));
-    const registered = register(name, args, this).catch(withoutStack);
+    const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
     const output = <T>(
       pick: (all: Awaited<typeof registered>) => pulumi.Input<T>,
@@ -74,10 +75,4 @@ async function register(
   refuseLossOfEtcd(name, config);
   const created = await createCluster(name, config, parent);
   return { ...created, ...addressesOf(config), inventory: inventoryOf(config) };
-}
-
-/** Pulumi inspects the error that ends a program, which can take a minute for frames in packages: see `shortenStackTraces`. */
-function withoutStack(error: unknown): never {
-  if (pulumi.RunError.isInstance(error)) error.stack = error.message;
-  throw error;
 }
