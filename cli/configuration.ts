@@ -16,7 +16,7 @@ interface ConfigValue {
 
 /**
  * Reads a stack's configuration as Pulumi passes it to a program, with the text of its file. A program's stack need not have a file.
- * From then on, relative paths in the settings begin in the project's folder, also if the command runs below it.
+ * From then on, relative paths in the settings begin where Pulumi runs the program, wherever the command runs.
  *
  * @param selected Pulumi's options that choose the stack.
  * @param configFile default: the file that Pulumi takes.
@@ -33,7 +33,7 @@ export async function readConfiguration(
     const missing = exists ? "Pulumi.yaml" : fileName;
     throw new Failure(`there is no ${missing} here; run this command in the project's folder`);
   }
-  resolvePathsFrom(path.dirname(project.file));
+  resolvePathsFrom(project.programFolder);
   const listed = exists
     ? await runPulumi([
         "config",

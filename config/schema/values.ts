@@ -100,7 +100,7 @@ export const httpsAddress = z.string().refine((text) => {
   return hostOrAddress.safeParse(host).success && port.safeParse(Number(number)).success;
 }, "must be https:// with an IPv4 address or a DNS name in lowercase, and a port, such as https://192.168.1.31:2379");
 
-/** A path on the machine that runs Pulumi: relative to the project's directory, absolute, or with a leading `~/`. */
+/** A path on the machine that runs Pulumi: relative to the program's folder, absolute, or with a leading `~/`. */
 export const localPath = z
   .string()
   .min(1)
