@@ -95,12 +95,13 @@ export function docsFolder(): string {
   return path.join(installedPackage() ?? "node_modules/kubeadm-ha", "docs");
 }
 
-/** The package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
-export function installedPackage(): string | undefined {
+/** A package that a program in the current folder loads, relative to that folder; `undefined` if it is not installed. */
+export function installedPackage(name = "kubeadm-ha"): string | undefined {
+  // `require.resolve` would also search NODE_PATH, which pnpm sets for this command, but not for Pulumi.
   for (let folder = process.cwd(); ; folder = path.dirname(folder)) {
-    const installed = path.join(folder, "node_modules", "kubeadm-ha");
+    const installed = path.join(folder, "node_modules", name);
     if (existsSync(installed)) return path.relative(".", installed);
-    if (folder === packageFolder) return path.relative(".", folder) || ".";
+    if (name === "kubeadm-ha" && folder === packageFolder) return path.relative(".", folder) || ".";
     if (folder === path.dirname(folder)) return undefined;
   }
 }

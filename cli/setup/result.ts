@@ -17,9 +17,16 @@ export function showResult(project: Project, stack: NewStack, purpose: string): 
     lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
   }
   say(...lines);
-  const installation =
-    installedPackage() !== undefined
-      ? ""
-      : "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
-  say(`To ${purpose}, ${installation}run \`pulumi up\`.`);
+  say(`To ${purpose}, ${installation()}run \`pulumi up\`.`);
+}
+
+/** What must be installed first, as the beginning of a sentence's second part; empty if nothing is missing. */
+function installation(): string {
+  if (installedPackage() === undefined) {
+    return "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
+  }
+  // Pulumi looks for its SDK in the program's folder. Only npm puts a peer dependency there.
+  return installedPackage("@pulumi/pulumi") === undefined
+    ? "add Pulumi's SDK to this project (`pnpm add @pulumi/pulumi`, or the same with your package manager), and "
+    : "";
 }

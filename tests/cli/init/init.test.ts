@@ -35,6 +35,14 @@ beforeEach(() => setTerminal(false));
 afterAll(() => setTerminal(wasTerminal));
 
 describe("the project", () => {
+  it("needs Pulumi's SDK as its own dependency if pnpm has installed the package", async () => {
+    rmSync("node_modules/@pulumi", { recursive: true });
+    world.write("project/node_modules/.pnpm/node_modules/@pulumi/pulumi/package.json", "{}");
+    expect(await world.init("--yes", ...world.hosts(3), ...virtualIp)).toContain(
+      ", add Pulumi's SDK to this project (`pnpm add @pulumi/pulumi`",
+    );
+  });
+
   it("three addresses make a project, a stack and a commented stack file", async () => {
     expect(await world.settings(...world.hosts(3), ...virtualIp)).toEqual({
       kubernetes: { version: proposedVersion, kubeletServingCertificates: true },

@@ -51,7 +51,9 @@ export class World {
       this.write("home/.ssh/id_a", sshKey);
       this.write("stacks.json", "[]");
       this.sshConfig("");
-      fs.mkdirSync(`${this.root}/project/node_modules/kubeadm-ha`, { recursive: true });
+      for (const name of ["kubeadm-ha", "@pulumi/pulumi"]) {
+        fs.mkdirSync(`${this.root}/project/node_modules/${name}`, { recursive: true });
+      }
       process.chdir(`${this.root}/project`);
     });
     afterEach(() => {
