@@ -11,6 +11,7 @@ import type { TurnSteps } from "../components/steps/turnSteps";
 import { assignments } from "../components/steps/assignments";
 import { knownHostsName } from "../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../config/sources/readLocalFile";
+import { missingSshAgent } from "../config/sources/sshAgent";
 import { keyForOpenSsh } from "../config/sources/sshPrivateKey";
 import type { SshLogin } from "../config/facts/logins";
 import type { Role } from "../config/facts/topology";
@@ -30,22 +31,28 @@ export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
 export class StackHosts {
   /** For files that ssh reads. It is deleted when this process ends: the key must not stay there. */
-  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private readonly folder: string;
   /** The file with the private key; `undefined` with an SSH agent. */
   private readonly key: string | undefined;
 
-  /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
+  /**
+   * @param advice what to tell the user if a signal, such as Ctrl-C, ends this process.
+   * @throws Failure if the stack needs an SSH agent, and there is none.
+   */
   constructor(
     private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
     advice = "",
   ) {
-    const { logins, bastion } = stack.settings;
+    const { spec, logins, bastion } = stack.settings;
+    const noAgent = spec.ssh.agent ? missingSshAgent() : undefined;
+    if (noAgent !== undefined) throw new Failure(noAgent);
+    this.folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
     const known = [...logins.values(), ...(bastion === undefined ? [] : [bastion])].flatMap(
       ({ host, port, hostKey }) =>
         hostKey === undefined ? [] : [`${knownHostsName(host, port)} ${hostKey}\n`],
     );
     writeFileSync(path.join(this.folder, "known_hosts"), known.join(""));
-    this.key = stack.settings.spec.ssh.agent ? undefined : this.keyFile();
+    this.key = spec.ssh.agent ? undefined : this.keyFile();
     process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.once(signal, () => {

@@ -39,7 +39,7 @@ export function createCommand(): Command {
     .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
     .option(
       "--no-local-files",
-      "do not check what this machine must have: the SSH key or agent, known_hosts, the files that settings name, and the passphrase for `pki`",
+      "do not check what this machine must have: the SSH key, known_hosts, the files that settings name, and the passphrase for `pki`",
     )
     .action(run);
 }

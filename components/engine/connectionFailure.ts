@@ -8,6 +8,8 @@ export interface DialledHost {
   readonly login: SshLogin;
   /** The jump host that leads to it, where the stack has one. */
   readonly bastion?: SshLogin | undefined;
+  /** The login needs the SSH agent. Default: false. */
+  readonly usesAgent?: boolean;
   /** It is the last available host of its role, so validation refuses `maintenance` for it. Default: false. */
   readonly isLast?: boolean;
   /** Its entry has left the stack file. Default: false. */

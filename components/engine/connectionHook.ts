@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { missingSshAgent } from "../../config/sources/sshAgent";
 import { connectionFailure, mayPass, type DialledHost } from "./connectionFailure";
 import { firstContact } from "./firstContact";
 import type { Step } from "../steps/steps";
@@ -53,6 +54,8 @@ async function beforeConnecting(name: string): Promise<void> {
   const command = remembered.get(name);
   if (command === undefined) return;
   const { host, step } = command;
+  const noAgent = host.usesAgent === true ? missingSshAgent() : undefined;
+  if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
   try {
     await firstContact(host.bastion ?? host.login);
   } catch (error) {

@@ -35,6 +35,7 @@ export function targetOf(
       name: host.name,
       login: loginOf(config, host.name),
       bastion: config.bastion,
+      usesAgent: config.spec.ssh.agent,
       isLast: hasOneHost(role, config.spec),
     },
     roles:

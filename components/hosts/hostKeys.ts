@@ -49,11 +49,12 @@ export async function withTrustedKeys(
   return known;
 }
 
-function jumpHost({ sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget {
+function jumpHost({ spec, sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget {
   const name = "ssh.bastion";
   const direct = { logins: new Map([[name, login]]), bastion: undefined, sshPrivateKey };
   const connection = connectionOf(direct, name, retriesOfFirstLogin);
-  return { connection, host: { name, login }, roles: [], generation: 1, isOutOfReach: false };
+  const host = { name, login, usesAgent: spec.ssh.agent };
+  return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 
 async function trusted(

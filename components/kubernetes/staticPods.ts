@@ -60,7 +60,13 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
     const login = { host, port, user, hostKey };
     const target = {
       connection: connectionOf({ ...config, logins: new Map([[name, login]]) }, name),
-      host: { name, login, bastion: config.bastion, isRemoved: true },
+      host: {
+        name,
+        login,
+        bastion: config.bastion,
+        usesAgent: config.spec.ssh.agent,
+        isRemoved: true,
+      },
       roles: ["control-plane"] as const,
       generation: 1,
       isOutOfReach: false,

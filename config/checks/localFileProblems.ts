@@ -10,7 +10,6 @@ import type { Problem } from "./problem";
 import { readCaFile } from "../sources/caFile";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import { shellPath } from "../sources/shellPath";
-import { mayHaveSshAgent } from "../sources/sshAgent";
 import { privateKeyFault } from "../sources/sshPrivateKey";
 
 /**
@@ -56,13 +55,8 @@ function sshKeyProblems(
   { agent, privateKeyFile }: Spec["ssh"],
   secretKey: string | null | undefined,
 ): Problem[] {
-  if (agent) {
-    if (mayHaveSshAgent()) return [];
-    const message =
-      'no SSH agent is running ($SSH_AUTH_SOCK is not set); start one and add your key with `eval "$(ssh-agent)" && ssh-add`';
-    return [{ path: "ssh.agent", message }];
-  }
-  if (secretKey === null) return [];
+  // Only what connects to a host needs the agent.
+  if (agent || secretKey === null) return [];
   if (secretKey !== undefined) {
     const fault = privateKeyFault(secretKey);
     if (fault === undefined) return [];

@@ -5,3 +5,10 @@
 export function mayHaveSshAgent(): boolean {
   return process.platform === "win32" || Boolean(process.env["SSH_AUTH_SOCK"]);
 }
+
+/** The message for whatever is about to connect with `ssh.agent`; `undefined` if an agent may be running. */
+export function missingSshAgent(): string | undefined {
+  return mayHaveSshAgent()
+    ? undefined
+    : 'ssh.agent is set, but no SSH agent is running ($SSH_AUTH_SOCK is not set)\n  fix: start one and add your key with `eval "$(ssh-agent)" && ssh-add`, then try again';
+}

@@ -7,10 +7,11 @@ import { readStack } from "../../cli/stack";
 import { absolutePath } from "../../config/sources/readLocalFile";
 import { recordOf } from "../../config/sources/settingsRecord";
 import { resolveSettings } from "../../config/sources/stackSettings";
+import { sshKey } from "../support/sshKey";
 import { agent, hostKey, stackFile } from "../support/stackFile";
 
 jest.mock("../../cli/pulumi");
-process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
+delete process.env["SSH_AUTH_SOCK"];
 
 const [checkout, folder] = [process.cwd(), mkdtempSync(path.join(tmpdir(), "kubeadm-ha-stack-"))];
 beforeAll(() => process.chdir(folder));
@@ -199,6 +200,20 @@ describe("the stack file", () => {
     expect(absolutePath("keys/id")).toBe(path.join(top, "keys/id"));
     expect(process.cwd()).toBe(path.join(top, "below"));
   });
+
+  it.each(["infra/", "infra/index.js"])(
+    "has its paths below the program with main: %s",
+    async (main) => {
+      const ssh = { user: "admin", privateKeyFile: "key" };
+      project(stackFile({ controlPlanes: 1, workers: 1 }, { ssh }), []);
+      writeFileSync("Pulumi.yaml", `name: infra\nmain: ${main}\n`);
+      mkdirSync("infra");
+      writeFileSync("infra/index.js", "");
+      writeFileSync("infra/key", sshKey);
+      expect((await readStack(prod)).settings.spec.ssh).toMatchObject(ssh);
+      expect(absolutePath("key")).toBe(path.resolve("infra/key"));
+    },
+  );
 
   it("is named from the current folder", async () => {
     renameSync("Pulumi.prod.yaml", "below/config.yaml");

@@ -25,6 +25,7 @@ process.setMaxListeners(20);
 
 const temporary = mkdtempSync(path.join(tmpdir(), "with a space "));
 process.env["TMPDIR"] = temporary;
+process.env["SSH_AUTH_SOCK"] = path.join(temporary, "agent");
 afterAll(() => rmSync(temporary, { recursive: true }));
 const hosts = new StackHosts({ settings } as unknown as Stack);
 
@@ -37,6 +38,14 @@ function run(program: string, seconds?: number, on = hosts): Promise<string> {
   const timeLimit = seconds === undefined ? undefined : AbortSignal.timeout(seconds * 1000);
   return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
 }
+
+it("a command that connects needs the agent of ssh.agent", () => {
+  const environment = jest.replaceProperty(process, "env", {});
+  expect(() => new StackHosts({ settings } as unknown as Stack)).toThrow(
+    /^ssh.agent is set, but no SSH agent is running .*\n {2}fix: .*ssh-add/,
+  );
+  environment.restore();
+});
 
 it("a step gets its parameters on standard input", async () => {
   expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(

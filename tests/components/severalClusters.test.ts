@@ -7,7 +7,6 @@ import { agent, stackFile } from "../support/stackFile";
 
 let resources: readonly Registration[];
 beforeAll(async () => {
-  process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   setConfig(stackFile({ controlPlanes: 1, etcd: 3, balancers: 2, virtualIp: true }, agent));
   const program = () =>
     ["blue", "green"].map((name) => new HighlyAvailableCluster(name, loadConfig()));

@@ -148,17 +148,13 @@ describe("SSH keys", () => {
     await expect(secretOf(loadConfig().sshPrivateKey)).resolves.toEqual([sshPrivateKey, true]);
   });
 
-  it("can be in an agent, and are then not in the state", () => {
-    process.env["SSH_AUTH_SOCK"] = "/run/agent";
+  it("can be in an agent, which need not run, and are then not in the state", () => {
+    delete process.env["SSH_AUTH_SOCK"];
     setConfig(file({ ssh: { user: "admin", agent: true } }));
     expect(loadConfig().sshPrivateKey).toBeUndefined();
   });
 
   it("are required", () => {
-    delete process.env["SSH_AUTH_SOCK"];
-    expect(messageFor(file({ ssh: { user: "admin", agent: true } }))).toContain(
-      '\n  ssh.agent: no SSH agent is running ($SSH_AUTH_SOCK is not set); start one and add your key with `eval "$(ssh-agent)" && ssh-add`',
-    );
     expect(messageFor(file({ ssh: { user: "admin" } }))).toContain(
       "\n  ssh: there is no SSH key; set ssh.privateKeyFile or ssh.agent, or run `pulumi config set --secret sshPrivateKey < FILE`",
     );

@@ -4,13 +4,6 @@ import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig } from "../support/pulumiConfig";
 import { agent, stackFile } from "../support/stackFile";
 
-const { SSH_AUTH_SOCK } = process.env;
-beforeAll(() => void (process.env["SSH_AUTH_SOCK"] = "/run/agent"));
-afterAll(() => {
-  if (SSH_AUTH_SOCK === undefined) delete process.env["SSH_AUTH_SOCK"];
-  else process.env["SSH_AUTH_SOCK"] = SSH_AUTH_SOCK;
-});
-
 async function inStack(name: string): Promise<void> {
   const mocks = { call: () => ({}), newResource: () => ({ id: "", state: {} }) };
   await pulumi.runtime.setMocks(mocks, projectName, name);

@@ -8,18 +8,12 @@ import { loadConfig } from "../support/loadConfig";
 import { projectName, setConfig, stackName } from "../support/pulumiConfig";
 import { stackFile } from "../support/stackFile";
 
-const agent = process.env["SSH_AUTH_SOCK"];
 beforeAll(async () => {
-  process.env["SSH_AUTH_SOCK"] = "/run/agent";
   await pulumi.runtime.setMocks(
     { call: () => ({}), newResource: () => ({ id: "", state: {} }) },
     projectName,
     stackName,
   );
-});
-afterAll(() => {
-  if (agent === undefined) delete process.env["SSH_AUTH_SOCK"];
-  else process.env["SSH_AUTH_SOCK"] = agent;
 });
 
 describe("an empty passphrase", () => {

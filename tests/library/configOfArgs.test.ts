@@ -8,7 +8,6 @@ const file: any = stackFile({ controlPlanes: 1, workers: 0 }, agent);
 
 /** The error about arguments in which every resource's output is unknown. */
 async function refusal(more: () => object, preview: boolean): Promise<string> {
-  process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const state = { value: pulumi.runtime.unknownValue };
   await pulumi.runtime.setMocks(
     { newResource: () => ({ id: "id", state }), call: () => ({}) },

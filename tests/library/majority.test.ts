@@ -5,8 +5,6 @@ import { refuseLossOfEtcd } from "../../library/majority";
 import { registrations } from "../support/registrations";
 import { agent, stackFile, type Shape } from "../support/stackFile";
 
-process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
-
 type Change = (host: any) => object;
 
 function settings(shape: Partial<Shape>, change: Change, more: object = {}) {

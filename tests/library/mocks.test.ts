@@ -9,9 +9,11 @@ jest.setTimeout(60_000);
 const valueOf = <T>(output: pulumi.Output<T>) => new Promise<T>((resolve) => output.apply(resolve));
 
 it.each([
-  ["return the inputs", ({ inputs }: pulumi.runtime.MockResourceArgs) => inputs],
-  ["return nothing", () => ({})],
-])("works with mocks that %s", async (_, stateOf) => {
+  ["return the inputs", ({ inputs }: pulumi.runtime.MockResourceArgs) => inputs, false],
+  ["return nothing", () => ({}), false],
+  ["return nothing, and with ssh.agent where no agent runs", () => ({}), true],
+])("works with mocks that %s", async (_, stateOf, agent) => {
+  delete process.env["SSH_AUTH_SOCK"];
   const names: string[] = [];
   await pulumi.runtime.setMocks({
     newResource: (args) => (names.push(args.name), { id: `${args.name}_id`, state: stateOf(args) }),
@@ -26,8 +28,8 @@ it.each([
     }));
   const cluster = new HighlyAvailableCluster("prod", {
     kubernetes: { version: "1.37.2" },
-    ssh: { user: "root", trustOnFirstUse: true },
-    sshPrivateKey: "a mocked key",
+    ssh: { user: "root", trustOnFirstUse: true, agent },
+    ...(!agent && { sshPrivateKey: "a mocked key" }),
     pki: { "ca.crt": "a mocked certificate", "ca.key": "a mocked key" },
     loadBalancer: { kind: "haproxy", hosts: hosts("lb", 1), virtualIp: "10.0.0.9" },
     etcd: {

@@ -25,6 +25,7 @@ beforeAll(async () => {
     failure.callback({ ...about, name, failedOperation: "create", errors });
   const login = { host: "127.0.0.1", port, user: "admin", hostKey: undefined };
   rememberForMessages("w1-join", { host: { name: "w1", login }, step: "join" });
+  rememberForMessages("w2-join", { host: { name: "w2", login, usesAgent: true }, step: "join" });
 });
 afterAll(() => new Promise((resolve) => server.close(resolve)));
 
@@ -42,4 +43,15 @@ it("a connection is retried for a minute if nothing has run yet, but a refused l
   await expect(onError("w1-join", disconnected)).resolves.toBe(false);
   clock.mockRestore();
   printed.mockRestore();
+});
+
+it("a step that logs in with the SSH agent does not begin without one", async () => {
+  const environment = jest.replaceProperty(process, "env", {});
+  await expect(before("w2-join")).rejects.toThrow(
+    /^w2: join: ssh.agent is set, but no SSH agent is running .*\n {2}fix: /,
+  );
+  await expect(before("w1-join")).resolves.toBeUndefined();
+  environment.replaceValue({ SSH_AUTH_SOCK: "agent" });
+  await expect(before("w2-join")).resolves.toBeUndefined();
+  environment.restore();
 });

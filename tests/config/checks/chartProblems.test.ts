@@ -18,7 +18,6 @@ const withChart = (chart: object): object => ({ addons: [{ name: "shop", chart }
 
 /** Without Helm or a download: every command checks the stack file in this way. */
 function problemsOf(more: object, encryptedKeys = ["chartSecrets"]): string {
-  process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const entries = Object.entries({ ...stackFile({}, agent), ...more });
   const texts = Object.fromEntries(entries.map(([key, value]) => [key, JSON.stringify(value)]));
   try {

@@ -17,7 +17,6 @@ import { agent, stackFile } from "../../support/stackFile";
 
 const folder = mkdtempSync(path.join(tmpdir(), "empty-"));
 beforeAll(async () => {
-  process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   await pulumi.runtime.setMocks(
     { newResource: jest.fn(), call: jest.fn() },
     projectName,

@@ -12,9 +12,6 @@ import { hosts, stackFile } from "../../support/stackFile";
 
 // One key or value of a valid stack file is misspelled, moved or retyped. The result is a refusal that names it, or the same cluster.
 
-// Only its presence is checked; nothing connects to it.
-process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
-
 const stacked = stackFile(
   { controlPlanes: 1, balancers: 2, virtualIp: true },
   {

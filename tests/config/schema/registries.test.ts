@@ -11,7 +11,6 @@ import { agent, stackFile } from "../../support/stackFile";
 
 const folder = mkdtempSync(join(tmpdir(), "registries-"));
 beforeAll(async () => {
-  process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   await pulumi.runtime.setMocks(
     { newResource: jest.fn(), call: jest.fn() },
     projectName,
