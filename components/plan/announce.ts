@@ -6,7 +6,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { firstControlPlaneOf, hostsOf } from "../../config/facts/topology";
-import { resourcesInState } from "../engine/existingResources";
 import { untilItAnswers } from "../engine/firstContact";
 import { isMocked } from "../engine/isMocked";
 import { settle } from "../engine/settle";
@@ -17,8 +16,7 @@ import { addonsPart, clusterPart } from "../steps/repeats";
 import { planFileVariable, type Plan } from "./plan";
 import { planOf } from "./planOf";
 import type { Rollout, WrittenPlan } from "./rollout";
-import { formerRuns } from "./runRecords";
-import { stackState } from "./state";
+import type { StackState } from "./state";
 import { objectionText, planText, refusalText } from "./text";
 import { askedOf, unfinishedOf, type Unfinished } from "./unfinished";
 import { wantedOf } from "./wanted";
@@ -28,15 +26,16 @@ import { wantedOf } from "./wanted";
  *
  * @param name that of the cluster's component.
  * @param encryptsSecrets see the function of that name.
- * @returns what this run records of itself, and the turns of its nodes.
+ * @returns what this run records of itself, the turns of its nodes, and whether the plan has any action.
  * @throws RunError if the plan refuses the run.
  */
 export async function announcePlan(
   name: string,
+  state: StackState,
   config: ClusterConfig,
   encryptsSecrets: boolean,
   keys: KeyChange,
-): Promise<Unfinished["next"] & { readonly rollout: Rollout }> {
+): Promise<Unfinished["next"] & { readonly rollout: Rollout; readonly hasWork: boolean }> {
   const wanted = wantedOf({
     ...config,
     secretFiles: (await settle(config.secretFiles)).known?.value,
@@ -47,13 +46,9 @@ export async function announcePlan(
     isUnknown: hasStandIn,
     now: new Date(),
   });
-  const [runs, asked] = [formerRuns(name), askedOf(wanted)];
+  const [runs, asked] = [state.runs, askedOf(wanted)];
   const unfinished = unfinishedOf(runs, asked);
-  const { plan: planned, rollout } = planOf(
-    stackState(name, resourcesInState()),
-    wanted,
-    unfinished,
-  );
+  const { plan: planned, rollout } = planOf(state, wanted, unfinished);
   const plan = JSON.parse(withStandInsNamed(JSON.stringify(planned))) as Plan;
 
   const file = process.env[planFileVariable];
@@ -62,7 +57,8 @@ export async function announcePlan(
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
-  return { ...unfinishedOf(runs, asked, await unreachable(config, unfinished)).next, rollout };
+  const { next } = unfinishedOf(runs, asked, await unreachable(config, unfinished));
+  return { ...next, rollout, hasWork: plan.actions.length > 0 };
 }
 
 /**
