@@ -7,6 +7,7 @@ import { parseStackText } from "../config/sources/stackText";
 import { Failure } from "./failure";
 import { fileOfStack, projectAt, type Project } from "./project";
 import { runPulumi } from "./pulumi";
+import { readPulumiYaml } from "./pulumiYaml";
 
 /** A value as `pulumi config --json` lists it. */
 interface ConfigValue {
@@ -42,7 +43,11 @@ export async function readConfiguration(
         ...selected,
         "--config-file",
         fileName,
-      ])
+      ]).catch((error: unknown) => {
+        // For a file that is no YAML, this throws a message that names the cause. Pulumi's own does not.
+        readPulumiYaml(path.resolve(fileName), fileName);
+        throw error;
+      })
     : "{}";
   const prefix = `${project.name}:`;
   const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)

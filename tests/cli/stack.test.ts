@@ -215,6 +215,13 @@ describe("the stack file", () => {
     },
   );
 
+  it("is blamed for a failure of Pulumi only if it is no YAML", async () => {
+    jest.mocked(runPulumi).mockRejectedValue(new Error("what Pulumi says"));
+    await expect(readStack(prod)).rejects.toThrow("what Pulumi says");
+    writeFileSync("Pulumi.prod.yaml", "config:\n  name:\u00A0prod\n  protect: true\n");
+    await expect(readStack(prod)).rejects.toThrow("line 2 has a no-break space (U+00A0)");
+  });
+
   it("is named from the current folder", async () => {
     renameSync("Pulumi.prod.yaml", "below/config.yaml");
     process.chdir("below");
