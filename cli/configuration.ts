@@ -7,6 +7,7 @@ import { parseStackText } from "../config/sources/stackText";
 import { Failure } from "./failure";
 import { fileOfStack, projectAt, type Project } from "./project";
 import { runPulumi } from "./pulumi";
+import { readPulumiYaml } from "./pulumiYaml";
 
 /** A value as `pulumi config --json` lists it. */
 interface ConfigValue {
@@ -16,7 +17,7 @@ interface ConfigValue {
 
 /**
  * Reads a stack's configuration as Pulumi passes it to a program, with the text of its file. A program's stack need not have a file.
- * From then on, relative paths in the settings begin in the project's folder, also if the command runs below it.
+ * From then on, relative paths in the settings begin where Pulumi runs the program, wherever the command runs.
  *
  * @param selected Pulumi's options that choose the stack.
  * @param configFile default: the file that Pulumi takes.
@@ -33,7 +34,7 @@ export async function readConfiguration(
     const missing = exists ? "Pulumi.yaml" : fileName;
     throw new Failure(`there is no ${missing} here; run this command in the project's folder`);
   }
-  resolvePathsFrom(path.dirname(project.file));
+  resolvePathsFrom(project.programFolder);
   const listed = exists
     ? await runPulumi([
         "config",
@@ -42,7 +43,11 @@ export async function readConfiguration(
         ...selected,
         "--config-file",
         fileName,
-      ])
+      ]).catch((error: unknown) => {
+        // For a file that is no YAML, this throws a message that names the cause. Pulumi's own does not.
+        readPulumiYaml(path.resolve(fileName), fileName);
+        throw error;
+      })
     : "{}";
   const prefix = `${project.name}:`;
   const own = Object.entries(JSON.parse(listed) as Record<string, ConfigValue>)

@@ -10,6 +10,7 @@ import type { TurnSteps } from "../components/steps/turnSteps";
 import { assignments } from "../components/steps/assignments";
 import type { SshLogin } from "../config/facts/logins";
 import type { Role } from "../config/facts/topology";
+import { missingSshAgent } from "../config/sources/sshAgent";
 import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
 import { attachSsh, runSsh } from "./sshClient";
@@ -37,11 +38,16 @@ export class StackHosts {
   private readonly access: StackAccess;
   private clusterLock: ClusterLock | undefined;
 
-  /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
+  /**
+   * @param advice what to tell the user if a signal, such as Ctrl-C, ends this process.
+   * @throws Failure if the stack needs an SSH agent, and there is none.
+   */
   constructor(
     private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
     advice = "",
   ) {
+    const noAgent = stack.settings.spec.ssh.agent ? missingSshAgent() : undefined;
+    if (noAgent !== undefined) throw new Failure(noAgent);
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

@@ -57,7 +57,13 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
     if (login === undefined) throw new Error(`the state has no SSH login for ${name}`);
     const target = {
       connection: connectionOf({ ...config, logins: new Map([[name, login]]) }, name),
-      host: { name, login, bastion: config.bastion, isRemoved: true },
+      host: {
+        name,
+        login,
+        bastion: config.bastion,
+        usesAgent: config.spec.ssh.agent,
+        isRemoved: true,
+      },
       roles: ["control-plane"] as const,
       generation: 1,
       isOutOfReach: false,

@@ -4,6 +4,7 @@ import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
+import { missingSshAgent } from "../../config/sources/sshAgent";
 import type { Dialling } from "../engine/connectionHook";
 import { beforeEachStep } from "../engine/hooks";
 import { settle } from "../engine/settle";
@@ -26,7 +27,7 @@ const checks: readonly Dialling["step"][] = ["host-key", "preflight", "check-reg
  *
  * @param component the cluster's.
  * @param hasWork whether the plan has any action. A refusal then comes before the state records that a run has begun.
- * @throws RunError if another operation is under way.
+ * @throws RunError if another operation is under way, or if the login for the lock needs an SSH agent and there is none.
  */
 export async function lockForRun(
   component: pulumi.Resource,
@@ -37,6 +38,8 @@ export async function lockForRun(
   const engine = pulumi.runtime.getEngine();
   const exists = state.applied("init") !== undefined || config.spec.adopt !== undefined;
   if (engine === undefined || pulumi.runtime.isDryRun() || !exists) return undefined;
+  const noAgent = hasWork && config.spec.ssh.agent ? missingSshAgent() : undefined;
+  if (noAgent !== undefined) throw new pulumi.RunError(noAgent);
   const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
   const hosts = lockHostsOf(config, key);
   const lock = new ClusterLock({
