@@ -51,9 +51,12 @@ export type PrepareParameters<T> = {
   };
 }[PrepareStep];
 
+/** What a preparation takes from the local files that the settings name. */
+export type PreparationFiles = Pick<ClusterConfig, "aptKey" | "etcdChecksums">;
+
 /** A host, and what its preparation needs of the stack. */
 export interface HostToPrepare<T> extends HostEntry {
-  readonly config: Pick<ClusterConfig, "spec" | "aptKey" | "etcdChecksums">;
+  readonly config: PreparationFiles & { readonly spec: Spec };
   readonly clusterId: T;
 }
 

@@ -1,7 +1,10 @@
 // What a stack file asks for. The steps' own builders turn it into parameters, so the plan compares like with like.
-import type { ClusterConfig } from "../../config/clusterConfig";
+import type { RenderedCharts } from "../../config/charts/renderCharts";
 import type { NodeSpec } from "../../config/schema/spec";
+import type { Addon } from "../../config/sources/addons";
 import type { ControlPlaneFiles } from "../../config/sources/controlPlaneFiles";
+import type { StackSettings } from "../../config/sources/stackSettings";
+import type { PreparationFiles } from "../hosts/preparation";
 import { clusterSettings, type ClusterSettings } from "../kubernetes/render/clusterSettings";
 import { shownFiles } from "../kubernetes/render/controlPlaneFiles";
 import {
@@ -13,18 +16,14 @@ import type { KeyChange } from "../pki/keyChange";
 import type { Parameters, StackState } from "./state";
 
 /** A stack file, with the local files that it names. */
-export interface Asked extends Pick<
-  ClusterConfig,
-  | "spec"
-  | "lostHosts"
-  | "logins"
-  | "cniManifest"
-  | "addons"
-  | "charts"
-  | "listsWorkers"
-  | "aptKey"
-  | "etcdChecksums"
-> {
+export interface Asked
+  extends Pick<StackSettings, "spec" | "lostHosts" | "logins">, PreparationFiles {
+  readonly cniManifest: string | undefined;
+  readonly addons: readonly Addon[];
+  /** Default: none. */
+  readonly charts?: RenderedCharts;
+  /** Whether the file has a list of workers, which may be empty. */
+  readonly listsWorkers: boolean;
   /** `undefined` if a preview does not know them. */
   readonly secretFiles: ControlPlaneFiles | undefined;
   /** The digest of an existing etcd's CAs; `undefined` with another topology, and if a preview does not know them. */
