@@ -6,7 +6,8 @@ import yaml from "js-yaml";
 
 import { moduleSources } from "../../../lab/build/goModule";
 import { checkout } from "../../../lab/lab";
-import { startIssuer, type Issuer } from "../support/cluster/issuer";
+import type { OidcProvider } from "../../support/oidcProvider";
+import { startIssuer } from "../support/cluster/issuer";
 import { eventually } from "../support/eventually";
 import { expectNoDrift } from "../support/hosts/drift";
 import { kubernetes } from "../support/suite/stackFile";
@@ -14,7 +15,7 @@ import { suite } from "../support/suite/suites";
 
 const pair = suite("pair");
 const network = `${pair.origin.network[1]}.`;
-let issuer: Issuer;
+let issuer: OidcProvider;
 
 const textOf = (example: string): string =>
   readFileSync(path.join(checkout, "examples", `Pulumi.${example}.yaml`), "utf8");
@@ -37,12 +38,7 @@ beforeAll(async () => {
   pair.writeStackFile();
   await pair.freshHosts();
   issuer = await startIssuer(pair, "lb");
-  const oidc = configOf(
-    textOf("oidc").replace(
-      /( +)url: https:\/\/login\.example\.com/,
-      `$1url: ${issuer.url}\n$1certificateAuthority: ${JSON.stringify(issuer.certificate)}`,
-    ),
-  );
+  const oidc = configOf(issuer.trustedIn(textOf("oidc")));
   const addons = [
     ...(await addonsOf("metallb", "metallb", "go.universe.tf/metallb")),
     ...(await addonsOf("local-storage", "local-path", "github.com/rancher/local-path-provisioner")),

@@ -28,7 +28,8 @@ const passphrase = /^export PULUMI_CONFIG_PASSPHRASE=/;
 const settings = /^config:\n/;
 
 /**
- * The tasks of the manual that scenarios follow: `commands/release` follows `adopt`, and `manual/tasks` all others.
+ * The tasks of the manual that scenarios follow: `commands/release` follows `adopt`, `manual/team` those of pipelines.md and oidc.md,
+ * and `manual/tasks` all others.
  * tests/docs/tasks.test.ts reads each of them without a cluster.
  */
 export const tasks = {
@@ -130,6 +131,32 @@ export const tasks = {
       try: /^kubectl --kubeconfig /,
     },
     texts: { wrote: /^wrote / },
+  }),
+  preparePipeline: task("pipelines.md", "Prepare the project", {
+    commands: {
+      key: /^pulumi config set --secret /,
+      folder: /^mkdir /,
+      script: /cluster\.sh/,
+    },
+  }),
+  gitHubActions: task("pipelines.md", "GitHub Actions", {
+    commands: { folder: /^mkdir /, workflow: /github\.yaml/ },
+  }),
+  gitLabCi: task("pipelines.md", "GitLab CI", { commands: { workflow: /gitlab\.yaml/ } }),
+  trustProvider: task("oidc.md", "Trust the provider, and give a group its rights", {
+    commands: { plan: /kubeadm-ha plan/, up },
+    texts: { settings },
+  }),
+  oidcKubeconfig: task("oidc.md", "A kubeconfig without a secret", {
+    commands: {
+      ca: /^kubectl get /,
+      cluster: / set-cluster /,
+      user: / set-credentials /,
+      context: / set-context /,
+      use: / use-context /,
+      whoami: / auth whoami/,
+      rights: / auth can-i --list/,
+    },
   }),
   adopt: task("adopting.md", "Adopt the cluster", {
     commands: {
