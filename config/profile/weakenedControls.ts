@@ -100,9 +100,12 @@ function itemsOf(value: unknown): readonly string[] {
 }
 
 function foundInArguments(spec: Spec): Found[] {
+  // An older API server would not start with the file that this control demands. `anonymousAccessWarnings` says what helps.
+  const canBeMet = ({ name }: Control): boolean =>
+    name !== "authentication-config" || minorOf(spec.kubernetes.version) >= limitsAnonymousFrom;
   return Object.entries(argumentControls).flatMap(([component, controls]) => {
     const own = ownArguments(spec, component as Component);
-    return controls.map((control): Found => {
+    return controls.filter(canBeMet).map((control): Found => {
       const values = own.filter(([name]) => name === control.name).map(([, value]) => value);
       if (values.length > 0)
         return [control, `kubernetes.cluster.${component}.extraArgs.${control.name}`, values];
