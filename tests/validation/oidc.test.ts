@@ -104,7 +104,10 @@ it.each(releases.map(({ version }) => version))(
       `export ID_TOKEN=${provider.token(usual)}`,
       // The API server fetches the provider's keys in the background.
       `for _ in {1..30}; do ${whoami} >whoami && break; /usr/bin/sleep 0.5; done`,
-      `${rights} >rights`,
+      `${rights} | sort -u >rights`,
+      "kubectl create clusterrolebinding viewer --clusterrole view --user viewer",
+      "until kubectl auth can-i list pods --as viewer; do /usr/bin/sleep 0.1; done",
+      "kubectl auth can-i --list --as viewer | sort -u >viewer",
       ...Object.entries(requests).map(
         ([name, [claims, args]]) =>
           `ID_TOKEN=${provider.token({ ...usual, ...claims })} kubectl --kubeconfig oidc.conf ${args} >${name} 2>&1 || true`,
@@ -120,6 +123,7 @@ it.each(releases.map(({ version }) => version))(
       /oidc:ada@example\.com\nGroups +\[oidc:developers system:authenticated\]/,
     );
     expect(machine.read("/tmp/rights")).toMatch(/^pods .*\[get list watch\]$/m);
+    expect(machine.read("/tmp/rights")).toBe(machine.read("/tmp/viewer"));
     for (const [name, [, , answer]] of Object.entries(requests))
       expect([name, machine.read(`/tmp/${name}`)]).toEqual([name, expect.stringContaining(answer)]);
     expect(machine.read("/tmp/oidc.conf")).not.toMatch(/client-key|token:|secret/);

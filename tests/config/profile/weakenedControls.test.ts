@@ -65,6 +65,7 @@ it.each<[Kubernetes, string[]]>([
   [apiServer({ "oidc-issuer-url": "https://id.example.com" }), ["1.2.1"]],
   [apiServer({ "anonymous-auth": true }), ["1.2.1"]],
   [{ version: "1.31.4" }, ["1.2.1"]],
+  [{ version: "1.31.4", ...withFile("authentication-config", { jwt: [] }) }, ["1.2.1"]],
   [{ cluster: { scheduler: { extraArgs: { "bind-address": "0.0.0.0" } } } }, ["1.4.2"]],
   [{ cluster: { etcd: { local: { extraArgs: { "client-cert-auth": false } } } } }, ["2.2"]],
   [

@@ -85,8 +85,8 @@ describe("oidc.md", () => {
   /** This machine has no kubectl, so the commands run on cp1. The page's own kubectl is the administrator's. */
   const inFolder = (...commands: string[]): string =>
     [
-      "set -e; mkdir -p /run/oidc; cd /run/oidc",
-      "export KUBECONFIG=/etc/kubernetes/admin.conf KUBECACHEDIR=/run/oidc/cache",
+      "set -e; mkdir -p /root/oidc; cd /root/oidc",
+      "export KUBECONFIG=/etc/kubernetes/admin.conf KUBECACHEDIR=/root/oidc/cache",
       installKubelogin,
       ...commands.map((command) => command.replaceAll("192.168.1.10", pair.addressOf("lb"))),
     ].join("\n");
@@ -103,7 +103,7 @@ describe("oidc.md", () => {
   it("writes a kubeconfig without a secret, which logs in through the load balancer", async () => {
     const { ca, cluster, user, context, use, whoami } = tasks.oidcKubeconfig();
     await pair.outputOf("cp1", inFolder(ca, cluster, user, context, use));
-    const { users } = yaml.load(await pair.outputOf("cp1", "cat /run/oidc/oidc.conf")) as any;
+    const { users } = yaml.load(await pair.outputOf("cp1", "cat /root/oidc/oidc.conf")) as any;
     expect(users).toEqual([{ name: "oidc", user: { exec: expect.anything() } }]);
     await eventually(60, async () =>
       expect(await withToken({}, whoami)).toMatch(
