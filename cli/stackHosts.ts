@@ -1,7 +1,12 @@
 import type { ClusterLock } from "../components/lock/clusterLock";
 import { lockHostsOf } from "../components/lock/lockHosts";
 import { StackAccess } from "../components/ssh/stackAccess";
-import { broughtProgram, inspectionProgram, type BroughtStep } from "../components/steps/bundle";
+import {
+  broughtProgram,
+  formatGuard,
+  inspectionProgram,
+  type BroughtStep,
+} from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
@@ -85,7 +90,8 @@ export class StackHosts {
     timeLimit?: AbortSignal,
   ): Promise<string> {
     const command = installedStep(step, this.loginOf(host).user);
-    return this.capture(host, step, command, inputOf(parameters), timeLimit);
+    // `run` evaluates its input, so the guard works with the scripts of any release.
+    return this.capture(host, step, command, inputOf(parameters) + formatGuard(), timeLimit);
   }
 
   /** The same for a step that brings its own program. */

@@ -3,6 +3,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { Role } from "../../config/facts/topology";
+import { storedFormat } from "../format";
 import { networkVariables } from "../network/scriptVariables";
 import { compact } from "./compact";
 import { preflightText } from "./preflightText";
@@ -31,6 +32,15 @@ function script(name: string): string {
 }
 
 /**
+ * A line that ends a program on a host that a later release has prepared. It follows the parameters. The host has the check itself, because
+ * Pulumi's state has this line several times for each host. A missing or damaged check refuses nothing, so that a preparation can repair it.
+ */
+export function formatGuard(): string {
+  const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
+  return `${check} >&2 2>/dev/null || (($? != 3)) || exit 3\n`;
+}
+
+/**
  * The scripts of a host as text by their path below {@link scriptsPath}.
  *
  * @param roles a control plane may be a load balancer, too.
@@ -39,6 +49,7 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
   const { shared, steps } = scriptsOf(roles);
   return new Map([
     ["run", script("run")],
+    ["check-format", `FORMAT=${storedFormat}\n${script("check-format")}`],
     ["load.sh", script("load")],
     ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
     ...shared.map((name) => [`shared/${name}.sh`, script(name)] as const),
@@ -62,7 +73,7 @@ export function preflightProgram({
     ROLE === "worker",
     IPV6_ADDRESS !== undefined,
   );
-  return `${compact(text)}run_step preflight\n`;
+  return `${formatGuard()}${compact(text)}run_step preflight\n`;
 }
 
 const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {
@@ -75,7 +86,8 @@ const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {
 
 /** The program of a step for `registries`, which may run before anything is installed on a host. */
 export function registryProgram(step: RegistryStep): string {
-  return `${compact([...registryLibraries[step], step].map(script).join(""))}run_step ${step}\n`;
+  const text = compact([...registryLibraries[step], step].map(script).join(""));
+  return `${formatGuard()}${text}run_step ${step}\n`;
 }
 
 /** The program of a step that only reads. bash has read all of it when `main` begins. */
@@ -106,7 +118,8 @@ export type BroughtStep = "hand-over" | "read-route" | "compare-objects" | keyof
 /** The program of such a step. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */
 export function broughtProgram(step: BroughtStep, role: Role): string {
   const own = step === "hand-over" ? ["hand-over-files", "hand-over-records", step] : [step];
-  return `${[...scriptsOf([role]).shared, ...own].map(script).join("")}run_step ${step}\n`;
+  const text = [...scriptsOf([role]).shared, ...own].map(script).join("");
+  return `${formatGuard()}${text}run_step ${step}\n`;
 }
 
 /** The program of a step of `kubeadm-ha convert`, for a node that no stack has yet. */
@@ -122,6 +135,7 @@ export function preparationProgram(step: PrepareStep, ...roles: readonly Role[])
     ([name, text]) => `script ${name} <<'${end}'\n${text}${end}\n`,
   );
   return [
+    formatGuard(),
     script("launch/install"),
     ...texts,
     `source "$NEW_SCRIPTS/load.sh" "$NEW_SCRIPTS" ${step}\n`,
@@ -157,10 +171,10 @@ export function uploadRunner(): string {
 /** The program of a teardown, which runs the one that is installed on the host. */
 export function teardownProgram(hasRegistries = false): string {
   const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
-  return compact((hasRegistries ? registries : "") + script("begin-teardown"));
+  return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
 }
 
 /** The program that claims a host for its stack, or releases it. */
 export function claimProgram(): string {
-  return compact(script("claim"));
+  return formatGuard() + compact(script("claim"));
 }

@@ -7,6 +7,7 @@ import path from "node:path";
 import { Failure } from "../../cli/failure";
 import { groupsOf, StackHosts } from "../../cli/stackHosts";
 import type { Stack } from "../../cli/stack";
+import { formatGuard } from "../../components/steps/bundle";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
 const { spawn: start, execFileSync } =
@@ -39,6 +40,7 @@ function run(program: string, seconds?: number, on = hosts): Promise<string> {
   return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
 }
 
+it("a step gets its parameters on standard input, and then the check of the host's format", async () => {
 it("a command that connects needs the agent of ssh.agent", () => {
   const environment = jest.replaceProperty(process, "env", {});
   expect(() => new StackHosts({ settings } as unknown as Stack)).toThrow(
@@ -49,7 +51,8 @@ it("a command that connects needs the agent of ssh.agent", () => {
 
 it("a step gets its parameters on standard input", async () => {
   expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(
-    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n",
+    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n" +
+      formatGuard(),
   );
 });
 

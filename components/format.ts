@@ -1,0 +1,29 @@
+// The commands check the format too, so this file must not load Pulumi's library.
+
+/**
+ * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
+ * overwrite something (docs/architecture.md#stored-formats).
+ */
+export const storedFormat = 12;
+
+/** The type of the resource whose output `format` is the state's format. Every later release must keep both, or this one cannot refuse. */
+export const formatType = "kubeadm-ha:index:Format";
+
+/** A resource in a state, of which only these parts are the same in all formats. */
+export interface StoredResource {
+  readonly type: string;
+  readonly outputs?: Readonly<Record<string, unknown>> | undefined;
+}
+
+/** The refusal of a state that a later release has written; `undefined` if this release can use the state. */
+export function newerStateRefusal(resources: readonly StoredResource[]): string | undefined {
+  const formats = resources.flatMap(({ type, outputs }) =>
+    type === formatType && typeof outputs?.["format"] === "number" ? outputs["format"] : [],
+  );
+  const newest = Math.max(...formats);
+  if (newest <= storedFormat) return undefined;
+  return (
+    `A newer kubeadm-ha has written the stack's state: it has format ${newest}, and this version only knows format ${storedFormat}; nothing was changed\n` +
+    "  fix: install the version that has last run on this stack, or a later one (kubeadm-ha/docs/updating.md#older-versions)"
+  );
+}
