@@ -1,3 +1,4 @@
+import { newerStateRefusal, type StoredResource } from "../components/format";
 import { isRemembered, stackState, type StackState } from "../components/plan/state";
 import { clusterType, nameIn } from "../components/urns";
 import { Failure } from "./failure";
@@ -34,11 +35,12 @@ interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
  *
  * @param wanted the component's name. Default: the only one.
  * @returns `undefined` if the state has no cluster.
- * @throws Failure if it has not the wanted one, or several to choose from.
+ * @throws Failure if it has not the wanted one, or several to choose from, or a newer format.
  */
 export function clusterIn(exported: string, wanted?: string): ClusterState | undefined {
   const { deployment } = JSON.parse(exported) as { deployment?: { resources?: Exported[] } };
   const all = (deployment?.resources ?? []).filter((one) => one.delete !== true);
+  refuseNewerState(all);
   const clusters = all.filter(({ type }) => type === clusterType);
   if (clusters.length === 0) return undefined;
   const [root, ...more] = clusters.filter(({ urn }) => (wanted ?? nameIn(urn)) === nameIn(urn));
@@ -58,6 +60,12 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
     outputs: revealed(outputs) as StateResource["outputs"],
   }));
   return { component: nameIn(root.urn), resources };
+}
+
+/** @throws Failure if a later release has written these resources of a state. */
+export function refuseNewerState(resources: readonly StoredResource[]): void {
+  const refusal = newerStateRefusal(resources);
+  if (refusal !== undefined) throw new Failure(refusal);
 }
 
 /** What the runs so far have done to the cluster, as a plan sees it. */

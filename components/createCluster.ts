@@ -19,6 +19,7 @@ import { EtcdBackups } from "./etcd/etcdBackups";
 import { EtcdCluster } from "./etcd/etcdCluster";
 import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
 import { workersWait } from "./etcd/restoreProgress";
+import { FormatMark } from "./formatMark";
 import { withFormerKeys, withTrustedKeys } from "./hosts/hostKeys";
 import { Hosts } from "./hosts/hosts";
 import { installAddons } from "./kubernetes/addons";
@@ -45,6 +46,7 @@ import { keyChangeIn } from "./pki/keyRecord";
 import { announcePlan } from "./plan/announce";
 import { RunMark } from "./plan/runRecords";
 import type { StackState } from "./plan/state";
+import { refuseRenamedCluster } from "./renamed";
 import { Settings } from "./settings";
 import { Turns } from "./turns/turns";
 
@@ -78,6 +80,7 @@ export async function createCluster(
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
+  refuseRenamedCluster(state, given);
   const adopted = adoptedId(state, given.spec, given.pki);
   refuseOtherEtcdOwner(state, given.spec.etcd.topology);
   refuseOtherEncryptionKey(state, given.encryptionKey);
@@ -85,6 +88,7 @@ export async function createCluster(
   const keys = keyChangeIn(state, given, encrypts);
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
   const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
+  new FormatMark(name, opts);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;

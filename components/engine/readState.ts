@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { newerStateRefusal } from "../format";
 import { isRemembered, stackState, type Outputs, type StackState } from "../plan/state";
 import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../urns";
 import { ClusterHooks, provideHooks } from "./hooks";
@@ -19,16 +20,23 @@ const firstFormatRefusal =
  * a hook that waits for the engine occupies one of its parallel operations, and when hooks occupy all of them, none is ever answered.
  *
  * @param name that of the cluster's component.
- * @throws RunError for a state of format 1, whose teardowns this run would delete, and so run. Pulumi deletes nothing after a program has failed.
+ * @throws RunError for a state of format 1, whose teardowns this run would delete, and so run, and for a state of a later release.
+ *   Pulumi deletes nothing after a program has failed.
  */
 export async function readState(name: string, component: pulumi.Resource): Promise<StackState> {
   const state = isMocked() ? {} : await askEngine(stackName());
   if (Object.keys(state).some(isOfFirstFormat)) throw new pulumi.RunError(firstFormatRefusal);
+  const all = Object.entries(state).map(([urn, { outputs = {} }]) => ({
+    urn,
+    type: typeIn(urn),
+    name: nameIn(urn),
+    outputs,
+  }));
+  const refusal = newerStateRefusal(all);
+  if (refusal !== undefined) throw new pulumi.RunError(refusal);
   provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
-  const own = Object.entries(state).filter(
-    ([urn]) => isInCluster(urn) && isRemembered({ type: typeIn(urn), name: nameIn(urn) }),
-  );
-  return stackState(name, new Map(own.map(([urn, { outputs = {} }]) => [nameIn(urn), outputs])));
+  const own = all.filter((one) => isInCluster(one.urn) && isRemembered(one));
+  return stackState(name, new Map(own.map((one) => [one.name, one.outputs])));
 }
 
 function stackName(): string {

@@ -18,7 +18,8 @@ export function keyRecordOf(state: KeyState): pulumi.Output<string> {
  * What this run does to the cluster's keys.
  *
  * @param encryptsSecrets see the function of that name.
- * @throws RunError if a stack without a record has other keys than those that its cluster was created with.
+ * @throws RunError if the record of changed keys is lost, or if a stack without a record has other keys than those that its cluster was
+ *   created with.
  */
 export function keyChangeIn(
   stack: StackState,
@@ -28,6 +29,7 @@ export function keyChangeIn(
   const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
   const exists = stack.identity !== undefined;
   const recorded = exists ? recordedState(stack) : undefined;
+  refuseLostRecord(stack, recorded);
   const state = recorded ?? firstState(stack, config, exists);
   const ended = Number(stack.registered("keys-changed")?.["KEYS_STAGE"] ?? 0);
   const generated: FormerKeys["generated"] = (name, version) =>
@@ -50,7 +52,22 @@ function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
   return JSON.parse(text, withSecrets) as KeyState;
 }
 
-/** That of a new cluster, or of one that an earlier release has created. */
+/**
+ * A run of version 0.7.0 or earlier drops the record, and versions 0.8.0 and 0.9.0 then write that of the first keys. The steps that
+ * have followed a change of keys outlast such runs if they fail. Going on would generate the first keys anew, and delete the present ones.
+ */
+function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): void {
+  const stages = ["publish-keys", "keys-changed"].map((step) =>
+    Number(stack.applied(step)?.["KEYS_STAGE"] ?? 0),
+  );
+  if (Math.max(...stages) <= (recorded?.stage ?? 0)) return;
+  throw new pulumi.RunError(
+    `The keys of the cluster ${stack.cluster} were replaced or extended, but the state has lost its record of that, probably in a run of an older kubeadm-ha; nothing was changed\n` +
+      "  fix: import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
+  );
+}
+
+/** That of a new cluster, or of one that has its first keys and no record of them. */
 function firstState(
   stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
@@ -71,9 +88,9 @@ function firstState(
       sa: first("sa"),
     },
     secretKeys: { added: 0, writer: 0 },
-    credentials: settings?.credentials ?? 1,
+    credentials: settings?.credentials ?? stack.credentials ?? 1,
     extensions: settings?.extensions ?? 0,
-    sharesKubeconfig: stack.has("init"),
+    sharesKubeconfig: stack.has("init") && stack.credentials === undefined,
     dropped: [],
   };
 }

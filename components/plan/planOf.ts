@@ -23,7 +23,12 @@ import { situationOf, type Situation } from "./situation";
 import type { StackState } from "./state";
 import type { Unfinished } from "./unfinished";
 import type { Wanted } from "./wanted";
-import { emergencyWarnings, finishedSections, removedInMaintenance } from "./warnings";
+import {
+  emergencyWarnings,
+  finishedSections,
+  lostRunRecords,
+  removedInMaintenance,
+} from "./warnings";
 import { listed } from "./words";
 
 /** Compares what the stack has with what the stack file asks for. It reads nothing but its arguments. */
@@ -80,6 +85,7 @@ export function planOf(
       endpointWarnings,
       removedInMaintenance,
       finishedSections,
+      lostRunRecords,
       emergencyWarnings,
     ].flatMap((warn) => warn(situation)),
     refusals: [

@@ -3,7 +3,12 @@
 // The commands read states too, so this file must not load Pulumi's library.
 import type { SshLogin } from "../../config/facts/logins";
 import type { Role } from "../../config/facts/topology";
-import { pinsIn, recordIn, type SettingsRecord } from "../../config/sources/settingsRecord";
+import {
+  pinsIn,
+  recordIn,
+  type RecordedMachine,
+  type SettingsRecord,
+} from "../../config/sources/settingsRecord";
 import { readAssignments } from "../steps/assignments";
 import type { RunRecord, Runs } from "./unfinished";
 
@@ -47,12 +52,14 @@ export interface StackState {
   readonly hosts: readonly StackHost[];
   /** `undefined` for a stack that has no cluster yet. */
   readonly identity: Identity | undefined;
-  /** The machines and settings of the last run. */
+  /** The machines and settings of the last run. If that record is missing, the machines are those that the steps have. */
   readonly settings: SettingsRecord | undefined;
   /** The record that pins the host keys. */
   readonly pins: SettingsRecord | undefined;
   /** The `KeyState` in JSON, with the private keys of the secret `pki`. */
   readonly keyRecord: string | undefined;
+  /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
+  readonly credentials: number | undefined;
   readonly runs: Runs;
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
   has(resource: string): boolean;
@@ -66,6 +73,8 @@ export interface StackState {
   login(step: string): SshLogin | undefined;
   /** The certificate of a generated CA, or the public half of a generated key of the service accounts (PEM). */
   publicPart(resource: string): string | undefined;
+  /** What the state has of the stack's other clusters. */
+  otherClusters(): StackState[];
 }
 
 const rememberedTypes =
@@ -75,7 +84,7 @@ const rememberedTypes =
 export function isRemembered({ type, name }: { type: string; name: string }): boolean {
   return (
     rememberedTypes.test(type) ||
-    (type.endsWith(":PrivateKey") && /-service-account(-\d+)?$/.test(name))
+    (type.endsWith(":PrivateKey") && /-(service-account(-\d+)?|kubeconfig-\d+)$/.test(name))
   );
 }
 
@@ -102,37 +111,60 @@ export function stackState(cluster: string, resources: Resources): StackState {
     const record = text(`run-${point}`, "record");
     return record === undefined ? undefined : (JSON.parse(record) as RunRecord);
   };
+  const connection = (step: string): Connection | undefined =>
+    outputs(step)?.["connection"] as Connection | undefined;
   const id = outputs("id");
   const steps: Steps = {
     has: (resource) => outputs(resource) !== undefined,
     registered,
     // The Commands of a host in maintenance are registered without `create`, and have not run.
     applied: (step) => (outputs(step)?.["create"] === undefined ? undefined : registered(step)),
-    login: (step) => {
-      const connection = outputs(step)?.["connection"] as SshLogin | undefined;
-      if (connection === undefined) return undefined;
-      const { host, port, user, hostKey } = connection;
-      return { host, port, user, hostKey };
-    },
+    login: (step) => loginIn(connection(step)),
   };
-  const names = [...resources.keys()]
-    .filter((name) => name.startsWith(`${cluster}-`) && name.endsWith("-teardown"))
-    .map((name) => name.slice(`${cluster}-`.length, -"-teardown".length));
+  const names = [...resources.keys()];
+  const own = names.flatMap((name) =>
+    name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
+  );
+  const hosts = found(own, /^(.+)-teardown$/).flatMap((name) => hostIn(steps, name) ?? []);
+  const credentials = found(own, /^kubeconfig-(\d+)$/).map(Number);
+  const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
+  const settings =
+    recordIn(outputs) ??
+    (hosts[0] && { name: cluster, machines: machinesIn(steps, hosts), bastion });
   return {
     ...steps,
     cluster,
-    hosts: names.flatMap((name) => hostIn(steps, name) ?? []),
+    hosts,
     identity: id && ((id["keepers"] ?? {}) as Identity),
-    settings: recordIn(outputs),
-    pins: pinsIn(outputs),
+    settings,
+    pins: pinsIn(outputs) ?? settings,
     keyRecord: text("pki", "keys"),
+    credentials: credentials.length > 0 ? Math.max(...credentials) : undefined,
     runs: { begun: run("begun"), ended: run("ended") },
     printed: (step) => text(step, "stdout") ?? "",
     publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
+    otherClusters: () =>
+      found(names, /^(.+)-pki$/)
+        .filter((name) => name !== cluster)
+        .map((name) => stackState(name, resources)),
   };
 }
 
 type Steps = Pick<StackState, "has" | "registered" | "applied" | "login">;
+
+/** A Command's connection, which also has the private key. */
+type Connection = SshLogin & { readonly proxy?: SshLogin };
+
+function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
+  if (connection === undefined) return undefined;
+  const { host, port, user, hostKey } = connection;
+  return { host, port, user, hostKey };
+}
+
+/** The pattern's first group in each name that matches. */
+function found(names: readonly string[], pattern: RegExp): string[] {
+  return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
+}
 
 /** A preflight's parameters follow the lines that call sudo. */
 function parametersIn(stdin: string): Parameters {
@@ -154,4 +186,18 @@ function hostIn(steps: Steps, name: string): StackHost | undefined {
     hostKey: steps.login(join)?.hostKey,
   };
   return { name, role: ROLE as Role, isMember: joined !== undefined, machine };
+}
+
+/** The machines as their last preflights have found them. */
+function machinesIn(steps: Steps, hosts: readonly StackHost[]): RecordedMachine[] {
+  const isExisting = steps.registered("init")?.["ETCD_TOPOLOGY"] === "existing";
+  const isStacked = !isExisting && !hosts.some(({ role }) => role === "etcd");
+  return hosts.flatMap(({ name, role }) => {
+    const { ADDRESS: address, GENERATION, MACHINE } = steps.registered(`${name}-preflight`) ?? {};
+    const login = steps.login(`${name}-preflight`);
+    if (address === undefined || login === undefined) return [];
+    const hasEtcd = role === "etcd" || (role === "control-plane" && isStacked);
+    const generation = Number(GENERATION ?? 1);
+    return [{ name, address, machineId: MACHINE, generation, hasEtcd, login }];
+  });
 }

@@ -39,6 +39,16 @@ export function removedInMaintenance({ state, erased }: Situation): Objection[] 
     }));
 }
 
+/** Warns if the state has lost a record of the last runs. Without it, no run knows which steps have failed halfway. */
+export function lostRunRecords({ state }: Situation): Objection[] {
+  const { begun, ended } = state.runs;
+  const hasBegun = state.has("run-begun") || ended !== undefined;
+  if (!hasBegun || begun !== undefined) return [];
+  const problem =
+    "the state has lost its record of the last run; if that run has failed, hosts may keep a part of its changes";
+  return [{ problem, fix: "run `kubeadm-ha drift` after this run" }];
+}
+
 /** Warns for as long as the override for an emergency is in the stack file. */
 export function emergencyWarnings({ wanted }: Situation): Objection[] {
   const problem = "this run does not wait for applications, and may leave them without a Ready pod";

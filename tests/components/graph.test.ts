@@ -230,6 +230,7 @@ describe("names", () => {
       [
         ...["ClusterPki pki", "LoadBalancer load-balancer", "ClusterInitialization cluster"],
         ...["ClusterVerification cluster", "EtcdBackups backups", "Settings settings"],
+        "Format format",
         ...["Run run-begun", "Run run-ended"],
         ...hosts.map((name) => `Host ${name}`),
         ...["cp1", "cp2", "cp3"].map((name) => `ControlPlaneNode ${name}`),

@@ -196,6 +196,7 @@ export async function registrations<T>(
 
 /** By the last word of a name. All others are Commands. */
 const typesInState: Readonly<Record<string, string>> = {
+  format: "kubeadm-ha:index:Format",
   settings: "kubeadm-ha:index:Settings",
   id: "kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId",
   ca: "kubeadm-ha:index:ClusterPki$tls:index/selfSignedCert:SelfSignedCert",

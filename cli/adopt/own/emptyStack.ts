@@ -8,6 +8,7 @@ import type { Project } from "../../project";
 import { runPulumi } from "../../pulumi";
 import { readPulumiYaml } from "../../pulumiYaml";
 import type { StackOptions } from "../../stack";
+import { refuseNewerState } from "../../state";
 
 /** A stack that has a stack file, and perhaps no state. */
 export interface LostStack {
@@ -67,6 +68,7 @@ export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "fir
   );
   if (exported === undefined) return createStack(stack).then(() => "empty");
   const resources = (JSON.parse(exported) as Exported).deployment?.resources ?? [];
+  refuseNewerState(resources);
   if (resources.some(({ urn = "" }) => isOfFirstFormat(urn))) return "first format";
   // A run that has failed at once leaves only Pulumi's own.
   const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));

@@ -50,7 +50,7 @@ it("the hook checks each component that keeps a record for later runs, and no ot
   const checked = resources.filter(({ options }) =>
     options.beforeCreate.includes("kubeadm-ha-keep-record-cluster"),
   );
-  const keepers = resources.filter(({ type }) => /:(Settings|ClusterPki|Run)$/.test(type));
+  const keepers = resources.filter(({ type }) => /:(Format|Settings|ClusterPki|Run)$/.test(type));
   expect(checked.map(({ urn }) => urn)).toEqual(keepers.map(({ urn }) => urn));
   expect(checked.map(({ name }) => name)).toEqual(expect.arrayContaining(["pki", "run-ended"]));
 });
