@@ -40,7 +40,6 @@ function run(program: string, seconds?: number, on = hosts): Promise<string> {
   return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
 }
 
-it("a step gets its parameters on standard input, and then the check of the host's format", async () => {
 it("a command that connects needs the agent of ssh.agent", () => {
   const environment = jest.replaceProperty(process, "env", {});
   expect(() => new StackHosts({ settings } as unknown as Stack)).toThrow(
@@ -49,7 +48,7 @@ it("a command that connects needs the agent of ssh.agent", () => {
   environment.restore();
 });
 
-it("a step gets its parameters on standard input", async () => {
+it("a step gets its parameters on standard input, and then the check of the host's format", async () => {
   expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(
     "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n" +
       formatGuard(),
