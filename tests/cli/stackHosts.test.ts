@@ -7,6 +7,7 @@ import path from "node:path";
 import { Failure } from "../../cli/failure";
 import { groupsOf, StackHosts } from "../../cli/stackHosts";
 import type { Stack } from "../../cli/stack";
+import { formatGuard } from "../../components/steps/bundle";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
 const { spawn: start, execFileSync } =
@@ -47,9 +48,10 @@ it("a command that connects needs the agent of ssh.agent", () => {
   environment.restore();
 });
 
-it("a step gets its parameters on standard input", async () => {
+it("a step gets its parameters on standard input, and then the check of the host's format", async () => {
   expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(
-    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n",
+    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n" +
+      formatGuard(),
   );
 });
 
