@@ -1,7 +1,12 @@
 import type { ClusterLock } from "../components/lock/clusterLock";
 import { lockHostsOf } from "../components/lock/lockHosts";
 import { StackAccess } from "../components/ssh/stackAccess";
-import { broughtProgram, inspectionProgram, type BroughtStep } from "../components/steps/bundle";
+import {
+  broughtProgram,
+  formatGuard,
+  inspectionProgram,
+  type BroughtStep,
+} from "../components/steps/bundle";
 import { asRoot, installedStep } from "../components/steps/stepCommand";
 import { loginOf } from "../components/engine/connection";
 import { ownOutput } from "../components/steps/ownOutput";
@@ -10,6 +15,7 @@ import type { TurnSteps } from "../components/steps/turnSteps";
 import { assignments } from "../components/steps/assignments";
 import type { SshLogin } from "../config/facts/logins";
 import type { Role } from "../config/facts/topology";
+import { missingSshAgent } from "../config/sources/sshAgent";
 import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
 import { attachSsh, runSsh } from "./sshClient";
@@ -37,11 +43,16 @@ export class StackHosts {
   private readonly access: StackAccess;
   private clusterLock: ClusterLock | undefined;
 
-  /** @param advice what to tell the user if a signal, such as Ctrl-C, ends this process. */
+  /**
+   * @param advice what to tell the user if a signal, such as Ctrl-C, ends this process.
+   * @throws Failure if the stack needs an SSH agent, and there is none.
+   */
   constructor(
     private readonly stack: Pick<Stack, "settings" | "sshPrivateKey">,
     advice = "",
   ) {
+    const noAgent = stack.settings.spec.ssh.agent ? missingSshAgent() : undefined;
+    if (noAgent !== undefined) throw new Failure(noAgent);
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -79,7 +90,8 @@ export class StackHosts {
     timeLimit?: AbortSignal,
   ): Promise<string> {
     const command = installedStep(step, this.loginOf(host).user);
-    return this.capture(host, step, command, inputOf(parameters), timeLimit);
+    // `run` evaluates its input, so the guard works with the scripts of any release.
+    return this.capture(host, step, command, inputOf(parameters) + formatGuard(), timeLimit);
   }
 
   /** The same for a step that brings its own program. */

@@ -20,6 +20,7 @@ import { EtcdBackups } from "./etcd/etcdBackups";
 import { EtcdCluster } from "./etcd/etcdCluster";
 import { backupSettings as renderBackupSettings } from "./etcd/render/backup";
 import { workersWait } from "./etcd/restoreProgress";
+import { FormatMark } from "./formatMark";
 import { withFormerKeys, withTrustedKeys } from "./hosts/hostKeys";
 import { Hosts } from "./hosts/hosts";
 import { installAddons } from "./kubernetes/addons";
@@ -47,6 +48,7 @@ import { keyChangeIn } from "./pki/keyRecord";
 import { announcePlan } from "./plan/announce";
 import { markBeginning, markEnd } from "./plan/runRecords";
 import type { StackState } from "./plan/state";
+import { refuseRenamedCluster } from "./renamed";
 import { Settings } from "./settings";
 import { Turns } from "./turns/turns";
 
@@ -80,6 +82,7 @@ export async function createCluster(
   parent: pulumi.Resource,
 ): Promise<Created> {
   const opts = { parent };
+  refuseRenamedCluster(state, given);
   const adopted = adoptedId(state, given.spec, given.pki);
   refuseOtherEtcdOwner(state, given.spec.etcd.topology);
   refuseOtherEncryptionKey(state, given.encryptionKey);
@@ -88,6 +91,7 @@ export async function createCluster(
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
   await passKeyGate(state, keys, parent);
   const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
+  new FormatMark(name, opts);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;

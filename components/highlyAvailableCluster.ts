@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
 import { clusterOptions, createCluster, type Created } from "./createCluster";
+import { throwPlainly } from "./engine/plainError";
 import { readState } from "./engine/readState";
 import { addressesOf, inventoryOf } from "./hosts/inventory";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "./outputs";
@@ -34,7 +35,9 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   /** @param config a validated stack file. */
   constructor(name: string, config: ClusterConfig, opts?: pulumi.ComponentResourceOptions) {
     super(clusterType, name, {}, clusterOptions(opts));
-    const created = readState(name, this).then((state) => createCluster(name, config, state, this));
+    const created = readState(name, this)
+      .then((state) => createCluster(name, config, state, this))
+      .catch(throwPlainly);
     this.created = created;
     const { endpoint, nodes, etcdEndpoints } = addressesOf(config);
     this.endpoint = endpoint;

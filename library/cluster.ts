@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import { clusterOptions, createCluster, type Created } from "../components/createCluster";
+import { throwPlainly } from "../components/engine/plainError";
 import { readState } from "../components/engine/readState";
 import { withoutStandIns } from "../components/engine/standIns";
 import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
@@ -41,7 +42,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
   ) {
     // Pulumi would store the arguments in the state, also the secrets among them.
     super(clusterType, name, {}, clusterOptions(opts));
-    const registered = register(name, args, this).catch(withoutStack);
+    const registered = register(name, args, this).catch(throwPlainly);
     this.registered = registered;
     const output = <T>(
       pick: (all: Awaited<typeof registered>) => pulumi.Input<T>,
@@ -74,10 +75,4 @@ async function register(
   refuseLossOfEtcd(name, state, config);
   const created = await createCluster(name, config, state, parent);
   return { ...created, ...addressesOf(config), inventory: inventoryOf(config) };
-}
-
-/** Pulumi inspects the error that ends a program, which can take a minute for frames in packages: see `shortenStackTraces`. */
-function withoutStack(error: unknown): never {
-  if (pulumi.RunError.isInstance(error)) error.stack = error.message;
-  throw error;
 }

@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { missingSshAgent } from "../../config/sources/sshAgent";
 import { connectionFailure, mayPass, type DialledHost } from "./connectionFailure";
 import { firstContact, type Contacts } from "./firstContact";
 import type { Step } from "../steps/steps";
@@ -53,6 +54,7 @@ export class ConnectionHooks {
       new pulumi.ResourceHook(`kubeadm-ha-contact-${this.cluster}`, async (args) => {
         const command = this.remembered.get(args.name);
         if (command === undefined) return;
+        requireAgent(command);
         await this.guard?.(command.step);
         await beforeConnecting(command, this.contacts);
       }),
@@ -69,6 +71,12 @@ export class ConnectionHooks {
     const { before, onError } = this;
     return { beforeCreate: before, beforeUpdate: before, ...(!hasDelete && { onError }) };
   }
+}
+
+/** Validation does not ask for the agent, because a preview and a run without changes log in nowhere. */
+function requireAgent({ host, step }: Dialling): void {
+  const noAgent = host.usesAgent === true ? missingSshAgent() : undefined;
+  if (noAgent !== undefined) throw new Error(`${host.name}: ${step}: ${noAgent}`);
 }
 
 async function beforeConnecting(command: Remembered, contacts: Contacts): Promise<void> {

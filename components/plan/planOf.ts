@@ -8,14 +8,17 @@ import { inClusterActions } from "./actions/inCluster";
 import { keyActions } from "./actions/keys";
 import { intermediateEtcdActions } from "./actions/intermediateEtcd";
 import { nodeActions } from "./actions/nodes";
+import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
-import { action, actionKinds, type Action, type Plan } from "./plan";
+import { providerWarnings } from "./kubernetesProviders";
+import { action, withActions, type Action, type Plan } from "./plan";
 import { encryptionWarnings, fixedSettingRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
+import { parentRefusals } from "./refusals/parent";
 import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
 import { rolloutOf, type DisturbingActions, type Rollout } from "./rollout";
@@ -23,7 +26,12 @@ import { situationOf, type Situation } from "./situation";
 import type { StackState } from "./state";
 import type { Unfinished } from "./unfinished";
 import type { Wanted } from "./wanted";
-import { emergencyWarnings, finishedSections, removedInMaintenance } from "./warnings";
+import {
+  emergencyWarnings,
+  finishedSections,
+  lostRunRecords,
+  removedInMaintenance,
+} from "./warnings";
 import { listed } from "./words";
 
 /** Compares what the stack has with what the stack file asks for. It reads nothing but its arguments. */
@@ -52,6 +60,7 @@ export function planOf(
     ...ofNodes,
     ...disturbing["use-endpoint"],
     ...disturbing["static-pods"],
+    ...preparationActions(situation),
     ...foundationActions(situation),
     ...inCluster,
     ...addonActions(situation),
@@ -67,22 +76,22 @@ export function planOf(
     restoreRefusals,
     keyRefusals,
   ];
-  const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
   const behind = heldPoolsOf(wanted.spec);
   const plan = {
     cluster: wanted.spec.name,
-    actions: actions
-      .map((one) => inDoubt(one, unfinished))
-      .toSorted((one, other) => rank(one) - rank(other)),
+    ...withActions(actions.map((one) => inDoubt(one, unfinished))),
     ...(behind.length > 0 && { behind }),
     warnings: [
+      providerWarnings,
       encryptionWarnings,
       endpointWarnings,
       removedInMaintenance,
       finishedSections,
+      lostRunRecords,
       emergencyWarnings,
     ].flatMap((warn) => warn(situation)),
     refusals: [
+      ...parentRefusals(situation),
       ...wanted.keys.refusals,
       ...(situation.exists ? judges.flatMap((judge) => judge(situation)) : []),
     ],

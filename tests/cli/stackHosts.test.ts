@@ -7,6 +7,7 @@ import path from "node:path";
 import { Failure } from "../../cli/failure";
 import { groupsOf, StackHosts } from "../../cli/stackHosts";
 import type { Stack } from "../../cli/stack";
+import { formatGuard } from "../../components/steps/bundle";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
 const { spawn: start, execFileSync } =
@@ -25,6 +26,7 @@ process.setMaxListeners(20);
 
 const temporary = mkdtempSync(path.join(tmpdir(), "with a space "));
 process.env["TMPDIR"] = temporary;
+process.env["SSH_AUTH_SOCK"] = path.join(temporary, "agent");
 afterAll(() => rmSync(temporary, { recursive: true }));
 const hosts = new StackHosts({ settings } as unknown as Stack);
 
@@ -38,9 +40,18 @@ function run(program: string, seconds?: number, on = hosts): Promise<string> {
   return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
 }
 
-it("a step gets its parameters on standard input", async () => {
+it("a command that connects needs the agent of ssh.agent", () => {
+  const environment = jest.replaceProperty(process, "env", {});
+  expect(() => new StackHosts({ settings } as unknown as Stack)).toThrow(
+    /^ssh.agent is set, but no SSH agent is running .*\n {2}fix: .*ssh-add/,
+  );
+  environment.restore();
+});
+
+it("a step gets its parameters on standard input, and then the check of the host's format", async () => {
   expect(await run('echo "$0 … ${@: -2}"; cat')).toBe(
-    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n",
+    "ssh … 192.168.1.21 sudo -n timeout -k 30 900 /usr/local/lib/kubeadm-ha/scripts/run list-backups\nHOST_NAME='cp1'\n" +
+      formatGuard(),
   );
 });
 

@@ -196,12 +196,15 @@ export async function registrations<T>(
 
 /** By the last word of a name. All others are Commands. */
 const typesInState: Readonly<Record<string, string>> = {
+  format: "kubeadm-ha:index:Format",
   settings: "kubeadm-ha:index:Settings",
   id: "kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId",
   ca: "kubeadm-ha:index:ClusterPki$tls:index/selfSignedCert:SelfSignedCert",
 };
 
+/** A resource outside the cluster goes by its whole URN. */
 function urnInState(name: string): string {
+  if (name.startsWith("urn:")) return name;
   const type = typesInState[name.split("-").at(-1) ?? ""] ?? "command:remote:Command";
   return `urn:pulumi:test::project::kubeadm-ha:index:HighlyAvailableCluster$${type}::${name}`;
 }

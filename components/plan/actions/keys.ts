@@ -6,11 +6,12 @@ import { tokenParameters } from "../../pki/parameters";
 import { namesOf } from "../members";
 import { action, onHosts, type Action, type Service } from "../plan";
 import type { Situation } from "../situation";
-import { inTurn } from "../words";
+import { inTurn, listed } from "../words";
+import { servicesOf } from "./hosts";
 
 /** A revocation, an extension of CAs, or a phase of a replacement. */
 export function keyActions(situation: Situation): Action[] {
-  return [...revocation(situation), ...change(situation)];
+  return [...revocation(situation), ...change(situation), ...missedChange(situation)];
 }
 
 function revocation({ wanted: { keys } }: Situation): Action[] {
@@ -19,7 +20,7 @@ function revocation({ wanted: { keys } }: Situation): Action[] {
   const text = former.sharesKubeconfig
     ? "revoke the join credential, and give the stack a kubeconfig that can be revoked; THE PRESENT KUBECONFIG STAYS VALID until you replace the cluster's CA, because an earlier release has issued it"
     : "revoke the stack's kubeconfig and the join credential, and issue new ones";
-  return [action("change", `${text}; nothing restarts`, [])];
+  return [action("change", `${text}; nothing restarts`, [], { interrupts: true })];
 }
 
 function change(situation: Situation): Action[] {
@@ -28,7 +29,7 @@ function change(situation: Situation): Action[] {
   const extended = authorityNames.filter((name) => next.versions[name].renewal === next.stage);
   if (extended.length > 0) {
     const text = `install new certificates of ${keysInWords(extended)}, with the same keys`;
-    return [restarting(situation, text, extended, true)];
+    return [restarting(situation, text, extended, { touchesKubelets: true })];
   }
   const { replacement } = next;
   if (replacement === undefined) return [];
@@ -38,7 +39,23 @@ function change(situation: Situation): Action[] {
     (key) => key !== "encryption" || phase === "trust" || phase === "switch",
   );
   const touchesKubelets = keys.includes("ca") || tokenParameters(next).NEW_TOKENS !== undefined;
-  return [restarting(situation, phaseText(replacement), changing, touchesKubelets)];
+  const erases = phase === "drop";
+  return [restarting(situation, phaseText(replacement), changing, { touchesKubelets, erases })];
+}
+
+/** A node that returns from maintenance follows a change that the others have ended. */
+function missedChange({ state, wanted, kept }: Situation): Action[] {
+  const { former, next, hasEnded } = wanted.keys;
+  if (next.stage !== former.stage || !hasEnded) return [];
+  const behind = kept.filter(({ host }) => {
+    const before = state.applied(`${host.name}-update`);
+    return before !== undefined && Number(before["KEYS_STAGE"] ?? 0) < next.stage;
+  });
+  const hosts = behind.map(({ host }) => host.name);
+  const text = `let ${listed(hosts)} follow a change of keys, and restart what reads them`;
+  return hosts.length === 0
+    ? []
+    : [action("restart", text, hosts, { mayRestart: servicesOf(behind, wanted.spec) })];
 }
 
 function phaseText({ keys, phase }: Replacement): string {
@@ -56,7 +73,7 @@ function restarting(
   { kept, nodes, wanted, isAlone }: Situation,
   text: string,
   keys: readonly ReplaceableKey[],
-  touchesKubelets: boolean,
+  { touchesKubelets, erases = false }: { touchesKubelets: boolean; erases?: boolean },
 ): Action {
   if (keys.length === 0) return action("change", text, []);
   const controlPlanes = namesOf(kept, "control-plane");
@@ -81,6 +98,7 @@ function restarting(
       ],
       mayRestart: onHosts(kubelets, ["kube-proxy", "pod-network"]),
       apiAway: isAlone.apiServer || (etcd.length > 0 && isAlone.etcd),
+      erases,
     },
   );
 }

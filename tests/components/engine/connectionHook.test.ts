@@ -14,8 +14,11 @@ beforeAll(async () => {
   const { port } = server.address() as AddressInfo;
   const login = { host: "127.0.0.1", port, user: "admin", hostKey: undefined };
   const { result } = await registrations(
-    () =>
-      new ConnectionHooks("c").of("w1-join", { host: { name: "w1", login }, step: "join" }, false),
+    () => {
+      const hooks = new ConnectionHooks("c");
+      hooks.of("w2-join", { host: { name: "w2", login, usesAgent: true }, step: "join" }, false);
+      return hooks.of("w1-join", { host: { name: "w1", login }, step: "join" }, false);
+    },
     () => ({}),
     { project: "project", stack: "stack" },
   );
@@ -42,4 +45,15 @@ it("a connection is retried for a minute if nothing has run yet, but a refused l
   await expect(onError("w1-join", disconnected)).resolves.toBe(false);
   clock.mockRestore();
   printed.mockRestore();
+});
+
+it("a step that logs in with the SSH agent does not begin without one", async () => {
+  const environment = jest.replaceProperty(process, "env", {});
+  await expect(before("w2-join")).rejects.toThrow(
+    /^w2: join: ssh.agent is set, but no SSH agent is running .*\n {2}fix: /,
+  );
+  await expect(before("w1-join")).resolves.toBeUndefined();
+  environment.replaceValue({ SSH_AUTH_SOCK: "agent" });
+  await expect(before("w2-join")).resolves.toBeUndefined();
+  environment.restore();
 });
