@@ -4,11 +4,13 @@ import { automation } from "./automation";
 import { deletions } from "./deletions";
 import { failingSteps } from "./failures";
 import { partialRuns } from "./partialRuns";
+import { editedPrograms } from "./programs";
 
 /** Declares the cases of docs/pulumi-flags.md for one SDK. Each SDK has a test file, so that Jest runs them side by side. */
 export function casesWith(sdk: Sdk): void {
   // Only against a run that hangs: a case takes seconds.
   jest.setTimeout(600_000);
   const site = new Site(sdk);
-  for (const declare of [failingSteps, partialRuns, deletions, automation]) declare(site);
+  for (const declare of [failingSteps, partialRuns, deletions, editedPrograms, automation])
+    declare(site);
 }

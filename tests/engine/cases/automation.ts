@@ -42,7 +42,7 @@ export function automation(site: Site): void {
       expect(code).toBe(1);
       expect(site.hosts.ran.filter((step) => step.startsWith("w2 "))).toEqual([]);
       expect(site.urns()).toEqual(expect.arrayContaining(urns));
-      await site.succeed("up");
+      await site.goOn();
       expect(site.hosts.world.erased).toEqual([]);
     });
   });

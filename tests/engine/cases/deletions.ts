@@ -13,7 +13,7 @@ export function deletions(site: Site): void {
 
     beforeEach(async () => {
       if (isProtected) return site.returnTo(isProtected);
-      await site.succeed("up", { edit });
+      await site.goOn(edit);
       isProtected = site.now();
     });
 
@@ -32,8 +32,8 @@ export function deletions(site: Site): void {
     });
 
     it("can lose a worker, and be destroyed once the setting is gone", async () => {
-      await site.succeed("up", { edit: { ...edit, ...site.workers("w1") } });
-      await site.succeed("up", { edit: site.workers("w1") });
+      await site.goOn({ ...edit, ...site.workers("w1") });
+      await site.goOn(site.workers("w1"));
       await site.succeed("destroy");
       expect(erased()).toEqual([...all.slice(0, 3), "w2"]);
     });
@@ -68,7 +68,7 @@ export function deletions(site: Site): void {
     it("`destroy --target` with the dependents of a worker's teardown erases it undrained; `up` lets it join again", async () => {
       await site.succeed("destroy --target **::cluster-w2-teardown --target-dependents");
       expect(erased()).toEqual(["w2 (undrained)"]);
-      await site.succeed("up");
+      await site.goOn();
       expect([...site.hosts.world.nodes].sort()).toEqual(["cp1", "w1", "w2"]);
     });
 
@@ -80,7 +80,7 @@ export function deletions(site: Site): void {
     it("after `state delete` of a worker with its dependents, `up` takes the hosts back with the same keys", async () => {
       const urn = site.urns().find((one) => one.endsWith("::cluster-w2-preflight")) ?? "";
       await site.project.pulumi(["state", "delete", urn, "--target-dependents", "--yes"]);
-      await site.succeed("up");
+      await site.goOn();
       expect(erased()).toEqual([]);
       expect((await site.records()).pki).toEqual(site.firstRecords.pki);
     });

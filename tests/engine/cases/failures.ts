@@ -39,14 +39,15 @@ export function failingSteps(site: Site): void {
   }
 
   async function expectGreenRun(file: "former" | "same"): Promise<void> {
-    await site.succeed("up", file === "same" ? { edit: edit() } : {});
+    await site.goOn(file === "same" ? edit() : {});
     const { nodes, erased } = site.hosts.world;
     expect([...nodes].sort()).toEqual(["cp1", "w1", file === "same" ? "w3" : "w2"]);
     expect(erased.filter((host) => host !== "w3")).toEqual(file === "same" ? ["w2"] : []);
   }
 
   describe("a run that replaces w2 with w3 keeps w2", () => {
-    it.each(failures)(
+    // The SDKs differ in how they report a failure, and not by the step.
+    it.each(failures.filter((_, i) => site.sdk === "newest" || i % 3 === 0))(
       "with --continue-on-error if `%s` fails; the %s file gives a green run",
       async (failing, file) => {
         await expectW2Kept("up --continue-on-error", failing);
@@ -69,7 +70,7 @@ export function failingSteps(site: Site): void {
       const edit = site.workers("w1");
       await site.fail("up --continue-on-error", { edit, failing });
       expect(site.hosts.world.erased).toEqual([]);
-      await site.succeed("up", { edit });
+      await site.goOn(edit);
       expect(site.hosts.world.erased).toEqual(["w2"]);
     });
 
@@ -77,13 +78,13 @@ export function failingSteps(site: Site): void {
       const [edit, urns] = [{ keys: { credentials: 2 } }, site.urns()];
       await site.fail("up --continue-on-error", { edit, failing: "w1 certificates-worker" });
       expect(site.urns()).toEqual(expect.arrayContaining(urns));
-      await site.succeed("up", { edit });
+      await site.goOn(edit);
       expect(site.urns().filter((urn) => urn.endsWith("-kubeconfig-1"))).toEqual([]);
     });
 
     it("--replace erases no host whose claim could not be made again", async () => {
       await site.fail("up --continue-on-error --replace **Command::*", { failing: "w1 claim" });
-      await site.succeed("up");
+      await site.goOn();
       expect(site.hosts.world).toMatchObject({
         erased: [],
         claimed: new Set(["lb", "cp1", "w1", "w2"]),
@@ -95,7 +96,7 @@ export function failingSteps(site: Site): void {
       async (failing) => {
         site.returnTo(site.empty);
         expect((await site.fail("up --continue-on-error", { failing })).ran).toContain(failing);
-        expect((await site.succeed("up")).ran).toContain(failing);
+        expect((await site.goOn()).ran).toContain(failing);
         expect([...site.hosts.world.nodes].sort()).toEqual(["cp1", "w1", "w2"]);
       },
     );

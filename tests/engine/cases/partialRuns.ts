@@ -47,7 +47,7 @@ export function partialRuns(site: Site): void {
       expect(output).toContain("fix: run `pulumi up` without --target");
       expect(ran.filter((step) => step !== "cp1 check-members")).toEqual([]);
       expect(site.urns()).toEqual(urns);
-      await site.succeed("up", { edit });
+      await site.goOn(edit);
       expect(site.hosts.world.erased).toEqual(["w2"]);
     });
   });
@@ -68,10 +68,10 @@ export function partialRuns(site: Site): void {
     });
 
     it("does not end without a host that --exclude has left out", async () => {
-      const edit = { keys: trust };
+      const edit = { keys: { replace: { phase: "trust" } } };
       const { ran } = await site.fail("up --exclude **::cluster-w2-certificates", { edit });
       expect(ran).not.toContain("cp1 end-key-change");
-      expect((await site.succeed("up", { edit })).ran).toEqual(
+      expect((await site.goOn(edit)).ran).toEqual(
         expect.arrayContaining(["w2 certificates-worker", "cp1 end-key-change"]),
       );
       expect((await site.succeed("up --expect-no-changes", { edit })).ran).toEqual([]);
@@ -86,7 +86,7 @@ export function partialRuns(site: Site): void {
         expect(ran).toEqual([]);
         expect(output).toContain("this run has left out cluster-reconcile-members");
         expect(await site.records()).toEqual(site.firstRecords);
-        const next = await site.succeed("up", { edit: labeled() });
+        const next = await site.goOn(labeled());
         expect(next.ran).toEqual(["cp1 reconcile-members"]);
       },
     );
@@ -96,14 +96,14 @@ export function partialRuns(site: Site): void {
       expect((await site.succeed(command, { edit: labeled() })).ran).toEqual([
         "cp1 reconcile-members",
       ]);
-      expect((await site.succeed("up", { edit: labeled() })).ran).toEqual([]);
+      expect((await site.goOn(labeled())).ran).toEqual([]);
     });
 
     it("is still taken back after a failure, although a refresh has seen the former file", async () => {
       await site.fail("up", { edit: labeled(), failing: "cp1 reconcile-members" });
       await site.succeed(refresh);
       expect((await site.records()).ended).toEqual(site.firstRecords.ended);
-      expect((await site.succeed("up")).ran).toContain("cp1 reconcile-members");
+      expect((await site.goOn()).ran).toContain("cp1 reconcile-members");
     });
   });
 
@@ -114,9 +114,9 @@ export function partialRuns(site: Site): void {
         .map((name) => site.hosts.entry(name))
         .map((entry) => ({ ...entry, ssh: { ...entry["ssh"], hostKey: undefined } })),
     });
-    await site.succeed("up", { edit: trusting("w1", "w2") });
+    await site.goOn(trusting("w1", "w2"));
     const { output } = await site.fail(refresh, { edit: trusting("w1", "w3") });
     expect(output).toContain("w3: its host key could not be read");
-    expect((await site.succeed("up", { edit: trusting("w1", "w2") })).ran).toEqual([]);
+    expect((await site.goOn(trusting("w1", "w2"))).ran).toEqual([]);
   });
 }

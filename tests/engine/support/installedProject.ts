@@ -18,8 +18,12 @@ export type Sdk = keyof typeof sdks;
  * because its install script would download Node's headers and compile an optional addon in every `npm ci`.
  */
 export async function installedProject(sdk: Sdk): Promise<Project> {
-  // npm's cache may not know the newest version.
-  const project = new Project({ npm_config_prefer_offline: undefined });
+  const project = new Project({
+    // npm's cache may not know the newest version.
+    npm_config_prefer_offline: undefined,
+    // Each of the many runs loads the SDK. The folder is below the project's.
+    NODE_COMPILE_CACHE: "node_modules/.cache/node",
+  });
   await project.install(`@pulumi/pulumi@${sdks[sdk]}`, "ssh2@2.0.0", "--ignore-scripts");
   return project;
 }

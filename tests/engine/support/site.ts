@@ -85,6 +85,14 @@ export class Site {
     };
   }
 
+  /** Writes the program that `kubeadm-ha init` writes. */
+  writeProgram(): void {
+    this.project.write(
+      "index.js",
+      'module.exports = require("kubeadm-ha").clusterFromStackFile();',
+    );
+  }
+
   /** Writes the stack file. */
   write(edit: Settings = {}): void {
     const config = { ...this.settings(), ...edit };
@@ -125,6 +133,11 @@ export class Site {
     const run = await this.run(command, circumstances);
     if (run.code !== 0) throw new Error(`pulumi ${command} ended with ${run.code}:\n${run.output}`);
     return run;
+  }
+
+  /** The plain `up` with which a user goes on, and which must succeed. It saves time by writing the state only once. */
+  goOn(edit: Settings = {}): Promise<Run> {
+    return this.succeed("up", { edit, env: { PULUMI_SKIP_CHECKPOINTS: "true" } });
   }
 
   /** {@link run} that must fail. @throws with Pulumi's output if it succeeds. */
@@ -178,15 +191,12 @@ export class Site {
     await this.hosts.start(ssh2Of(this.project));
     const runtime = { name: "nodejs", options: { typescript: false } };
     this.project.write("Pulumi.yaml", yaml.dump({ name: "kubeadm-ha", runtime, main: "index.js" }));
-    this.project.write(
-      "index.js",
-      'module.exports = require("kubeadm-ha").clusterFromStackFile();',
-    );
+    this.writeProgram();
     writeFileSync(path.join(this.project.folder, "key"), sshKey, { mode: 0o600 });
     this.write();
     await this.project.pulumi(["stack", "init", "test"]);
     this.empty = this.now();
-    await this.succeed("up");
+    await this.goOn();
     this.created = this.now();
     this.firstRecords = await this.records();
   }
