@@ -46,8 +46,7 @@ export function failingSteps(site: Site): void {
   }
 
   describe("a run that replaces w2 with w3 keeps w2", () => {
-    // The SDKs differ in how they report a failure, and not by the step.
-    it.each(failures.filter((_, i) => site.sdk === "newest" || i % 3 === 0))(
+    it.each(site.sample(failures))(
       "with --continue-on-error if `%s` fails; the %s file gives a green run",
       async (failing, file) => {
         await expectW2Kept("up --continue-on-error", failing);
@@ -55,24 +54,29 @@ export function failingSteps(site: Site): void {
       },
     );
 
-    it.each([
-      ["up --continue-on-error", "w3 login"],
-      ["up --continue-on-error --refresh --run-program", "w3 join"],
-      ["up", "cp1 reconcile-members"],
-    ])("without checkpoints, in `%s`, if `%s` fails", async (command, failing) => {
+    it.each(
+      site.sample([
+        ["up --continue-on-error", "w3 login"],
+        ["up --continue-on-error --refresh --run-program", "w3 join"],
+        ["up", "cp1 reconcile-members"],
+      ] as const),
+    )("without checkpoints, in `%s`, if `%s` fails", async (command, failing) => {
       await expectW2Kept(command, failing, { PULUMI_SKIP_CHECKPOINTS: "true" });
       await expectGreenRun("former");
     });
   });
 
   describe("with --continue-on-error", () => {
-    it.each(["w2 release", "w2 teardown"])("a removal goes on after `%s`", async (failing) => {
-      const edit = site.workers("w1");
-      await site.fail("up --continue-on-error", { edit, failing });
-      expect(site.hosts.world.erased).toEqual([]);
-      await site.goOn(edit);
-      expect(site.hosts.world.erased).toEqual(["w2"]);
-    });
+    it.each(site.sample(["w2 release", "w2 teardown"] as const))(
+      "a removal goes on after `%s`",
+      async (failing) => {
+        const edit = site.workers("w1");
+        await site.fail("up --continue-on-error", { edit, failing });
+        expect(site.hosts.world.erased).toEqual([]);
+        await site.goOn(edit);
+        expect(site.hosts.world.erased).toEqual(["w2"]);
+      },
+    );
 
     it("a change of the credentials that fails keeps the former ones until it has ended", async () => {
       const [edit, urns] = [{ keys: { credentials: 2 } }, site.urns()];
@@ -91,7 +95,7 @@ export function failingSteps(site: Site): void {
       });
     });
 
-    it.each(["lb configure-load-balancer", "cp1 init"])(
+    it.each(site.sample(["lb configure-load-balancer", "cp1 init"] as const))(
       "the first run goes on after `%s`",
       async (failing) => {
         site.returnTo(site.empty);

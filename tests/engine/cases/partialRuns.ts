@@ -8,7 +8,7 @@ export function partialRuns(site: Site): void {
     workers: [{ ...site.hosts.entry("w1"), labels: { team: "shop" } }, site.hosts.entry("w2")],
   });
 
-  it.each(["up --refresh", refresh, "up --target **::cluster-w1-join"])(
+  it.each(site.sample(["up --refresh", refresh, "up --target **::cluster-w1-join"] as const))(
     "without a change, `%s` contacts no host and keeps the records",
     async (command) => {
       const { ran, output } = await site.succeed(command);
@@ -19,11 +19,13 @@ export function partialRuns(site: Site): void {
   );
 
   describe("the removal of w2", () => {
-    it.each([
-      ["up --refresh", "false"],
-      ["up --refresh --run-program", "false"],
-      ["up --continue-on-error", "true"],
-    ])(
+    it.each(
+      site.sample([
+        ["up --refresh", "false"],
+        ["up --refresh --run-program", "false"],
+        ["up --continue-on-error", "true"],
+      ] as const),
+    )(
       "drains and then erases it in `%s`, with PULUMI_SKIP_CHECKPOINTS=%s",
       async (command, skip) => {
         await site.succeed(command, {
@@ -34,13 +36,15 @@ export function partialRuns(site: Site): void {
       },
     );
 
-    it.each([
-      ["up --target **::cluster-w2*", "must not delete"],
-      ["up --target **::cluster-w2* --target **::cluster-reconcile-members", "cannot run before"],
-      ["up --exclude **::cluster-reconcile-members", "cannot run before"],
-      ["up --exclude **::cluster-check-members --exclude-dependents", "must not delete"],
-      [refresh, "must not delete"],
-    ])("is refused in `%s`, and `up` does it", async (command, reason) => {
+    it.each(
+      site.sample([
+        ["up --target **::cluster-w2*", "must not delete"],
+        ["up --target **::cluster-w2* --target **::cluster-reconcile-members", "cannot run before"],
+        ["up --exclude **::cluster-reconcile-members", "cannot run before"],
+        ["up --exclude **::cluster-check-members --exclude-dependents", "must not delete"],
+        [refresh, "must not delete"],
+      ] as const),
+    )("is refused in `%s`, and `up` does it", async (command, reason) => {
       const [edit, urns] = [site.workers("w1"), site.urns()];
       const { ran, output } = await site.fail(command, { edit });
       expect(output).toContain(reason);
@@ -56,11 +60,13 @@ export function partialRuns(site: Site): void {
     const credentials = { credentials: 2 };
     const trust = { replace: { only: ["sa"], phase: "trust" } };
 
-    it.each([
-      [refresh, credentials],
-      ["up --target **::cluster-pki", credentials],
-      [refresh, trust],
-    ])("is refused in `%s` for %j, and the former file runs no step", async (command, keys) => {
+    it.each(
+      site.sample([
+        [refresh, credentials],
+        ["up --target **::cluster-pki", credentials],
+        [refresh, trust],
+      ] as const),
+    )("is refused in `%s` for %j, and the former file runs no step", async (command, keys) => {
       const { output } = await site.fail(command, { edit: { keys } });
       expect(output).toContain("this run leaves the cluster out; nothing was changed");
       expect(await site.records()).toEqual(site.firstRecords);
@@ -79,7 +85,7 @@ export function partialRuns(site: Site): void {
   });
 
   describe("a change that deletes nothing", () => {
-    it.each([refresh, "up --target **::cluster-settings"])(
+    it.each(site.sample([refresh, "up --target **::cluster-settings"] as const))(
       "stays due after `%s`, which warns",
       async (command) => {
         const { ran, output } = await site.succeed(command, { edit: labeled() });

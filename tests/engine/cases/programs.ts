@@ -21,8 +21,8 @@ export function editedPrograms(site: Site): void {
       site.project.write("index.js", "");
       const { code, stdout } = await site.project.kubeadmHa(["plan"]);
       expect(stdout).not.toContain("erase nothing");
-      for (const host of ["lb", "cp1", "w1", "w2"])
-        expect(stdout).toMatch(RegExp(`erase.*${host}`));
+      const erased = /ERASE THE WHOLE CLUSTER.*/.exec(stdout)?.[0];
+      for (const host of ["lb", "cp1", "w1", "w2"]) expect(erased).toContain(host);
       expect(code).toBe(0);
     });
 

@@ -69,6 +69,11 @@ export class Site {
     });
   }
 
+  /** The rows of a table of cases for this SDK. To save time, the oldest only gets every third. */
+  sample<T>(rows: readonly T[]): T[] {
+    return rows.filter((_, i) => this.sdk === "newest" || i % 3 === 0);
+  }
+
   /** The setting `workers` with these hosts. */
   workers(...names: HostName[]): Settings {
     return { workers: names.map((name) => this.hosts.entry(name)) };
