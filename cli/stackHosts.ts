@@ -67,13 +67,12 @@ export class StackHosts {
    * Takes the cluster's lock, until this process ends. If it is lost, no further disturbance of a host begins.
    *
    * @param operation the command, such as `kubeadm-ha maintenance`.
-   * @returns the lock's holder.
    * @throws Failure if another operation is under way.
    */
-  async lock(operation: string): Promise<string> {
+  async lock(operation: string): Promise<ClusterLock> {
     const hosts = lockHostsOf(this.stack.settings, this.stack.sshPrivateKey);
     this.clusterLock = await lockForCommand(operation, () => hosts);
-    return this.clusterLock.holder;
+    return this.clusterLock;
   }
 
   /**

@@ -89,13 +89,13 @@ export async function createCluster(
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
-  await passKeyGate(state, keys, parent);
   const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
   new FormatMark(name, opts);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);
   const { spec } = config;
   const lock = await lockForRun(parent, state, config, run.hasWork);
+  await passKeyGate(state, keys, parent);
   const backupSettings = config.backupCredentials.apply((credentials) =>
     renderBackupSettings(spec.backup, credentials),
   );

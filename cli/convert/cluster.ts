@@ -64,7 +64,9 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
   const runner =
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
-      if (step === "drain-node") await lock?.confirm();
+      // A node that has been drained is converted, whoever has the lock by then.
+      if (step === "drain-node" || step === "convert-node")
+        await lock?.confirm(step === "drain-node");
       const run = async (script: string): Promise<SshResult> => {
         // The host ends the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;

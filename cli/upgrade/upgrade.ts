@@ -83,10 +83,11 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   if (options.dryRun) return;
   if (!options.yes) await confirm();
 
-  const holder = await hosts.lock("kubeadm-ha upgrade");
+  const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
   const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
-  await runInTurn({ versions, file, print, up: () => pulumiUp(flags, holder) });
+  const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
+  await runInTurn({ versions, file, print, up });
   print(`\n${arrived}`);
 }
 

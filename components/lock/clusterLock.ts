@@ -70,7 +70,7 @@ export class ClusterLock {
     process.prependOnceListener("exit", this.atExit);
     if (answer.state === "unavailable") {
       this.options.warn(
-        `going on without the cluster's lock, because no API server stores it (${answer.reasons.join("; ")})\n` +
+        `going on without the cluster's lock, because no API server stores it: ${answer.reasons.join(", ")}\n` +
           "  fix: make sure yourself that nobody else works on this cluster",
       );
       return false;
@@ -130,6 +130,7 @@ export class ClusterLock {
       const answer = await this.ask();
       if (answer.state === "taken") return answer;
       if (answer.state === "held") seen = answer;
+      else if (Date.now() >= deadline) return answer;
     }
     throw this.options.refusal(
       `another operation is under way on this cluster: ${holderText(seen)}; nothing was changed\n` +
@@ -176,7 +177,7 @@ export class ClusterLock {
         this.answering = host.name;
         return { state, holder: text, since, renewed };
       }
-      reasons.push(`${host.name}: ${text || "no answer"}`);
+      reasons.push(`${host.name} (${text || "no answer"})`);
     }
     return { state: "unavailable", reasons };
   }

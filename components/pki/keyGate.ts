@@ -22,7 +22,11 @@ export async function passKeyGate(
   const changes = next.stage !== former.stage || next.credentials !== former.credentials;
   // It stays until the next change, so the run after this one has nothing to delete.
   if (!changes && !state.has(name)) return;
-  const gate = new random.RandomId(`${state.cluster}-${name}`, { byteLength: 4 }, { parent });
+  const gate = new random.RandomId(
+    `${state.cluster}-${name}`,
+    { byteLength: 4 },
+    { parent, protect: false },
+  );
   if (pulumi.runtime.isDryRun() || (await settle(gate.hex)).known !== undefined) return;
   throw new pulumi.RunError(
     `the settings change the cluster's keys, and this run leaves the cluster out; nothing was changed\n${runWhole}`,

@@ -38,8 +38,8 @@ export class FakeHosts {
   /** Why the cluster's lock is refused; empty if it is free. */
   refusal = "";
 
-  readonly lock: StackHosts["lock"] = (operation) =>
-    this.refusal === "" ? Promise.resolve(operation) : Promise.reject(new Failure(this.refusal));
+  readonly lock = (): Promise<void> =>
+    this.refusal === "" ? Promise.resolve() : Promise.reject(new Failure(this.refusal));
 
   readonly run = ((name: string, step: string, parameters: Record<string, string>) => {
     this.calls.push(`${name} ${step}`);

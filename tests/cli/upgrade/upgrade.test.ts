@@ -22,7 +22,10 @@ jest.mock("../../../cli/upgrade/runs", () => ({
 }));
 jest.mock("../../../cli/stackHosts", () => ({
   StackHosts: class {
-    lock = async (operation: string) => `${operation} by ada`;
+    lock = async (operation: string) => ({
+      holder: `${operation} by ada`,
+      confirm: async () => undefined,
+    });
     readRoute = async (_: string, { QUESTION, ITEMS }: any) =>
       (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
   },

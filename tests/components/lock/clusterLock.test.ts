@@ -170,12 +170,18 @@ it("a cluster that is down locks nobody out, and the lock is taken when it is ba
   down = new Set(["cp1", "cp2"]);
   const lock = lockFor("pulumi up");
   expect(await take(lock)).toEqual({ result: false, seconds: 0 });
-  expect(heard).toEqual([expect.stringContaining("cp1: Connection refused; cp2: Connection")]);
+  expect(heard).toEqual([expect.stringContaining("cp1 (Connection refused), cp2 (Connection")]);
   await jest.advanceTimersByTimeAsync(100_000);
   await lock.confirm();
   down.clear();
   await jest.advanceTimersByTimeAsync(10_000);
   expect(lease?.holder).toBe(lock.holder);
+});
+
+it("neither does a cluster that goes down while its killed holder is awaited", async () => {
+  killed();
+  setTimeout(() => (down = new Set(["cp1", "cp2"])), 5_000);
+  expect((await take(lockFor("pulumi up"))).result).toBe(false);
 });
 
 it("a holder whose machine has slept stops before its next step, and never takes the lock back", async () => {

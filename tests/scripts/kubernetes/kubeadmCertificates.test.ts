@@ -175,15 +175,14 @@ describe("the timer on a control plane", () => {
 
   describe("and the cluster's lock", () => {
     /** Lets the API answer the lock's requests. @param holder who has the lock, if anybody. */
-    const lockedBy = (holder?: string): void => {
-      const renewTime = new Date().toISOString();
+    const lockedBy = (holder?: string, renewTime = new Date().toISOString()): void => {
       const lease = { spec: { holderIdentity: holder, leaseDurationSeconds: 600, renewTime } };
       if (holder) host.write("/lease", JSON.stringify(lease));
       host.extendStub(
         "kubectl",
         `case $* in
           *" get --raw "*/leases/*) cat /lease 2>/dev/null || { echo "(NotFound)"; exit 1; }; exit ;;
-          *" create --raw "*/leases*) cat >/lease; exit ;;
+          *" create --raw "*/leases* | *" replace --raw "*/leases/*) cat >/lease; exit ;;
           *" delete --raw "*/leases/*) rm /lease; exit ;;
         esac`,
       );
@@ -197,6 +196,26 @@ describe("the timer on a control plane", () => {
       expect(run()).toEqual(succeeded);
       expect(order()).toEqual(["create --raw", "certs renew", "delete --raw"]);
     });
+
+    it.each([
+      [true, ["certs renew"]],
+      [false, []],
+    ])(
+      "after an unfinished operation, renews if the other control planes serve: %s",
+      (serve, calls) => {
+        lockedBy("kubeadm-ha maintenance", "2020-01-01T00:00:00Z");
+        host.setCertificates({ "scheduler.conf": inDays(29) });
+        host.write("/cluster/record/members", "cp2 192.168.1.22 m/192.168.1.22/1 control-plane\n");
+        host.write("/cluster/nodes/cp2/uid", "2");
+        host.extendStub(
+          "curl",
+          `[[ $* != *192.168.1.22* ]] || { printf ${serve ? 200 : 500}; exit; }`,
+        );
+        expect(run()).toEqual(succeeded);
+        expect(order()).toEqual(calls);
+        expect(host.read("/lease")).toContain('"renewTime":"1970-');
+      },
+    );
 
     it("does not ask for the lock if nothing is due", () => {
       host.setCertificates({ "scheduler.conf": inDays(32) });

@@ -5,12 +5,13 @@
 # The host's lock follows the cluster's. Otherwise this step would keep the holder of the cluster's lock from this host while it waits.
 export WITHOUT_LOCK=yes
 HOLDER="the renewal of certificates by the timer on $HOST_NAME"
+UNFINISHED=''
 
 main() {
   [[ -f /etc/kubernetes/admin.conf ]] && is_due_within 30 || return 0
   # The next attempt is in a week, so a certificate that ends before that cannot wait.
   if ! wait_until 900 "the cluster's lock" may_renew && ! is_due_within 8; then
-    note "another operation has the cluster's lock; the certificates are renewed next week"
+    note "another operation is under way, or has left a control plane down; the certificates are renewed next week"
     return
   fi
   # shellcheck disable=SC2034 # die reads it.
@@ -21,19 +22,32 @@ main() {
   if api_server_must_restart; then end_containers kube-apiserver; fi
   restart_with_renewed_certificates
   # If the API server does not return, the Lease expires.
-  [[ $LOCK_ANSWER != taken* ]] || wait_until 120 "the API server" unlock || true
+  [[ $LOCK_STATE != taken ]] || wait_until 120 "the API server" unlock || true
 }
 
 is_due_within() {
   [[ -n $(certificates_ending $(($(date +%s) + $1 * 24 * 3600))) ]] || kubelet_certificate_expired || loopback_certificate_ends "$1"
 }
 
-# may_renew: also succeeds if the API does not answer, which the renewal may repair.
+# may_renew: also succeeds if the API does not answer, which the renewal may repair. An operation that has not finished may have left
+# another control plane down, and its Lease must stay for the next holder to see.
 may_renew() {
-  LOCK_ANSWER=$(take_cluster_lock "$HOLDER" 300)
-  [[ $LOCK_ANSWER != held* ]] || { sleep 10 && false; }
+  local former
+  IFS=$'\t' read -r LOCK_STATE former _ <<<"$(take_cluster_lock "$HOLDER" 300)"
+  [[ $LOCK_STATE != taken || ${former:-$HOLDER} == "$HOLDER" ]] || UNFINISHED=unfinished
+  if [[ $LOCK_STATE == taken && -n $UNFINISHED ]] && ! others_serve; then
+    unlock
+    LOCK_STATE=held
+  fi
+  [[ $LOCK_STATE != held ]] || { sleep 10 && false; }
+}
+
+others_serve() {
+  local address others
+  others=$(other_control_planes) || return 1
+  for address in $others; do api_answers "$address:6443" /readyz || return 1; done
 }
 
 unlock() {
-  end_cluster_lock "$HOLDER"
+  end_cluster_lock "$HOLDER" "$UNFINISHED"
 }

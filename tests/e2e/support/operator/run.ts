@@ -50,7 +50,9 @@ export function adviceOf({ output, plan }: Run): readonly Advice[] {
     if (fix !== undefined) {
       const problem = lines.join("\n").replace(/^error: /, "");
       const isWarning = problem.startsWith("warning: ");
-      if (!isWarning) found.set(`${problem}\n${fix}`, { problem, fix });
+      // This error only follows that of a step, whose fix is the one that counts.
+      const isSummary = problem.includes("so this run removes no host");
+      if (!isWarning && !isSummary) found.set(`${problem}\n${fix}`, { problem, fix });
       lines = [];
     } else if (/^(warning|error|(lb|cp\d|w\d)b?: [a-z-]+): /.test(text)) lines = [text];
     else if (text !== "") lines.push(text);
