@@ -3,6 +3,7 @@ import { Site } from "../support/site";
 import { automation } from "./automation";
 import { deletions } from "./deletions";
 import { failingSteps } from "./failures";
+import { olderReleases } from "./olderReleases";
 import { partialRuns } from "./partialRuns";
 import { editedPrograms } from "./programs";
 
@@ -11,6 +12,6 @@ export function casesWith(sdk: Sdk): void {
   // Only against a run that hangs: a case takes seconds.
   jest.setTimeout(600_000);
   const site = new Site(sdk);
-  for (const declare of [failingSteps, partialRuns, deletions, editedPrograms, automation])
-    declare(site);
+  const groups = [failingSteps, partialRuns, deletions, editedPrograms, olderReleases, automation];
+  for (const declare of groups) declare(site);
 }
