@@ -1,4 +1,5 @@
 // A user's program with the Automation API. Its argument is a list of stacks in JSON. They run `preview` and then `up`, side by side.
+/* eslint-disable @typescript-eslint/no-require-imports -- CommonJS, like the program that `init` writes */
 const { LocalWorkspace } = require("@pulumi/pulumi/automation");
 const { clusterFromStackFile, HighlyAvailableCluster } = require("kubeadm-ha");
 const { readFileSync } = require("node:fs");
