@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { hostname } from "node:os";
+import { hostname, userInfo } from "node:os";
 
 /** In this environment variable, a command that has the cluster's lock names its holder to the runs of Pulumi that it starts. */
 export const holderVariable = "KUBEADM_HA_LOCK_HOLDER";
@@ -12,11 +12,20 @@ export function newHolder(operation: string, env: NodeJS.ProcessEnv = process.en
   const { CI_JOB_URL, GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = env;
   const ofGitHub =
     GITHUB_RUN_ID && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}`;
-  const user = env["USER"] ?? env["LOGNAME"] ?? env["USERNAME"] ?? "somebody";
+  const user = env["USER"] || userName();
   const who = CI_JOB_URL || ofGitHub || `${user}@${hostname()}`;
   return plain(
     `${operation} by ${who} (process ${process.pid}, ${randomBytes(4).toString("hex")})`,
   );
+}
+
+/** A container may run with an id that has no name. */
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return "somebody";
+  }
 }
 
 /** Replaces each character that would need quoting in JSON, or that a terminal might act on. */
