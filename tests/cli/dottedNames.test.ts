@@ -8,6 +8,8 @@ import { separateLostHosts } from "../../config/facts/lostHosts";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 
+process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
+
 const id = "00000000000000c1";
 const controlPlanes = [{ name: "cp1.example.com", address: "192.168.1.21" }];
 const loadBalancer = { kind: "existing", endpoint: "192.168.1.9" } as const;
