@@ -3,8 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { ledgerOf } from "../engine/hooks";
 import { RecordKeeper } from "../engine/recordKeeper";
-import type { StackState } from "./state";
-import type { RunRecord } from "./unfinished";
+import type { RunRecord, StackState } from "./state";
 
 /** Records that a run has got this far. After a failure before that, the state keeps the former record. */
 class RunMark extends RecordKeeper {

@@ -11,7 +11,6 @@ import {
 } from "../../config/sources/settingsRecord";
 import { readAssignments } from "../steps/assignments";
 import type { Surroundings } from "./surroundings";
-import type { RunRecord, Runs } from "./unfinished";
 
 /** The parameters of a step, by name. */
 export type Parameters = Readonly<Record<string, string | undefined>>;
@@ -21,6 +20,22 @@ export type Outputs = Readonly<Record<string, unknown>>;
 
 /** The outputs of a stack's resources, by their logical names. */
 export type Resources = ReadonlyMap<string, Outputs>;
+
+/** What a run has asked of each part: of each host by its name, of the cluster as a whole, and of the add-ons. */
+export interface RunRecord {
+  /** A digest of the settings that concern the part. */
+  readonly asked: Readonly<Record<string, string>>;
+  /** The steps of these parts have this number as a parameter. A new number makes them run again. */
+  readonly repeats: Readonly<Record<string, number>>;
+  /** The highest number so far. */
+  readonly count: number;
+}
+
+/** The records of the last run that has begun to change hosts, and of the last run that has ended. Earlier releases have neither. */
+export interface Runs {
+  readonly begun: RunRecord | undefined;
+  readonly ended: RunRecord | undefined;
+}
 
 /** A host that the stack cleans when its entry leaves the stack file. */
 export interface StackHost {

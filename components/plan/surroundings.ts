@@ -1,6 +1,5 @@
 // What a stack's state has besides the cluster itself, as far as the cluster's plan needs it.
 import { nameIn, typeIn } from "../urns";
-import type { Outputs } from "./state";
 
 /** A provider of `@pulumi/kubernetes`. */
 export interface KubernetesProvider {
@@ -20,7 +19,7 @@ export interface Surroundings {
 
 /** Finds the providers among a stack's resources, which are given by their URNs. */
 export function kubernetesProvidersIn(
-  resources: Readonly<Record<string, { readonly outputs?: Outputs }>>,
+  resources: Readonly<Record<string, { readonly outputs?: Readonly<Record<string, unknown>> }>>,
 ): KubernetesProvider[] {
   return Object.entries(resources)
     .filter(([urn]) => typeIn(urn) === "pulumi:providers:kubernetes")

@@ -5,23 +5,8 @@ import { createHash } from "node:crypto";
 import { hostEntriesOf, nodesOf, type HostEntry } from "../../config/facts/topology";
 import { imagesConfiguration } from "../kubernetes/render/kubeadm";
 import { addonsPart, clusterPart } from "../steps/repeats";
+import type { RunRecord, Runs } from "./state";
 import type { Wanted } from "./wanted";
-
-/** What a run has asked of each part: of each host by its name, of the cluster as a whole, and of the add-ons. */
-export interface RunRecord {
-  /** A digest of the settings that concern the part. */
-  readonly asked: Readonly<Record<string, string>>;
-  /** The steps of these parts have this number as a parameter. A new number makes them run again. */
-  readonly repeats: Readonly<Record<string, number>>;
-  /** The highest number so far. */
-  readonly count: number;
-}
-
-/** The records of the last run that has begun to change hosts, and of the last run that has ended. Earlier releases have neither. */
-export interface Runs {
-  readonly begun: RunRecord | undefined;
-  readonly ended: RunRecord | undefined;
-}
 
 /** What the runs since the last successful one mean for this run. */
 export interface Unfinished {
