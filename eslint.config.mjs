@@ -3,7 +3,7 @@ import tseslint from "typescript-eslint";
 
 const tests = ["tests/**", "lab/tests/**"];
 
-/** What the layers of docs/architecture.md must not import. */
+/** What the layers of docs/develop/architecture.md must not import. */
 const forbidden = {
   lab: {
     group: ["**/lab/**", "**/tests/**"],

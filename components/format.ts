@@ -2,7 +2,7 @@
 
 /**
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
- * overwrite something (docs/architecture.md#stored-formats).
+ * overwrite something (docs/develop/architecture.md#stored-formats).
  */
 export const storedFormat = 12;
 
@@ -24,6 +24,6 @@ export function newerStateRefusal(resources: readonly StoredResource[]): string 
   if (newest <= storedFormat) return undefined;
   return (
     `A newer kubeadm-ha has written the stack's state: it has format ${newest}, and this version only knows format ${storedFormat}; nothing was changed\n` +
-    "  fix: install the version that has last run on this stack, or a later one (kubeadm-ha/docs/updating.md#older-versions)"
+    "  fix: install the version that has last run on this stack, or a later one (kubeadm-ha/docs/operate/updating.md#older-versions)"
   );
 }

@@ -11,8 +11,8 @@ export interface HighlyAvailableClusterArgs {
    */
   readonly protect?: boolean;
   /**
-   * `hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/hardening.md. Your own settings win over the
-   * profile's. Default: `"default"`.
+   * `hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/configure/hardening.md. Your own settings win
+   * over the profile's. Default: `"default"`.
    */
   readonly profile?: "default" | "hardened";
   /** Kubernetes and the configuration of its components. */
@@ -30,7 +30,7 @@ export interface HighlyAvailableClusterArgs {
   readonly loadBalancer: HaproxyLoadBalancerArgs | NginxLoadBalancerArgs | ExistingLoadBalancerArgs | NoneLoadBalancerArgs;
   /**
    * Lets a running cluster move to another endpoint: the section `loadBalancer` as it was, with the former `endpoint`.
-   * That endpoint keeps working until you remove this section. See kubeadm-ha/docs/endpoint.md.
+   * That endpoint keeps working until you remove this section. See kubeadm-ha/docs/operate/endpoint.md.
    */
   readonly formerLoadBalancer?: HaproxyFormerLoadBalancerArgs | NginxFormerLoadBalancerArgs | ExistingFormerLoadBalancerArgs;
   /**
@@ -41,29 +41,30 @@ export interface HighlyAvailableClusterArgs {
   /** Snapshots of etcd. The rest of a backup is Pulumi's state and this file. */
   readonly backup?: BackupArgs;
   /**
-   * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. Remove this section
-   * when that run has succeeded: left in the file, it can restore again.
+   * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this
+   * section when that run has succeeded: left in the file, it can restore again.
    */
   readonly restore?: RestoreArgs;
   /**
    * Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see
-   * kubeadm-ha/docs/adopting.md. Remove it after a `pulumi up` that has succeeded.
+   * kubeadm-ha/docs/start/adopting.md. Remove it after a `pulumi up` that has succeeded.
    */
   readonly adopt?: AdoptArgs;
   /**
    * Revoke the stack's kubeconfig, extend the CAs, or replace keys in a running cluster: see
-   * kubeadm-ha/docs/replacing-keys.md.
+   * kubeadm-ha/docs/operate/replacing-keys.md.
    */
   readonly keys?: KeysArgs;
   /**
    * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
-   * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+   * else. See kubeadm-ha/docs/configure/monitoring.md. Without this section, metrics are only readable on the hosts
+   * themselves.
    */
   readonly monitoring?: MonitoringArgs;
   /**
    * Who updates and restarts the cluster's services, such as containerd and HAProxy. With `maintenance`,
    * unattended-upgrades and needrestart leave them to `kubeadm-ha maintenance`, which takes one host at a time. With
-   * `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/maintenance.md. Default:
+   * `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/operate/maintenance.md. Default:
    * `"maintenance"`.
    */
   readonly serviceUpdates?: "maintenance" | "system";
@@ -75,12 +76,13 @@ export interface HighlyAvailableClusterArgs {
    */
   readonly workers?: readonly WorkerArgs[];
   /**
-   * Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/pools.md.
+   * Settings that several workers share. A worker joins a pool with `pool` in its entry: see
+   * kubeadm-ha/docs/configure/pools.md.
    */
   readonly pools?: readonly PoolArgs[];
   /**
    * Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see
-   * kubeadm-ha/docs/static-pods.md. A change restarts that pod, one control plane after the other.
+   * kubeadm-ha/docs/configure/static-pods.md. A change restarts that pod, one control plane after the other.
    */
   readonly staticPods?: readonly StaticPodArgs[];
   /** The cluster's networks. */
@@ -89,7 +91,7 @@ export interface HighlyAvailableClusterArgs {
   readonly metricsServer?: boolean;
   /**
    * Your own manifests and Helm charts, which are applied in this order when the cluster works. Objects that leave them
-   * are deleted: see kubeadm-ha/docs/addons.md.
+   * are deleted: see kubeadm-ha/docs/configure/addons.md.
    */
   readonly addons?: readonly AddonArgs[];
   /**
@@ -101,7 +103,7 @@ export interface HighlyAvailableClusterArgs {
   readonly mirror?: MirrorArgs;
   /**
    * Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see
-   * kubeadm-ha/docs/registries.md. A change restarts nothing.
+   * kubeadm-ha/docs/configure/registries.md. A change restarts nothing.
    */
   readonly registries?: readonly RegistryArgs[];
   /**
@@ -113,7 +115,7 @@ export interface HighlyAvailableClusterArgs {
   readonly sshPrivateKey?: Input<string>;
   /**
    * The password and the keys of the backup repository, as lines `NAME=value`: see
-   * kubeadm-ha/docs/disaster-recovery.md.
+   * kubeadm-ha/docs/repair/disaster-recovery.md.
    */
   readonly backupCredentials?: Input<string>;
   /**
@@ -127,7 +129,7 @@ export interface HighlyAvailableClusterArgs {
   /**
    * Your own CAs and service account key, in PEM, by the names of kubeadm's files: `ca.crt`, `ca.key`,
    * `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They only change with
-   * `keys.replace`: see kubeadm-ha/docs/replacing-keys.md. Default: generated ones. After a state was lost,
+   * `keys.replace`: see kubeadm-ha/docs/operate/replacing-keys.md. Default: generated ones. After a state was lost,
    * `encryption.key` has the key for Secrets. An existing etcd needs `etcd/ca.crt` without its key,
    * `apiserver-etcd-client.crt` and `apiserver-etcd-client.key`, which can change.
    */
@@ -685,8 +687,8 @@ export interface BackupArgs {
 }
 
 /**
- * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. Remove this section
- * when that run has succeeded: left in the file, it can restore again.
+ * Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this
+ * section when that run has succeeded: left in the file, it can restore again.
  */
 export interface RestoreArgs {
   /**
@@ -708,7 +710,7 @@ export interface RestoreArgs {
 
 /**
  * Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see
- * kubeadm-ha/docs/adopting.md. Remove it after a `pulumi up` that has succeeded.
+ * kubeadm-ha/docs/start/adopting.md. Remove it after a `pulumi up` that has succeeded.
  */
 export interface AdoptArgs {
   /** The cluster's id. A cluster that kubeadm-ha has created keeps its own. */
@@ -722,7 +724,7 @@ export interface AdoptArgs {
 
 /**
  * Revoke the stack's kubeconfig, extend the CAs, or replace keys in a running cluster: see
- * kubeadm-ha/docs/replacing-keys.md.
+ * kubeadm-ha/docs/operate/replacing-keys.md.
  */
 export interface KeysArgs {
   /**
@@ -755,7 +757,8 @@ export interface KeysReplaceArgs {
 
 /**
  * Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody
- * else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.
+ * else. See kubeadm-ha/docs/configure/monitoring.md. Without this section, metrics are only readable on the hosts
+ * themselves.
  */
 export interface MonitoringArgs {
   /**
@@ -969,7 +972,8 @@ export interface NetworkArgs {
   readonly serviceSubnet?: string;
   /**
    * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
-   * `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.
+   * `ipv6Address`. A running cluster cannot get, change or lose this section. See
+   * kubeadm-ha/docs/configure/dual-stack.md.
    */
   readonly ipv6?: NetworkIpv6Args;
   /**
@@ -991,7 +995,8 @@ export interface NetworkArgs {
 
 /**
  * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
- * `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.
+ * `ipv6Address`. A running cluster cannot get, change or lose this section. See
+ * kubeadm-ha/docs/configure/dual-stack.md.
  */
 export interface NetworkIpv6Args {
   /** IPv6 network of the pods, /48 to /64. Each node gets a /64 of it. */
@@ -1088,7 +1093,7 @@ export interface ChartCniArgs {
    * Default: `"kube-system"`.
    */
   readonly namespace?: string;
-  /** The Helm chart of your pod network: see kubeadm-ha/docs/pod-networks.md. */
+  /** The Helm chart of your pod network: see kubeadm-ha/docs/configure/pod-networks.md. */
   readonly chart: ChartArgs;
 }
 
@@ -1151,7 +1156,7 @@ export interface AddonArgs {
    * a file.
    */
   readonly manifest?: string;
-  /** A Helm chart, instead of `file`: see kubeadm-ha/docs/charts.md. */
+  /** A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/charts.md. */
   readonly chart?: ChartArgs;
   /**
    * Wait until its workloads are ready before the next add-on is applied, and fail the run if they do not get ready.

@@ -63,7 +63,7 @@ export function describeBasics(cluster: FoundCluster): Description {
         kind: "note",
         hosts: [],
         what: directSettings(cluster)
-          ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/endpoint.md)`
+          ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
           : `you still manage the load balancer at ${host}:${port} and the pod network: tell the load balancer of every control plane that you add or remove, unless staticPods does that`,
       },
     ],

@@ -10,7 +10,7 @@ export function createCommand(): Command {
   const command = documentedCommand("adopt", {
     summary: "write a project and a stack file for a running cluster",
     description:
-      "Reads a running cluster of kubeadm from one control plane and then from all hosts, and changes nothing on them. It writes a stack file that describes the cluster as it is, with its keys as secrets, and a Pulumi project if this folder has none. It lists what the first `pulumi up` restarts, what would be lost, and what stands in the way. Without a host, it prepares a stack whose state is lost to manage the cluster in its stack file again. See kubeadm-ha/docs/adopting.md.",
+      "Reads a running cluster of kubeadm from one control plane and then from all hosts, and changes nothing on them. It writes a stack file that describes the cluster as it is, with its keys as secrets, and a Pulumi project if this folder has none. It lists what the first `pulumi up` restarts, what would be lost, and what stands in the way. Without a host, it prepares a stack whose state is lost to manage the cluster in its stack file again. See kubeadm-ha/docs/start/adopting.md.",
     examples: [
       ["adopt admin@192.168.1.11", "the cluster of this control plane"],
       [

@@ -91,7 +91,7 @@ export function describeDualStack({
   const note: Finding = {
     kind: "note",
     hosts: [],
-    what: "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/dual-stack.md)",
+    what: "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/dual-stack.md)",
   };
   return {
     settings: { network: { ipv6: Object.fromEntries(subnets) } },

@@ -30,7 +30,10 @@ export async function describeFormerStack(
   if (own.has(files.firstFormat)) {
     const what =
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
-    return { settings: {}, findings: [obstacle([], what, "follow kubeadm-ha/docs/updating.md")] };
+    return {
+      settings: {},
+      findings: [obstacle([], what, "follow kubeadm-ha/docs/operate/updating.md")],
+    };
   }
   const lost = (setting: string, isThere: boolean, what: string): Finding[] =>
     isThere && !overrides.has(setting)

@@ -17,10 +17,11 @@ const comments = {
   protect: "`pulumi destroy` refuses to erase the cluster.",
   controlPlanes:
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
-  staticPods: "Your static pods on all control planes: docs/static-pods.md.",
+  staticPods: "Your static pods on all control planes: docs/configure/static-pods.md.",
   loginUserKubeconfig:
     "With true, ~/.kube/config of the login user on the control planes is replaced, and renewed from then on.",
-  adopt: "What the first `pulumi up` takes over. Remove this section afterwards: docs/adopting.md.",
+  adopt:
+    "What the first `pulumi up` takes over. Remove this section afterwards: docs/start/adopting.md.",
 };
 
 /** The text of the stack file without its secrets: the cluster as it is, with the user's settings over it. @throws Failure */

@@ -133,7 +133,7 @@ async function checkEndpoint(plan: Plan): Promise<void> {
     if (isOwn ? !isDirect : await node.isItself(host)) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use\n` +
-          "  fix: name a load balancer in front of the API servers (kubeadm-ha/docs/converting.md)",
+          "  fix: name a load balancer in front of the API servers (kubeadm-ha/docs/start/converting.md)",
       );
     }
     await endpointStage(plan, node, "check");

@@ -45,7 +45,7 @@ function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] 
 /** What is left for the user after a conversion, as lines. */
 export function nextLines({ keysFolder, endpoint }: Plan): string[] {
   return [
-    "The cluster is converted. What is left for you (kubeadm-ha/docs/converting.md):",
+    "The cluster is converted. What is left for you (kubeadm-ha/docs/start/converting.md):",
     ...(endpoint
       ? [
           `  - Give ${endpoint} to whatever else uses the former address, such as Cilium. Then remove the proxies on localhost.`,

@@ -162,7 +162,7 @@ async function check(
 function reasonIn({ message }: Failure, host: string): string {
   // An ordinary run would not notice this: the state says that the host is prepared.
   if (message.includes("kubeadm-ha is not installed")) {
-    const fix = `run its steps again (kubeadm-ha/docs/manual-changes.md); if it was reinstalled, raise its \`generation\` instead`;
+    const fix = `run its steps again (kubeadm-ha/docs/repair/manual-changes.md); if it was reinstalled, raise its \`generation\` instead`;
     return `it was prepared, but kubeadm-ha's scripts are gone\n  fix: ${fix}`;
   }
   return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");

@@ -22,7 +22,7 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
   if (phase === "trust" || phase === "switch") {
     refuse(
       `a replacement of keys is in the phase ${phase}, so the hosts have old and new keys`,
-      "go on to the phase drop, or call the replacement off (kubeadm-ha/docs/replacing-keys.md)",
+      "go on to the phase drop, or call the replacement off (kubeadm-ha/docs/operate/replacing-keys.md)",
     );
   }
   // A worker that was in maintenance moves in a later run than the others.

@@ -9,7 +9,7 @@ import type { ReleasedHosts } from "./hosts";
 
 type Action = StepParameters["hand-over"]["ACTION"];
 
-/** Hands the hosts of a stack over to plain kubeadm. Its order is explained in docs/design.md#releasing-a-cluster. */
+/** Hands the hosts of a stack over to plain kubeadm. Its order is explained in docs/develop/design.md#releasing-a-cluster. */
 export class Release {
   constructor(
     private readonly spec: Spec,

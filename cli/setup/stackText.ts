@@ -16,19 +16,19 @@ const usualComments: Comments = {
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
   loadBalancer:
-    "How clients and nodes reach the API. To change it later: kubeadm-ha/docs/endpoint.md.",
+    "How clients and nodes reach the API. To change it later: kubeadm-ha/docs/operate/endpoint.md.",
   "loadBalancer.onControlPlanes": "The API servers use port 6443 on the same machines.",
   "loadBalancer.virtualIp": "If the machine that has this address fails, it moves to another one.",
   "loadBalancer.endpoint":
-    "It forwards TCP to port 6443 of the control planes: docs/load-balancers.md.",
+    "It forwards TCP to port 6443 of the control planes: docs/configure/load-balancers.md.",
   controlPlanes:
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.\n" +
     "With `schedulable`, your pods run there too; kubernetes.kubelet.systemReserved keeps them from starving etcd.",
   workers: "Add or delete an entry, and run `pulumi up`.",
   network:
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
-  "network.ipv6": "Dual stack: docs/dual-stack.md.",
-  "network.cni": "The pod network: docs/pod-networks.md.",
+  "network.ipv6": "Dual stack: docs/configure/dual-stack.md.",
+  "network.cni": "The pod network: docs/configure/pod-networks.md.",
 };
 
 /**
@@ -56,7 +56,7 @@ export function stackText(settings: Tree, docs: string, ownComments: Comments = 
   annotate(document.get("config"), "");
   return (
     `# yaml-language-server: $schema=${docs}/stack-file.schema.json\n` +
-    `# \`pulumi up\` applies this file. ${docs}/configuration.md describes every setting.\n` +
+    `# \`pulumi up\` applies this file. ${docs}/reference/configuration.md describes every setting.\n` +
     document.toString({ lineWidth: 0 })
   );
 }

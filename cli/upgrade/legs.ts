@@ -98,7 +98,7 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
       `etcd keeps ${first.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,
     cgroups && `the run for ${cgroups} is refused if a node has cgroup v1`,
     containerd &&
-      `the run for ${containerd} is refused if a node has containerd 1 (kubeadm-ha/docs/containerd.md)`,
+      `the run for ${containerd} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
     unknown &&
       `Kubernetes ${unknown} is newer than this kubeadm-ha, and may need other images of etcd, CoreDNS and pause than those that were checked`,
   ].filter((remark) => typeof remark === "string");

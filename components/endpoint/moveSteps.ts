@@ -1,4 +1,4 @@
-// The order in which a running cluster moves to another endpoint (docs/design.md#moving-the-endpoint).
+// The order in which a running cluster moves to another endpoint (docs/develop/design.md#moving-the-endpoint).
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 

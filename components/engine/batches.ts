@@ -5,7 +5,7 @@ const batchSize = 50;
 
 /**
  * Creates one thing after the other. In a preview each batch waits until the engine has registered the one before: a resource that
- * is not registered yet takes about 150 KB of memory in Pulumi's SDK, which limits the number of hosts (docs/performance.md). An
+ * is not registered yet takes about 150 KB of memory in Pulumi's SDK, which limits the number of hosts (docs/reference/performance.md). An
  * update does not wait, because there a resource is only registered when its work on the host has ended.
  *
  * @param lastOf the resource of each thing that is registered last.

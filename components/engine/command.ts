@@ -82,7 +82,7 @@ export function runStep<
   });
 }
 
-/** The only place that makes a remote Command: what holds for all of them stands here (docs/design.md#steps-and-their-input). */
+/** The only place that makes a remote Command: what holds for all of them stands here (docs/develop/design.md#steps-and-their-input). */
 export function command(
   name: string,
   step: Step | "host-key",

@@ -122,7 +122,7 @@ export function connectionFailure(
 function withoutIt({ name, isLast = false, isRemoved = false }: DialledHost): string {
   if (isRemoved) return `If ${name} stays down, put its entry back with \`gone: true\`. Then`;
   if (isLast) {
-    return `No other host can take the place of ${name}: if it is permanently lost, replace the machine (kubeadm-ha/docs/replacing-hosts.md). Then`;
+    return `No other host can take the place of ${name}: if it is permanently lost, replace the machine (kubeadm-ha/docs/repair/replacing-hosts.md). Then`;
   }
   return (
     `If ${name} is down for a while, set \`maintenance: true\` in its entry: the rest continues without it. ` +

@@ -93,7 +93,7 @@ export function registerTeardown(
 /**
  * Registers the stack's claim on a host, without which a teardown would clean it. It depends on the teardown, and so is
  * released before that runs. When it is replaced, it is released and made again at once, because nothing may be deleted
- * after its replacement is there (docs/design.md#claims).
+ * after its replacement is there (docs/develop/design.md#claims).
  */
 export function registerClaim(
   name: string,

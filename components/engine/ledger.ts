@@ -1,5 +1,5 @@
 // Pulumi does not tell a program its flags, and goes on after a step that it has left out or that has failed. So the program compares
-// what it has asked of each step with the step's outputs (docs/design.md#runs-that-leave-steps-out).
+// what it has asked of each step with the step's outputs (docs/develop/design.md#runs-that-leave-steps-out).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 

@@ -15,7 +15,7 @@ type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
 
 const firstFormatRefusal =
   "The stack's state is that of kubeadm-ha 0.1.0; nothing was changed\n" +
-  '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
+  '  fix: follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md. Do not run `pulumi destroy`, which would erase the cluster';
 
 /**
  * Reads what the stack has of a cluster, and gives the cluster's component its hooks. No resource of the cluster may be registered before:

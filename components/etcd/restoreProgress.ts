@@ -17,7 +17,7 @@ export function lastRestoreId(
   return restoreId(restore) || (state.registered(check)?.["RESTORED"] ?? "");
 }
 
-/** Whether no worker is contacted before all control planes are back (docs/design.md#a-restore-goes-first). */
+/** Whether no worker is contacted before all control planes are back (docs/develop/design.md#a-restore-goes-first). */
 export function workersWait(state: StackState, spec: Spec, isAdopted: boolean): boolean {
   if (spec.restore === undefined) return false;
   // A takeover protects the claims on all hosts before it changes any.

@@ -67,7 +67,7 @@ export class ControlPlanes {
   }
 
   /**
-   * Lets one API server after the other verify kubelets (docs/design.md#api-servers-verify-kubelets-last).
+   * Lets one API server after the other verify kubelets (docs/develop/design.md#api-servers-verify-kubelets-last).
    *
    * @param after a Command that follows the updates of all nodes.
    * @returns the last Command; `undefined` if kubelets request no serving certificates.
@@ -77,7 +77,7 @@ export class ControlPlanes {
     return this.all.reduce((previous, node) => node.verifyKubelets(previous), after);
   }
 
-  /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/design.md#one-learner-at-a-time). */
+  /** Joins all at once. With stacked etcd they take turns, because etcd accepts only one new member at a time (docs/develop/design.md#one-learner-at-a-time). */
   join(updated: remote.Command): readonly JoinedNode[] {
     const inTurn = this.cluster.spec.etcd.topology === "stacked";
     const nodes: JoinedNode[] = [];

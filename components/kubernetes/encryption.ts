@@ -1,4 +1,4 @@
-// Encryption at rest with a generated key (docs/encryption-at-rest.md).
+// Encryption at rest with a generated key (docs/configure/encryption-at-rest.md).
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 

@@ -1,4 +1,4 @@
-// The steps with which Kubernetes follows a change of its keys, besides the updates of its nodes (docs/design.md#replacing-keys). A
+// The steps with which Kubernetes follows a change of its keys, besides the updates of its nodes (docs/develop/design.md#replacing-keys). A
 // cluster that still has its first keys has none of them.
 import type { remote } from "@pulumi/command";
 

@@ -1,4 +1,4 @@
-// Lets one disruptive operation at a time work on a cluster (docs/design.md#the-clusters-lock). It does not load Pulumi's library.
+// Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). It does not load Pulumi's library.
 import { setTimeout as pause } from "node:timers/promises";
 
 import { holderText, newHolder, type Held } from "./holder";
@@ -134,7 +134,7 @@ export class ClusterLock {
     }
     throw this.options.refusal(
       `another operation is under way on this cluster: ${holderText(seen)}; nothing was changed\n` +
-        `  fix: wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/teams.md)`,
+        `  fix: wait until it has ended, or stop it; then run \`${this.options.operation}\` again (kubeadm-ha/docs/operate/teams.md)`,
     );
   }
 

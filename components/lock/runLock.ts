@@ -1,4 +1,4 @@
-// The cluster's lock for a run of Pulumi (docs/design.md#the-clusters-lock).
+// The cluster's lock for a run of Pulumi (docs/develop/design.md#the-clusters-lock).
 import { AsyncResource } from "node:async_hooks";
 
 import * as pulumi from "@pulumi/pulumi";

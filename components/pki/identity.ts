@@ -15,7 +15,7 @@ import { generatedNames } from "./keyState";
 export type Digests = Readonly<Record<string, string>>;
 
 const whereToFind = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";
-const toReplace = "to replace the key, follow kubeadm-ha/docs/replacing-keys.md";
+const toReplace = "to replace the key, follow kubeadm-ha/docs/operate/replacing-keys.md";
 
 /** What can be wrong with a key of the secret `pki` in a running cluster. Each problem follows the path of its entry. */
 export const keyMistakes = {

@@ -63,7 +63,7 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
   if (Math.max(...stages) <= (recorded?.stage ?? 0)) return;
   throw new pulumi.RunError(
     `The keys of the cluster ${stack.cluster} were replaced or extended, but the state has lost its record of that, probably in a run of an older kubeadm-ha; nothing was changed\n` +
-      "  fix: import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
+      "  fix: import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/operate/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
   );
 }
 

@@ -1,4 +1,4 @@
-// Which keys a cluster has, and how far a change of them has come (docs/design.md#replacing-keys).
+// Which keys a cluster has, and how far a change of them has come (docs/develop/design.md#replacing-keys).
 import type { GivenKey } from "../../config/clusterConfig";
 import type { ReplaceableKey, ReplacementPhase } from "../../config/facts/keys";
 import type { OwnKeyName } from "../../config/sources/ownKeys";

@@ -11,7 +11,7 @@ import type { Parameters } from "./state";
 import { wantedUpdate } from "./wanted";
 import { listed } from "./words";
 
-const page = "kubeadm-ha/docs/endpoint.md";
+const page = "kubeadm-ha/docs/operate/endpoint.md";
 
 /** The endpoint that the cluster has, if the stack file asks for another one. */
 function leftEndpoint({ state, wanted }: Situation): string | undefined {

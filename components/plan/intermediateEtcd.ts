@@ -1,5 +1,5 @@
 // Finds the members of etcd that must run a later patch release before they get the next minor version
-// (docs/design.md#etcd-between-minor-versions).
+// (docs/develop/design.md#etcd-between-minor-versions).
 import { loadAll } from "js-yaml";
 
 import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";

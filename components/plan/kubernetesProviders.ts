@@ -24,7 +24,7 @@ export function providerWarnings({ state, wanted }: Situation): Objection[] {
   return [
     {
       problem: `this run changes the kubeconfig's ${listed(changes)}, so Pulumi will DELETE AND CREATE AGAIN all resources of the @pulumi/kubernetes provider${names.length > 1 ? "s" : ""} ${listed(names)}`,
-      fix: "first give the provider a constant `clusterIdentifier`, and run `pulumi up` with only that change (kubeadm-ha/docs/component.md#with-pulumikubernetes)",
+      fix: "first give the provider a constant `clusterIdentifier`, and run `pulumi up` with only that change (kubeadm-ha/docs/start/component.md#with-pulumikubernetes)",
     },
   ];
 }

@@ -1,4 +1,4 @@
-// Makes setting the stack file back a way out (docs/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
+// Makes setting the stack file back a way out (docs/develop/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
 // success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
 import { createHash } from "node:crypto";
 

@@ -1,4 +1,4 @@
-// Puts a step that disturbs a node between the two steps of that node's turn (docs/design.md#turns).
+// Puts a step that disturbs a node between the two steps of that node's turn (docs/develop/design.md#turns).
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 

@@ -12,7 +12,7 @@ import {
   nodesOf,
 } from "../facts/topology";
 
-/** From this number of nodes on, etcd needs machines of its own: docs/topologies.md, "How many machines, and how large". */
+/** From this number of nodes on, etcd needs machines of its own: docs/start/topologies.md, "How many machines, and how large". */
 const manyNodes = 100;
 
 /** What a valid stack file could do better: each with the way to improve it. */

@@ -16,7 +16,7 @@ export function secrecyProblems(file: StackFile): Problem[] {
     .filter((key) => file[key] !== undefined && !encryptedKeys.includes(key))
     .map((path) => ({
       path,
-      message: `must be encrypted: remove it with \`pulumi config rm ${path}\`, and set it again as kubeadm-ha/docs/configuration.md describes`,
+      message: `must be encrypted: remove it with \`pulumi config rm ${path}\`, and set it again as kubeadm-ha/docs/reference/configuration.md describes`,
     }));
   return [...settings, ...secrets];
 }

@@ -38,7 +38,7 @@ export function sizeWarnings({ values: { workers }, bytes = 0 }: StackFile): str
   }
   if (Array.isArray(workers) && workers.length > limits.workersWarning) {
     warnings.push(
-      `The cluster has ${workers.length} workers. Above ${limits.workersWarning}, runs take very long and need much memory; kubeadm-ha accepts ${limits.workers}.\n  fix: create several clusters, or follow the advice in kubeadm-ha/docs/performance.md`,
+      `The cluster has ${workers.length} workers. Above ${limits.workersWarning}, runs take very long and need much memory; kubeadm-ha accepts ${limits.workers}.\n  fix: create several clusters, or follow the advice in kubeadm-ha/docs/reference/performance.md`,
     );
   }
   return warnings;

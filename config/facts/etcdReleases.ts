@@ -74,7 +74,7 @@ export function badEtcdRelease(version: string): string | undefined {
 
 /**
  * Reads a release's checksums from the text of the file SHA256SUMS that etcd publishes with each release. Lines of other files and
- * other releases are ignored. The product itself has no checksums (docs/design.md#talking-to-etcd).
+ * other releases are ignored. The product itself has no checksums (docs/develop/design.md#talking-to-etcd).
  */
 export function parseChecksums(
   sha256sums: string,

@@ -1,4 +1,4 @@
-// The keys of a cluster that can be replaced, and the phases of a replacement (docs/replacing-keys.md).
+// The keys of a cluster that can be replaced, and the phases of a replacement (docs/operate/replacing-keys.md).
 
 /** The three CAs and the key of the service accounts, by kubeadm's names, and the generated key for Secrets. */
 export const replaceableKeys = ["ca", "front-proxy-ca", "etcd/ca", "sa", "encryption"] as const;

@@ -1,4 +1,4 @@
-/** How large a stack file, and the files that it names, may be. docs/configuration.md, "Limits", is written from these values. */
+/** How large a stack file, and the files that it names, may be. docs/reference/configuration.md, "Limits", is written from these values. */
 export const limits = {
   /** The settings as JSON, in bytes. Pulumi passes them in one environment variable, and Linux allows no longer one. */
   settingsBytes: 128 * 1024,

@@ -64,7 +64,7 @@ export function weakenedControls(spec: Spec, secretFiles: ControlPlaneFiles): st
   );
   return [...shared, ...ofPools, ...own].map(({ cause, id, fix }) => {
     const control = /^\d/.test(id) ? `CIS ${id}` : id;
-    return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/hardening.md`;
+    return `${cause} weakens the hardened profile: ${control}.\n  fix: ${fix}; see kubeadm-ha/docs/configure/hardening.md`;
   });
 }
 

@@ -124,7 +124,9 @@ const cni = z
             "The chart's namespace. It is created if it is missing, and the hardened profile exempts it from Pod Security.",
           ),
         chart: chart
-          .describe("The Helm chart of your pod network: see kubeadm-ha/docs/pod-networks.md.")
+          .describe(
+            "The Helm chart of your pod network: see kubeadm-ha/docs/configure/pod-networks.md.",
+          )
           .meta({ examples: [{ file: "charts/flannel.tgz" }] }),
       }),
       z.strictObject({ plugin: plugin("none") }),
@@ -163,7 +165,7 @@ export const network = z
     ipv6: ipv6
       .optional()
       .describe(
-        "Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/dual-stack.md.",
+        "Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an `ipv6Address`. A running cluster cannot get, change or lose this section. See kubeadm-ha/docs/configure/dual-stack.md.",
       )
       .meta({
         examples: [

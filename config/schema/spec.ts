@@ -38,7 +38,7 @@ export const specSchema = z.strictObject({
     .enum(["default", "hardened"])
     .default("default")
     .describe(
-      "`hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/hardening.md. Your own settings win over the profile's.",
+      "`hardened` meets the CIS Kubernetes Benchmark: see kubeadm-ha/docs/configure/hardening.md. Your own settings win over the profile's.",
     )
     .meta({ examples: ["hardened"] }),
   kubernetes: kubernetes.describe("Kubernetes and the configuration of its components."),
@@ -54,7 +54,7 @@ export const specSchema = z.strictObject({
   formerLoadBalancer: formerLoadBalancer
     .optional()
     .describe(
-      "Lets a running cluster move to another endpoint: the section `loadBalancer` as it was, with the former `endpoint`. That endpoint keeps working until you remove this section. See kubeadm-ha/docs/endpoint.md.",
+      "Lets a running cluster move to another endpoint: the section `loadBalancer` as it was, with the former `endpoint`. That endpoint keeps working until you remove this section. See kubeadm-ha/docs/operate/endpoint.md.",
     )
     .meta({ examples: [{ kind: "existing", endpoint: "old.example.com" }] }),
   etcd: etcd.describe(
@@ -66,32 +66,32 @@ export const specSchema = z.strictObject({
   restore: restore
     .optional()
     .describe(
-      "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/disaster-recovery.md. Remove this section when that run has succeeded: left in the file, it can restore again.",
+      "Restore etcd from a backup with the next `pulumi up`: see kubeadm-ha/docs/repair/disaster-recovery.md. Remove this section when that run has succeeded: left in the file, it can restore again.",
     )
     .meta({ examples: [{ from: "latest", reason: "2027-03-01 all control planes lost" }] }),
   adopt: adopt
     .optional()
     .describe(
-      "Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see kubeadm-ha/docs/adopting.md. Remove it after a `pulumi up` that has succeeded.",
+      "Take over a running cluster instead of creating one. `kubeadm-ha adopt` writes this section: see kubeadm-ha/docs/start/adopting.md. Remove it after a `pulumi up` that has succeeded.",
     )
     .meta({ examples: [{ clusterId: "5f0c3a9be1d27c46", hosts: { cp1: "9d41c07be2a85f13" } }] }),
   keys: keys
     .optional()
     .describe(
-      "Revoke the stack's kubeconfig, extend the CAs, or replace keys in a running cluster: see kubeadm-ha/docs/replacing-keys.md.",
+      "Revoke the stack's kubeconfig, extend the CAs, or replace keys in a running cluster: see kubeadm-ha/docs/operate/replacing-keys.md.",
     )
     .meta({ examples: [{ credentials: 2 }] }),
   monitoring: monitoring
     .optional()
     .describe(
-      "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See kubeadm-ha/docs/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
+      "Make all components readable for Prometheus: for the servers that you list and the cluster's pods, and for nobody else. See kubeadm-ha/docs/configure/monitoring.md. Without this section, metrics are only readable on the hosts themselves.",
     )
     .meta({ examples: [{ scrapers: ["192.168.1.40"] }] }),
   serviceUpdates: z
     .enum(["maintenance", "system"])
     .default("maintenance")
     .describe(
-      "Who updates and restarts the cluster's services, such as containerd and HAProxy. With `maintenance`, unattended-upgrades and needrestart leave them to `kubeadm-ha maintenance`, which takes one host at a time. With `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/maintenance.md.",
+      "Who updates and restarts the cluster's services, such as containerd and HAProxy. With `maintenance`, unattended-upgrades and needrestart leave them to `kubeadm-ha maintenance`, which takes one host at a time. With `system`, these programs may do it on all hosts at once. See kubeadm-ha/docs/operate/maintenance.md.",
     )
     .meta({ examples: ["system"] }),
   controlPlanes: z
@@ -113,12 +113,12 @@ export const specSchema = z.strictObject({
     .array(pool)
     .optional()
     .describe(
-      "Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/pools.md.",
+      "Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/configure/pools.md.",
     )
     .meta({ examples: [[{ name: "database", kubelet: { maxPods: 50 }, workersAtOnce: 1 }]] }),
   staticPods: staticPods
     .describe(
-      "Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see kubeadm-ha/docs/static-pods.md. A change restarts that pod, one control plane after the other.",
+      "Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see kubeadm-ha/docs/configure/static-pods.md. A change restarts that pod, one control plane after the other.",
     )
     .meta({
       examples: [
@@ -139,7 +139,7 @@ export const specSchema = z.strictObject({
     .meta({ examples: [true] }),
   addons: addons
     .describe(
-      "Your own manifests and Helm charts, which are applied in this order when the cluster works. Objects that leave them are deleted: see kubeadm-ha/docs/addons.md.",
+      "Your own manifests and Helm charts, which are applied in this order when the cluster works. Objects that leave them are deleted: see kubeadm-ha/docs/configure/addons.md.",
     )
     .meta({ examples: [[{ name: "metallb", file: "addons/metallb.yaml" }]] }),
   addonsMayDelete: addonsMayDelete
@@ -156,7 +156,7 @@ export const specSchema = z.strictObject({
     .describe("Where packages, images and release archives come from, if not from upstream."),
   registries: registries
     .describe(
-      "Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see kubeadm-ha/docs/registries.md. A change restarts nothing.",
+      "Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see kubeadm-ha/docs/configure/registries.md. A change restarts nothing.",
     )
     .meta({ examples: [[{ host: "docker.io", mirrors: ["https://harbor.example.com/hub"] }]] }),
   loginUserKubeconfig: z

@@ -92,7 +92,7 @@ export function ownKeysWarnings(file: StackFile): string[] {
     .filter(({ certificate }) => Date.parse(certificate.validTo) < inAYear)
     .map(
       ({ name, certificate }) =>
-        `${pathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued.\n  fix: set a renewed certificate for the same key (kubeadm-ha/docs/replacing-keys.md)`,
+        `${pathOf(`${name}.crt`)} expires on ${certificate.validTo}. The cluster stops working then, whatever the dates of the certificates that this CA has issued.\n  fix: set a renewed certificate for the same key (kubeadm-ha/docs/operate/replacing-keys.md)`,
     );
 }
 

@@ -12,10 +12,10 @@ export interface Circumstances {
   readonly disturbance: string;
 }
 
-const docs = path.join(checkout, "docs");
+const docs = path.join(checkout, "docs", "reference");
 const pictureFile = "performance/timeline.svg";
 
-/** Puts a part's result into docs/performance.md, and its picture beside it. */
+/** Puts a part's result into docs/reference/performance.md, and its picture beside it. */
 export function writeDocument(part: string, result: PartResult, at: Circumstances): void {
   const page = path.join(docs, "performance.md");
   writeFileSync(page, withResult(readFileSync(page, "utf8"), part, result, at));
@@ -38,7 +38,9 @@ export function withResult(
   const [begin, end] = [`<!--${part}-->`, `<!--/${part}-->`];
   const [from, to] = [page.indexOf(begin), page.indexOf(end)];
   if (from < 0 || to < from) {
-    throw new Failure(`docs/performance.md has no place for ${part}: add ${begin} and ${end}`);
+    throw new Failure(
+      `docs/reference/performance.md has no place for ${part}: add ${begin} and ${end}`,
+    );
   }
   const disturbed = disturbance === "" ? "" : ` **Disturbed: ${disturbance}.**`;
   const paragraphs = [

@@ -62,7 +62,7 @@ describe("the format", () => {
   });
 
   it("is the one that the manual names", () => {
-    const page = readFileSync("docs/architecture.md", "utf8");
+    const page = readFileSync("docs/develop/architecture.md", "utf8");
     expect(page).toContain(`Today's format is ${storedFormat},`);
   });
 });

@@ -1,15 +1,16 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { CommanderError } from "commander";
 
 import { commandNames, commandsIn, createProgram } from "../../cli/program";
+import { pages } from "../support/pages";
 import { root } from "../support/stackFiles";
 
 // The changelog may name what is gone. tests/cli/examples.test.ts checks commands.md, which is made of the commands' help.
-const pages = [".", "docs"]
-  .flatMap((folder) => readdirSync(join(root, folder)).map((name) => join(folder, name)))
-  .filter((page) => page.endsWith(".md") && !["CHANGELOG.md", "docs/commands.md"].includes(page));
+const checked = pages.filter(
+  (page) => !["CHANGELOG.md", "docs/reference/commands.md"].includes(page),
+);
 
 /** The arguments of a call end where the shell's syntax goes on. */
 const call = /(?:^|npx |npm run (?:--silent )?)kubeadm-ha (?:-- )?([^|<>&;)\n]+)/gm;
@@ -55,7 +56,7 @@ function complaintAbout(line: string, isQuote = false): string | undefined {
 }
 
 it("the command accepts every call of kubeadm-ha in the pages", () => {
-  const calls = pages.flatMap((page) =>
+  const calls = checked.flatMap((page) =>
     callsIn(readFileSync(join(root, page), "utf8")).map((one) => ({ page, ...one })),
   );
   // A pattern that matches nothing would check nothing.

@@ -1,6 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
+
+import releasedLinks from "./releasedLinks.json";
 
 const root = join(__dirname, "..", "..");
 const read = (file: string) => readFileSync(join(root, file), "utf8");
@@ -84,4 +86,28 @@ it("the headings that source files and messages quote exist", () => {
       !leadsSomewhere(page) || !headings(page).some((one) => one.startsWith(heading)),
   );
   expect(broken).toEqual([]);
+});
+
+describe("the manual's index", () => {
+  const index = "docs/README.md";
+  /** The pages that the index lists, by their file names. */
+  const listed = new Map(
+    [...read(index).matchAll(/\[([\w-]+\.md)\]\(([^)]+)\)/g)].map(([, name, path]) => [
+      name,
+      join("docs", path),
+    ]),
+  );
+
+  it("lists each page by its file name, which no other page has", () => {
+    const pages = filesOf("docs/*.md").filter((page) => page !== index);
+    expect([...listed].sort()).toEqual(pages.map((page) => [basename(page), page]).sort());
+  });
+
+  // The list has what the messages, alerts and schemas of released versions name. Never remove an entry.
+  it.each(releasedLinks)("leads to %s, which a released version names", (link) => {
+    const [name, anchor] = link.split("#");
+    // Alerts have the path of the runbooks as a link, and stay in Prometheus after an update.
+    const page = name === "runbooks.md" ? "docs/runbooks.md" : listed.get(name);
+    expect(page !== undefined && leadsSomewhere(page, anchor)).toBe(true);
+  });
 });

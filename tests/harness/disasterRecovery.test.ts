@@ -5,7 +5,7 @@ import { checkout } from "../../lab/lab";
 import { scenarios } from "../runner/scenarios";
 import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 
-/** The commands of docs/disaster-recovery.md, and the scenario that runs each of them. */
+/** The commands of docs/repair/disaster-recovery.md, and the scenario that runs each of them. */
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^npx kubeadm-ha backup (list )?--stack prod$/, "stacked/lostControlPlanes"],
   [/^npx kubeadm-ha backup rehearse --stack prod$/, "guards/secondRestore"],
@@ -20,8 +20,8 @@ const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
 /** Commands that only prepare those. */
 const untested = [/^export RESTIC_REPOSITORY=/, /^restic snapshots --tag stack$/];
 
-it("a scenario runs every command of docs/disaster-recovery.md", () => {
-  const text = readFileSync(path.join(checkout, "docs", "disaster-recovery.md"), "utf8");
+it("a scenario runs every command of docs/repair/disaster-recovery.md", () => {
+  const text = readFileSync(path.join(checkout, "docs/repair/disaster-recovery.md"), "utf8");
   const commands = shellBlocks(text).flatMap((block) => block.commands);
   const known = [...tested.map(([command]) => command), ...untested];
   expect(commands.filter((command) => !known.some((one) => one.test(command)))).toEqual([]);

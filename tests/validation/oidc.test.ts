@@ -1,4 +1,4 @@
-// docs/oidc.md with the real API servers and kubectl, under the hardened profile.
+// docs/configure/oidc.md with the real API servers and kubectl, under the hardened profile.
 import { load } from "js-yaml";
 import { minor as minorOf } from "semver";
 

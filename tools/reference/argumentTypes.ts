@@ -70,7 +70,7 @@ const secrets: readonly Property[] = [
     key: "backupCredentials",
     type: lateText,
     description:
-      "The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/disaster-recovery.md.",
+      "The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/repair/disaster-recovery.md.",
   },
   {
     key: "secretFiles",
@@ -93,7 +93,7 @@ const secrets: readonly Property[] = [
     key: "pki",
     type: { kind: "map", of: lateText, isLate: true } as const,
     description:
-      "Your own CAs and service account key, in PEM, by the names of kubeadm's files: `ca.crt`, `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They only change with `keys.replace`: see kubeadm-ha/docs/replacing-keys.md. Default: generated ones. After a state was lost, `encryption.key` has the key for Secrets. An existing etcd needs `etcd/ca.crt` without its key, `apiserver-etcd-client.crt` and `apiserver-etcd-client.key`, which can change.",
+      "Your own CAs and service account key, in PEM, by the names of kubeadm's files: `ca.crt`, `ca.key`, `front-proxy-ca.crt`, `front-proxy-ca.key`, `etcd/ca.crt`, `etcd/ca.key`, `sa.key`. They only change with `keys.replace`: see kubeadm-ha/docs/operate/replacing-keys.md. Default: generated ones. After a state was lost, `encryption.key` has the key for Secrets. An existing etcd needs `etcd/ca.crt` without its key, `apiserver-etcd-client.crt` and `apiserver-etcd-client.key`, which can change.",
   },
 ].map((secret) => ({ ...secret, isRequired: false, isSecret: true }));
 

@@ -14,7 +14,7 @@ export function helpOf(command: Command): string {
   return text;
 }
 
-/** The text of docs/commands.md. */
+/** The text of docs/reference/commands.md. */
 export function commandsMarkdown(): string {
   const program = createProgram();
   const list = program.commands.map(

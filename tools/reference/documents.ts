@@ -7,8 +7,8 @@ import { packageSchema } from "./packageSchema";
 /** The generated documents: their texts by path below the project's folder. */
 export function documents(): ReadonlyMap<string, string> {
   return new Map([
-    ["docs/commands.md", commandsMarkdown()],
-    ["docs/configuration.md", configurationMarkdown()],
+    ["docs/reference/commands.md", commandsMarkdown()],
+    ["docs/reference/configuration.md", configurationMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
     ["library/args.ts", argumentInterfaces()],
     ["library/plugin/schema.json", `${JSON.stringify(packageSchema(), null, 2)}\n`],

@@ -120,7 +120,7 @@ export function stackFileJsonSchema(): JsonSchema {
   return {
     $schema: "http://json-schema.org/draft-07/schema#",
     title: "Stack file of kubeadm-ha",
-    description: "Written by `npm run docs:update`; see configuration.md beside it.",
+    description: "Written by `npm run docs:update`; see reference/configuration.md.",
     type: "object",
     properties: {
       config: {

@@ -15,8 +15,8 @@ config:
     hosts: […]
 \`\`\`
 
-[examples/](../examples/) has complete stack files. \`pulumi preview\` validates the file and reports all mistakes at once.
-Editors that support JSON Schema can complete and check the settings with [stack-file.schema.json](stack-file.schema.json).
+[examples/](../../examples/) has complete stack files. \`pulumi preview\` validates the file and reports all mistakes at once.
+Editors that support JSON Schema can complete and check the settings with [stack-file.schema.json](../stack-file.schema.json).
 
 Six more keys are secrets, which Pulumi adds to the file encrypted:
 
@@ -27,9 +27,9 @@ Six more keys are secrets, which Pulumi adds to the file encrypted:
   \`pulumi config set --secret --path 'secretFiles["encryption.yaml"]' < FILE\`
 - \`registryPasswords\`: the passwords of [registries](#registries).
   \`pulumi config set --secret --path 'registryPasswords["harbor.example.com"]'\`
-- \`chartSecrets\`: [secret values of Helm charts](charts.md#secret-values).
+- \`chartSecrets\`: [secret values of Helm charts](../configure/charts.md#secret-values).
   \`pulumi config set --secret --path 'chartSecrets["NAME"]'\`
-- \`pki\`: [your own CAs and service account key](certificates.md#your-own-keys).
+- \`pki\`: [your own CAs and service account key](../operate/certificates.md#your-own-keys).
   \`pulumi config set --secret --path 'pki["ca.key"]' < FILE\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
@@ -47,11 +47,11 @@ A section that is left empty, such as \`workers:\`, has no entries.
 
 The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
 zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`, and
-the settings that workers share in [pools](pools.md). A hashed known_hosts file is read fastest
+the settings that workers share in [pools](../configure/pools.md). A hashed known_hosts file is read fastest
 if it has only the cluster's hosts, in the order of the stack file.
 `;
 
-/** The text of docs/configuration.md. */
+/** The text of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
   const { properties = {}, required = [] } = specJsonSchema();
   const sections = Object.entries(properties).map(([name, schema]) => {

@@ -6,7 +6,7 @@ import { finishedResource } from "../../lab/pulumiOutput";
 export const transcriptFile = path.join(__dirname, "transcript.txt");
 
 /** The image that the README shows. */
-export const imageFile = path.join(__dirname, "..", "..", "docs", "terminal.svg");
+export const imageFile = path.join(__dirname, "..", "..", "docs", "images", "terminal.svg");
 
 /** The terminal's width in characters, and sizes in pixels. A monospace character is about 0.6 times as wide as its font is high. */
 const [columns, fontSize, lineHeight, margin, width] = [100, 13, 18, 18, 820];

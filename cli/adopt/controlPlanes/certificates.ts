@@ -117,7 +117,7 @@ export function reportRenewals(
     report(
       "obstacle",
       `the API server's certificate lacks the endpoint ${endpointHostOf(frame)}, which only the ConfigMap kubeadm-config has`,
-      "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/endpoint.md)",
+      "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/operate/endpoint.md)",
     );
   }
   const validity = `valid for ${Math.floor(validityHours / 24)} days`;

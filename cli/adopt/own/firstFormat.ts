@@ -108,7 +108,7 @@ export function firstFormatFindings(
       return on(edited === undefined ? [] : [node], {
         kind: "note",
         what: `changed after the join, and OVERWRITTEN by the first run: ${edited?.join(", ") ?? ""}`,
-        fix: "move your edits into the stack file first (kubeadm-ha/docs/changing-settings.md)",
+        fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
       });
     }),
     ...inTurn(withRole("etcd"), 3, "etcd"),

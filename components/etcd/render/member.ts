@@ -30,7 +30,7 @@ const dataDirectory = "/var/lib/etcd";
 
 /**
  * The text of a member's settings file. These settings alone can never initialize a cluster: with an empty data directory, a member
- * with the cluster state `existing` and no other members does not start (docs/design.md#etcd-never-starts-a-second-cluster).
+ * with the cluster state `existing` and no other members does not start (docs/develop/design.md#etcd-never-starts-a-second-cluster).
  */
 export function etcdEnvironment(member: EtcdMember): string {
   const { name, address } = member;

@@ -3,7 +3,7 @@ import { yamlDocuments } from "../../text/yaml";
 
 /**
  * The group in the join credential's certificate. It is not kubeadm's bootstrap-token group, so bootstrap tokens still work when the join
- * credential is revoked (docs/design.md#keys).
+ * credential is revoked (docs/develop/design.md#keys).
  *
  * @param credentials the setting `keys.credentials`.
  */

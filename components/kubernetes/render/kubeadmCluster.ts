@@ -178,7 +178,7 @@ function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
   return { ...cluster, controllerManager: { ...own, extraArgs } };
 }
 
-/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/design.md#etcd-never-starts-a-second-cluster). */
+/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
 function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
   const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
   const local = isTree(etcd["local"]) ? etcd["local"] : {};

@@ -28,7 +28,7 @@ export interface HaproxySettings {
  * HAProxy's configuration: TCP load balancing for the API servers, with a health check of `/readyz` over TLS.
  *
  * The timeouts are chosen for a control plane that fails without closing its connections, and the health check for an etcd that loses
- * its leader (docs/design.md#haproxy).
+ * its leader (docs/develop/design.md#haproxy).
  */
 export function haproxyConfig(
   settings: HaproxySettings,

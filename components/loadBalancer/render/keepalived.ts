@@ -19,7 +19,7 @@ export interface KeepalivedSettings {
 }
 
 /**
- * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/design.md#the-virtual-ip).
+ * keepalived's configuration. One of the load balancers has the virtual IP, and keeps it when a failed one comes back (docs/develop/design.md#the-virtual-ip).
  *
  * The host replaces `@INTERFACE@` with the interface that has its address.
  */

@@ -24,7 +24,7 @@ export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys)
   const foreign = keys.filter((key) => !managed.includes(key));
   if (foreign.length > 0) {
     const problem = `keys.replace.only: kubeadm-ha does not manage ${keysInWords(foreign)} in this cluster`;
-    const fix = `remove ${foreign.join(" and ")} from the list; kubeadm-ha/docs/replacing-keys.md says how to replace a key that you manage yourself`;
+    const fix = `remove ${foreign.join(" and ")} from the list; kubeadm-ha/docs/operate/replacing-keys.md says how to replace a key that you manage yourself`;
     return [{ problem, fix }];
   }
 

@@ -39,7 +39,7 @@ export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKe
   if (ownKeyNames.every((name) => versions[name] === state.versions[name])) {
     if (!isExtended) return state;
     const problem = "keys.extensions only extends generated CAs, and all CAs are in the secret pki";
-    const fix = `set keys.extensions back to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/replacing-keys.md)`;
+    const fix = `set keys.extensions back to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
     return [{ problem, fix }];
   }
   if (isUnderWay(state.replacement) || isUnderWay(former.state.replacement)) {

@@ -44,7 +44,7 @@ export function encryptionWarnings(situation: Situation): Objection[] {
     {
       problem:
         "network.cni.encryption changes, which the run will refuse unless Cilium has the new setting already",
-      fix: "set it back, or first change it by hand (kubeadm-ha/docs/pod-networks.md)",
+      fix: "set it back, or first change it by hand (kubeadm-ha/docs/configure/pod-networks.md)",
     },
   ];
 }
@@ -110,7 +110,7 @@ function otherPodNetwork(situation: Situation): Objection[] {
   return [
     {
       problem: `${was} is the cluster's pod network, and the stack file has ${is}`,
-      fix: `set network.cni back, and move your workloads to a new cluster; or accept that all pods are disconnected: run \`pulumi up\` with the plugin none, which says how to remove ${was}, and then with ${is} (kubeadm-ha/docs/pod-networks.md)`,
+      fix: `set network.cni back, and move your workloads to a new cluster; or accept that all pods are disconnected: run \`pulumi up\` with the plugin none, which says how to remove ${was}, and then with ${is} (kubeadm-ha/docs/configure/pod-networks.md)`,
     },
   ];
 }

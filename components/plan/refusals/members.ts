@@ -6,7 +6,7 @@ import type { StackHost } from "../state";
 import { listed } from "../words";
 
 const restoreInstead =
-  "If the old machines are lost, set `gone: true` in their entries, and add a `restore` (kubeadm-ha/docs/disaster-recovery.md)";
+  "If the old machines are lost, set `gone: true` in their entries, and add a `restore` (kubeadm-ha/docs/repair/disaster-recovery.md)";
 
 /** The refusals that follow from the old and the new lists of hosts. A restore needs no member that runs. */
 export function memberRefusals(situation: Situation): Objection[] {

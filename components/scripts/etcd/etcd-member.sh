@@ -26,7 +26,7 @@ require_majority() {
 
 # die_without_majority: ends the step when no member serves, and reports how many of them run.
 die_without_majority() {
-  local advice="bring back enough etcd members for a majority, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/disaster-recovery.md"
+  local advice="bring back enough etcd members for a majority, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   local name address running=() count=0
   while read -r name address; do
     count=$((count + 1))

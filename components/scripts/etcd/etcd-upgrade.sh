@@ -24,7 +24,7 @@ release_before_upgrade() {
 
 # make_etcd_ready_for RELEASE: at its start etcd reads its log from its last checkpoint on, and 3.7 ends at an entry that 3.5 has written.
 # etcd has no command for a checkpoint, but saves one after a number of entries (`snapshot-count`). So this adds empty entries until every
-# member has saved a new one (docs/design.md#etcd-between-minor-versions).
+# member has saved a new one (docs/develop/design.md#etcd-between-minor-versions).
 make_etcd_ready_for() {
   local address count is_recent=no begin=$SECONDS
   local -A before=()

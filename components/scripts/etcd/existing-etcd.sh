@@ -89,7 +89,7 @@ refuse_used_etcd() {
   fi
   [[ -z $key ]] || die "etcd already has a cluster's data below $ETCD_PREFIX; nothing was written to it" \
     "use an empty etcd, or another etcd-prefix in kubernetes.cluster.apiServer.extraArgs; if that cluster is gone for good, delete its keys\
- with \`etcdctl del --prefix $ETCD_PREFIX\`; if it runs, see kubeadm-ha/docs/adopting.md"
+ with \`etcdctl del --prefix $ETCD_PREFIX\`; if it runs, see kubeadm-ha/docs/start/adopting.md"
   write_if_changed "$ETCD_WAS_EMPTY" 0600 "$seen"
 }
 

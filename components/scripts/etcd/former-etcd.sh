@@ -1,5 +1,5 @@
 # The etcd service that a host had before its adoption, and the files that make it ours or the user's again. Each function can run again
-# after an interruption anywhere in itself or in another one (docs/design.md#taking-over-an-external-etcd).
+# after an interruption anywhere in itself or in another one (docs/develop/design.md#taking-over-an-external-etcd).
 
 # This folder exists until the member runs as ours. Its file `service` has the user's unit, the owner of the data and their folder. Its
 # folder `files` has the originals, and exists while any of them may be replaced.

@@ -34,6 +34,6 @@ advice_for_changed_host() {
     printf 'start its etcd; or if this is a new machine, remove adopt.hosts.%s' "$HOST_NAME"
     return
   fi
-  printf "undo that change; or put it into the stack file, and set adopt.hosts.%s to '%s' (kubeadm-ha/docs/adopting.md)" \
+  printf "undo that change; or put it into the stack file, and set adopt.hosts.%s to '%s' (kubeadm-ha/docs/start/adopting.md)" \
     "$HOST_NAME" "$(settings_digest)"
 }

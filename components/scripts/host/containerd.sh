@@ -100,7 +100,7 @@ refuse_lost_settings() {
   lost=$(lost_settings)
   [[ -n $lost ]] || return 0
   die "$CONTAINERD_TOML has settings that are not in the stack file and would be lost: ${lost//$'\n'/, }" \
-    "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/containerd.md), or delete them, then $RUN_AGAIN"
+    "add them to containerd.settings, or move them to a file in $DROP_INS (kubeadm-ha/docs/configure/containerd.md), or delete them, then $RUN_AGAIN"
 }
 
 # lost_settings: prints the keys in containerd's configuration that are not ours.

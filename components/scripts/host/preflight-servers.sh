@@ -4,7 +4,7 @@
 # check_virtual_ip INTERFACE
 check_virtual_ip() {
   [[ -n $(ip -4 route show match "$VIRTUAL_IP" dev "$1" scope link) ]] ||
-    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/topologies.md)"
+    finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/start/topologies.md)"
 }
 
 # Once a control plane has joined, or `kubeadm init` has ended, its address cannot change, and the endpoint only by a move. A move that
@@ -14,7 +14,7 @@ check_control_plane() {
   [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
   endpoint=$(sed -n 's|^ *server: https://||p' "$STATE/admin.conf")
   [[ $endpoint == "$ENDPOINT" || -n $ENDPOINT_MOVES ]] || grep -qsx " *server: https://$ENDPOINT" /etc/kubernetes/admin.conf ||
-    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT without formerLoadBalancer (kubeadm-ha/docs/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
+    finding "has the endpoint $endpoint, which cannot change to $ENDPOINT without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
   address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
   [[ $address == "$ADDRESS" ]] ||
     finding "has the address $address in etcd, which cannot change to $ADDRESS; set it back, or reinstall this machine"

@@ -28,7 +28,7 @@ warn_of_firewall() {
     return 0
   fi
   warn "$firewall; other hosts must reach this one at $OPEN_PORTS" \
-    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/getting-started.md says from which hosts)"
+    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/start/getting-started.md says from which hosts)"
 }
 
 # refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of
@@ -56,7 +56,7 @@ warn_of_networks() {
   local subnet route
   ! has_its_role || return 0
   for subnet in $POD_SUBNET $SERVICE_SUBNET; do
-    # A host without a default route may have one to all Services (docs/topologies.md).
+    # A host without a default route may have one to all Services (docs/start/topologies.md).
     route=$(ip -4 route show root "$subnet" | awk -v services="$SERVICE_SUBNET" '$1 != services && !found++')
     [[ -z $route ]] || warn "the cluster's network $subnet hides one that this host has a route to: ${route% }" \
       "choose another network.podSubnet or network.serviceSubnet before you use the cluster: they cannot change later"
@@ -91,5 +91,5 @@ warn_of_containerd() {
   ! is_as_packaged $file "$CONTAINERD_PACKAGE" || return 0
   keys=$(grep -oP '^\s*\K(\[.*\]|(?!(root|version)\b)\w+(?=\s*=))' $file | paste -sd ' ' | cut -c 1-600) || return 0
   warn "$file is replaced, and these settings end: $keys" \
-    "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/containerd.md); the file is kept as $file.before-kubeadm-ha"
+    "put those that you need into containerd.settings or /etc/containerd/conf.d (kubeadm-ha/docs/configure/containerd.md); the file is kept as $file.before-kubeadm-ha"
 }

@@ -1,5 +1,5 @@
 # The one list of the files that say that work on this host has begun and not ended. Their names are a stored format: never change one.
-# All other files of $STATE are in docs/architecture.md#files-on-a-host, and a test fails for a file that is in neither place.
+# All other files of $STATE are in docs/develop/architecture.md#files-on-a-host, and a test fails for a file that is in neither place.
 
 # Each line has these columns:
 # - the marker, which may be a pattern, and is in $STATE unless it begins with a slash;
@@ -44,8 +44,8 @@ unfinished_work() {
 # how_to_finish FINISHER: prints the fix for a message.
 how_to_finish() {
   case $1 in
-    up) printf %s "finish it with \`pulumi up\` (kubeadm-ha/docs/troubleshooting.md)" ;;
-    keys) printf %s "finish the replacement or call it off (kubeadm-ha/docs/replacing-keys.md)" ;;
+    up) printf %s "finish it with \`pulumi up\` (kubeadm-ha/docs/repair/troubleshooting.md)" ;;
+    keys) printf %s "finish the replacement or call it off (kubeadm-ha/docs/operate/replacing-keys.md)" ;;
     maintenance) printf %s "$RUN_MAINTENANCE_AGAIN" ;;
     convert) printf %s "run the same \`kubeadm-ha convert\` again" ;;
   esac

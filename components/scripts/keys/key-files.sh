@@ -1,5 +1,5 @@
 # Reads and edits the files that have the cluster's CAs. During a replacement such a file has two certificates, and the first one is that
-# of the CA that signs (docs/design.md#replacing-keys).
+# of the CA that signs (docs/develop/design.md#replacing-keys).
 
 KUBEADM_PKI=/etc/kubernetes/pki
 KUBELET_CONF=/etc/kubernetes/kubelet.conf

@@ -94,7 +94,7 @@ refuse_encryption_change() {
   [[ -n $exists && $now != "$1" ]] || return 0
   [[ $1 != wireguard ]] || wanted=true
   die "network.cni.encryption is $now in the cluster, $1 in the stack file; with the tunnel, nodes that differ in it cannot reach each other's pods" \
-    "set it back; or accept an outage of the pod network, set enable-wireguard to $wanted yourself, and $RUN_AGAIN (kubeadm-ha/docs/pod-networks.md)"
+    "set it back; or accept an outage of the pod network, set enable-wireguard to $wanted yourself, and $RUN_AGAIN (kubeadm-ha/docs/configure/pod-networks.md)"
 }
 
 # cilium_setting KEY: prints its value in Cilium's ConfigMap, or nothing.

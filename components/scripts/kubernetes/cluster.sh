@@ -5,7 +5,7 @@ ADMIN_CONF=$STATE/admin.conf
 KUBECONFIG_USER_FILE=$STATE/kubeconfig-user
 
 HAIRPIN="a control plane must also reach itself through the load balancer: AWS's Network Load Balancer needs client IP\
- preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/topologies.md)"
+ preservation off for that, Azure's internal and Google Cloud's passthrough load balancers cannot do it (kubeadm-ha/docs/start/topologies.md)"
 
 # apply_objects MANIFEST: applies it on the server, which removes the fields that an earlier manifest had and this one lacks.
 apply_objects() {

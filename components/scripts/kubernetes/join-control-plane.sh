@@ -30,7 +30,7 @@ require_another_control_plane() {
 }
 
 # clear_learners: waits until stacked etcd has no learner. It accepts one at a time, and keeps each request that it refuses in its log, so
-# members that restart would look for peers that never existed (docs/design.md).
+# members that restart would look for peers that never existed (docs/develop/design.md).
 clear_learners() {
   [[ $ETCD_TOPOLOGY == stacked ]] || return 0
   local learner name
@@ -105,7 +105,7 @@ return_to_etcd() {
 refuse_other_peer_url() {
   if was_adopted && [[ ! -d $BASELINES/update ]] && serves "$ADDRESS"; then
     die "etcd does not know this host's member as https://$ADDRESS:2380; the member was not changed" \
-      "run \`etcdctl member update ID --peer-urls=https://$ADDRESS:2380\` (kubeadm-ha/docs/etcd.md), then $RUN_AGAIN"
+      "run \`etcdctl member update ID --peer-urls=https://$ADDRESS:2380\` (kubeadm-ha/docs/operate/etcd.md), then $RUN_AGAIN"
   fi
 }
 

@@ -101,5 +101,5 @@ warn_of_objections() {
     | map("\(.metadata.name) of \(.spec.username): \(.metadata.annotations[$key])") | join("; ") | gsub("[^ -~]"; " ")[:1000]') ||
     not_checked "whether requests for serving certificates are waiting" "\`kubectl get csr\` shows them"
   [[ -z $found ]] || warn "requests for serving certificates are not approved: $found" \
-    "kubeadm-ha/docs/certificates.md says what is approved, and how to approve more"
+    "kubeadm-ha/docs/operate/certificates.md says what is approved, and how to approve more"
 }

@@ -12,5 +12,5 @@ marker=/var/lib/kubeadm-ha/marker
 cat >/dev/null
 name=$(sed -n 's/^name=//p' "$marker")
 printf '%s\n' "${name:-$(uname -n)}: a newer kubeadm-ha has prepared this host (format $FORMAT, not $1); nothing was changed" \
-  "  fix: use that version or a later one (kubeadm-ha/docs/updating.md#older-versions)"
+  "  fix: use that version or a later one (kubeadm-ha/docs/operate/updating.md#older-versions)"
 exit 3

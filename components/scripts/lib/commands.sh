@@ -2,7 +2,7 @@
 
 # Most fixes end with these words. A step that Pulumi does not run sets them to its own command.
 RUN_AGAIN="run \`pulumi up\` again"
-ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/etcd.md (delete what fills it,\
+ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 
 # repeat_steps HOST...: prints the command that runs all steps of these hosts again. Pulumi refuses it for a host in maintenance.

@@ -1,4 +1,4 @@
-# What a turn does to the applications on its nodes, as functions for jq (docs/design.md#turns). The run and its preview both use them.
+# What a turn does to the applications on its nodes, as functions for jq (docs/develop/design.md#turns). The run and its preview both use them.
 # They work on $cluster and $rules of `ask_survey`. A turn is an object with these fields:
 #   nodes, kind   see turn-record.sh
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls

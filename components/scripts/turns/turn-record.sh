@@ -1,4 +1,4 @@
-# The record of a node's turn (docs/design.md#turns). It is an annotation of the Node, so that it outlives an interruption, and every
+# The record of a node's turn (docs/develop/design.md#turns). It is an annotation of the Node, so that it outlives an interruption, and every
 # caller finds it. It is JSON with these fields:
 #   kind       restart, drain, remove or pods while the node is disturbed; leaving before a removal; returned afterwards
 #   by, since  the command that has begun the turn, and the time in seconds since 1970

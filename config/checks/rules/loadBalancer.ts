@@ -87,7 +87,7 @@ export function missingLoadBalancerProblems({
 }: Settings<"loadBalancer" | "hosts">): Problem[] {
   const { length } = hosts.filter(({ role, host }) => role === "control-plane" && !host.gone);
   if (loadBalancer.kind !== "none" || length < 2) return [];
-  const message = `is none, but ${length} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/endpoint.md`;
+  const message = `is none, but ${length} control planes need a load balancer, such as { kind: haproxy, onControlPlanes: true, port: 8443, virtualIp: a free address }; see kubeadm-ha/docs/operate/endpoint.md`;
   return [{ path: "loadBalancer.kind", message }];
 }
 

@@ -16,7 +16,7 @@ export function goneProblems({ hosts }: Settings<"hosts">): Problem[] {
     const entries = hosts.filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry));
     if (entries.length === 0 || entries.some(({ host }) => !host.gone)) return [];
     const message =
-      "all hosts have gone: true, but at least one must be left; if all are lost, reinstall one under its old name, without gone: true (kubeadm-ha/docs/disaster-recovery.md)";
+      "all hosts have gone: true, but at least one must be left; if all are lost, reinstall one under its old name, without gone: true (kubeadm-ha/docs/repair/disaster-recovery.md)";
     return [{ path, message }];
   });
 }

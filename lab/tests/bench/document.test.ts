@@ -28,7 +28,7 @@ describe("a result in the page", () => {
   it.each(["create", "unchanged", "worker", "scale", "gaps", "setting", "judgement"])(
     "of %s has a place",
     (part) => {
-      const real = readFileSync(path.join(checkout, "docs/performance.md"), "utf8");
+      const real = readFileSync(path.join(checkout, "docs/reference/performance.md"), "utf8");
       expect(withResult(real, part, result(1), at)).toContain("| a run |");
     },
   );

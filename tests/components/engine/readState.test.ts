@@ -89,5 +89,5 @@ it.each([
   expect(pulumi.RunError.isInstance(error)).toBe(true);
   const [, heading] =
     /nothing was changed\n.*follow "(.*)" in .*updating/.exec(String(error)) ?? [];
-  expect(readFileSync("docs/updating.md", "utf8")).toContain(`\n## ${heading}\n`);
+  expect(readFileSync("docs/operate/updating.md", "utf8")).toContain(`\n## ${heading}\n`);
 });

@@ -16,7 +16,7 @@ function expanded(word: string): string[] {
 }
 
 function documented(): string[] {
-  const page = readFileSync(join(__dirname, "../../../docs/architecture.md"), "utf8");
+  const page = readFileSync(join(__dirname, "../../../docs/develop/architecture.md"), "utf8");
   const section = page.slice(page.indexOf("### Files on a host"));
   const cells = section.match(/^\| `[^|]*/gm) ?? [];
   const names = cells.flatMap((cell) => cell.match(/(?<=`)[^`, ][^` ]*(?=`)/g) ?? []);
@@ -47,7 +47,7 @@ function unclassified(text: string): string[] {
   return pathsIn(text).filter((path) => !known.some((one) => `${one}/`.startsWith(`${path}/`)));
 }
 
-it("every file of the state folder is in scripts/host/unfinished-work.sh or in docs/architecture.md", () => {
+it("every file of the state folder is in scripts/host/unfinished-work.sh or in docs/develop/architecture.md", () => {
   expect(unclassified(scripts)).toEqual([]);
 });
 

@@ -37,7 +37,7 @@ it("says nothing without the profile", () => {
 it("names the setting, the control and the fix", () => {
   expect(weakenedControls(hardened(apiServer({ "audit-log-maxage": 7 })), {})).toEqual([
     "kubernetes.cluster.apiServer.extraArgs.audit-log-maxage weakens the hardened profile: CIS 1.2.17.\n" +
-      "  fix: it must be at least 30; see kubeadm-ha/docs/hardening.md",
+      "  fix: it must be at least 30; see kubeadm-ha/docs/configure/hardening.md",
   ]);
 });
 
@@ -153,7 +153,7 @@ describe("the user's files", () => {
 });
 
 it("the manual lists every control that a warning can name", () => {
-  const page = readFileSync("docs/hardening.md", "utf8");
+  const page = readFileSync("docs/configure/hardening.md", "utf8");
   const listed = [...page.matchAll(/\b(\d\.(?:\d\.)?)(\d+)(?: to \1(\d+))?\b/g)].flatMap(
     ([, section = "", first, last = first]) =>
       Array.from(

@@ -46,7 +46,9 @@ afterAll(() => adoption.remove());
 
 describe("a cluster in kubespray's layout, with the commands of converting.md,", () => {
   it("is refused at first", async () => {
-    expect(await refusal()).toContain('"A cluster of kubespray" in kubeadm-ha/docs/converting.md');
+    expect(await refusal()).toContain(
+      '"A cluster of kubespray" in kubeadm-ha/docs/start/converting.md',
+    );
   });
 
   it("is not converted with an endpoint that does not answer, or that leads to localhost", async () => {

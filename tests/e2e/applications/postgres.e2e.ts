@@ -88,7 +88,7 @@ beforeAll(async () => {
   await up();
   database = await ensurePostgres(three, machines);
   // The manual's command comes only now, because it needs the operator.
-  const page = readFileSync(path.join(__dirname, "../../../docs/applications.md"), "utf8");
+  const page = readFileSync(path.join(__dirname, "../../../docs/operate/applications.md"), "utf8");
   const [, example = ""] = /```yaml\n([^`]*name: postgres[^`]*)```/.exec(page) ?? [];
   const { afterNode } = (load(example) as any).config.kubernetes.rollout;
   const before = readFileSync(stackFile, "utf8");

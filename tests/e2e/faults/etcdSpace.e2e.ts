@@ -79,7 +79,9 @@ describe("an etcd without space", () => {
     expect(output).toContain(full);
     const { step, fix } = failureOf(output, "cp1");
     expect(step).toBe("reconcile-members");
-    expect(fix).toMatch(/alarm NOSPACE\): follow "No space left" in kubeadm-ha\/docs\/etcd\.md/);
+    expect(fix).toMatch(
+      /alarm NOSPACE\): follow "No space left" in kubeadm-ha\/docs\/operate\/etcd\.md/,
+    );
   });
 
   it("gets a higher quota during the alarm, and works again when that is disarmed", async () => {

@@ -36,7 +36,7 @@ describe("control planes with stacked etcd, added and removed while a client wri
     const [fourth, fifth] = await Promise.all(
       added.map((name) => stepTimes(stacked, name, "join", since)),
     );
-    // etcd accepts one new member at a time (docs/design.md#one-learner-at-a-time).
+    // etcd accepts one new member at a time (docs/develop/design.md#one-learner-at-a-time).
     expect(fourth?.end).toBeLessThanOrEqual(fifth?.begin ?? 0);
     expect(await stacked.stackOutput("health")).toMatchObject({ nodes: 6, etcdMembers: 5 });
     await healthy();

@@ -27,7 +27,7 @@ const todaysClone = new Project({ PULUMI_BACKEND_URL: backend });
 
 /** Follows a section of the manual, whose stack is called `prod`. */
 function follow(heading: string): Promise<string> {
-  const commands = commandsBelow("docs/updating.md", heading);
+  const commands = commandsBelow("docs/operate/updating.md", heading);
   return followIn(
     project,
     commands.map((command) => command.replace(/\bprod\b/, stack)),

@@ -61,7 +61,7 @@ describe("a new host", () => {
     expect(stderr).toContain(
       "etcd accepts no new member: the one at https://192.168.1.33:2380 is not promoted yet\n  fix: ",
     );
-    // etcd would keep the request that it refuses (docs/design.md#one-learner-at-a-time).
+    // etcd would keep the request that it refuses (docs/develop/design.md#one-learner-at-a-time).
     expect(host.etcd.changes()).toEqual([]);
   });
 

@@ -168,7 +168,7 @@ describe("the step fails if", () => {
     const { code, stdout, stderr } = reconcile(names);
     expect([code, stdout]).toEqual([1, ""]);
     expect(stderr).toMatch(
-      /^etcd1: reconcile-etcd-members: etcd refuses all writes: alarm NOSPACE on etcd2, NOSPACE on the member 7\n {2}fix: .*"No space left" in kubeadm-ha\/docs\/etcd\.md .*etcd defragment/,
+      /^etcd1: reconcile-etcd-members: etcd refuses all writes: alarm NOSPACE on etcd2, NOSPACE on the member 7\n {2}fix: .*"No space left" in kubeadm-ha\/docs\/operate\/etcd\.md .*etcd defragment/,
     );
     expect(machine.calls("etcdctl").some((call) => call.endsWith("endpoint health"))).toBe(false);
   });

@@ -95,7 +95,7 @@ it("refuses another endpoint for a member, whose API server has no certificate f
   expect(host.preflight().code).toBe(0);
   host.write("/var/lib/kubeadm-ha/joined", "c1\n");
   expect(host.findings()).toEqual([
-    "has the endpoint 192.168.1.7:6443, which cannot change to 192.168.1.9:6443 without formerLoadBalancer (kubeadm-ha/docs/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to 192.168.1.7, and loadBalancer.port to 6443",
+    "has the endpoint 192.168.1.7:6443, which cannot change to 192.168.1.9:6443 without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to 192.168.1.7, and loadBalancer.port to 6443",
   ]);
   expect(host.preflight({ ENDPOINT: "192.168.1.7:6443" }).code).toBe(0);
   expect(host.preflight({ ENDPOINT_MOVES: "yes" }).code).toBe(0);
@@ -127,7 +127,7 @@ it("refuses a virtual IP that is not in the network of the host's address", () =
   );
   expect(host.preflight({ ADDRESS: "192.0.2.11", VIRTUAL_IP: "192.0.2.9" }).code).toBe(0);
   expect(host.findings({ ADDRESS: "192.0.2.11", VIRTUAL_IP: "192.0.3.9" })).toEqual([
-    "is in another network than loadBalancer.virtualIp, 192.0.3.9; choose a free address of the network of 192.0.2.11 (clouds: kubeadm-ha/docs/topologies.md)",
+    "is in another network than loadBalancer.virtualIp, 192.0.3.9; choose a free address of the network of 192.0.2.11 (clouds: kubeadm-ha/docs/start/topologies.md)",
   ]);
 });
 
@@ -149,14 +149,14 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/deleting.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
     ]);
   });
 
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/disaster-recovery.md)",
+      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/disaster-recovery.md)",
     ]);
   });
 
@@ -166,7 +166,7 @@ describe("the owner of the host", () => {
   ])("must not have another %s in this cluster", (_, name, role) => {
     host.mark("c1", name, role);
     expect(host.findings()).toEqual([
-      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/nodes.md, "Changing a name or role")`,
+      `is ${name} (${role}) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, "Changing a name or role")`,
     ]);
   });
 });

@@ -120,7 +120,7 @@ describe("Kubernetes 1.38", () => {
 
   it("is refused with Debian's containerd, also before that is installed, and accepted with Docker's", () => {
     const finding = (version: string): unknown[] => [
-      `gets containerd ${version} from the package containerd, and Kubernetes 1.38.0 needs 2.0 or later; set containerd.package: containerd.io (kubeadm-ha/docs/containerd.md)`,
+      `gets containerd ${version} from the package containerd, and Kubernetes 1.38.0 needs 2.0 or later; set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)`,
     ];
     expect(host.findings(needs)).toEqual(finding("1.6"));
     installed("1.6.20~ds1-1");

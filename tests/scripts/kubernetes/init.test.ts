@@ -241,7 +241,7 @@ describe("the load balancer", () => {
     (_, end) => {
       machine.stub("kubeadm", `${begun}; ${end}`);
       expect(init({ BALANCER: "existing" }).stderr).toMatch(
-        /^cp1: init: [^]*\n {2}fix: .*AWS.*Azure.*Google.*docs\/topologies\.md/,
+        /^cp1: init: [^]*\n {2}fix: .*AWS.*Azure.*Google.*docs\/start\/topologies\.md/,
       );
     },
   );

@@ -126,7 +126,7 @@ describe("stacked etcd", () => {
 
   it("must have space left", () => {
     host.write("/etcd/sick/192.168.1.22", "failed to commit proposal: Active Alarm(s): NOSPACE");
-    expect(failure()).toContain('follow "No space left" in kubeadm-ha/docs/etcd.md');
+    expect(failure()).toContain('follow "No space left" in kubeadm-ha/docs/operate/etcd.md');
   });
 });
 

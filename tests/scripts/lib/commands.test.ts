@@ -75,7 +75,7 @@ describe("run_or_die", () => {
   it("refers to the runbook if etcd is out of space", () => {
     const text = `${begin}run_logged bash -c 'echo "Error from server: etcdserver: mvcc: database space exceeded"; exit 1'`;
     expect(machine.bash(text).stderr).toMatch(
-      /space exceeded\n {2}fix: etcd is out of space \(alarm NOSPACE\): follow "No space left" in kubeadm-ha\/docs\/etcd\.md /,
+      /space exceeded\n {2}fix: etcd is out of space \(alarm NOSPACE\): follow "No space left" in kubeadm-ha\/docs\/operate\/etcd\.md /,
     );
   });
 });

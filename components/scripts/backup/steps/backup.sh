@@ -10,7 +10,7 @@ main() {
   # After a boot, systemd makes up for a missed backup before etcd serves.
   if [[ -n ${INVOCATION_ID:-} ]]; then wait_until 150 "the etcd member" serves "$ADDRESS" || true; fi
   serves "$ADDRESS" || die "the etcd member on this host does not serve: no snapshot was created" \
-    "see that etcd is healthy (kubeadm-ha/docs/operations.md, \"Is the cluster healthy?\")"
+    "see that etcd is healthy (kubeadm-ha/docs/operate/operations.md, \"Is the cluster healthy?\")"
   rm -f "$BACKUP_WARNINGS"
   create_snapshot "$ADDRESS"
   can_restore || backup_warning "this host has no etcdutl: only the snapshot's checksum was checked, and a restore needs etcdutl" "$GET_ETCDUTL"

@@ -5,7 +5,7 @@ export WITHOUT_LOCK=yes
 main() {
   local name
   [[ $(owner) =~ ^(released-|$) ]] ||
-    die "a stack of kubeadm-ha manages this host" "change the cluster with its stack file; for another endpoint, see kubeadm-ha/docs/endpoint.md"
+    die "a stack of kubeadm-ha manages this host" "change the cluster with its stack file; for another endpoint, see kubeadm-ha/docs/operate/endpoint.md"
   if [[ -f $BEGUN ]]; then
     echo "begun $(head -n 1 "$BEGUN")"
     return

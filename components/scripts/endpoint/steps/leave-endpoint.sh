@@ -12,7 +12,7 @@ main() {
   elif [[ -n $found ]]; then
     found=$(awk 'NR <= 20 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } END { if (NR > 20) printf " and %d more", NR - 20 }' <<<"$found")
     warn "these still mention the former endpoint $FORMER_ENDPOINT: $found" \
-      "point those that call the API to $ENDPOINT, and restart their pods (kubeadm-ha/docs/endpoint.md)"
+      "point those that call the API to $ENDPOINT, and restart their pods (kubeadm-ha/docs/operate/endpoint.md)"
   fi
 }
 

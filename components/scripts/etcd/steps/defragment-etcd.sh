@@ -44,7 +44,7 @@ current_alarms() {
   local alarms others
   alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || die "etcd does not list its alarms" "$SEE_MEMBERS"
   others=$(grep -v NOSPACE <<<"$alarms") || true
-  [[ -z $others ]] || die "etcd reports ${others//$'\n'/, }" "replace that member (kubeadm-ha/docs/replacing-hosts.md), then $RUN_AGAIN"
+  [[ -z $others ]] || die "etcd reports ${others//$'\n'/, }" "replace that member (kubeadm-ha/docs/repair/replacing-hosts.md), then $RUN_AGAIN"
   printf '%s' "$alarms"
 }
 
@@ -90,7 +90,7 @@ disarm_if_room() {
     quota=$(quota_of "$(host_of "$client")")
     [[ -n $quota ]] || die "$name does not report its quota, so the alarm NOSPACE stays" "$SEE_MEMBERS"
     ((size * 10 <= quota * 9)) || die "$name still uses $((size >> 20)) of its $((quota >> 20)) MiB, so the alarm NOSPACE stays" \
-      "delete what fills etcd, or raise its quota (\"No space left\" in kubeadm-ha/docs/etcd.md), then $RUN_AGAIN"
+      "delete what fills etcd, or raise its quota (\"No space left\" in kubeadm-ha/docs/operate/etcd.md), then $RUN_AGAIN"
   done <<<"$1"
   etcdctl_at "$HEALTHY_MEMBER" alarm disarm >>"$LOG" 2>&1 || die "etcd does not disarm the alarm NOSPACE" "$SEE_MEMBERS"
   printf 'disarmed the alarm NOSPACE: etcd accepts writes again\n'

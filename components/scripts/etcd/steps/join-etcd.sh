@@ -6,7 +6,7 @@
 
 PEER_URL=https://$ADDRESS:2380
 DAMAGED="journalctl -u etcd; if its data are damaged, and the other members are a majority: stop etcd, delete $ETCD_DATA/member\
- and $RUN_AGAIN; without a majority, restore a snapshot (kubeadm-ha/docs/disaster-recovery.md)"
+ and $RUN_AGAIN; without a majority, restore a snapshot (kubeadm-ha/docs/repair/disaster-recovery.md)"
 
 main() {
   if [[ -n $INTERMEDIATE_ETCD ]]; then
@@ -211,7 +211,7 @@ join_as_learner() {
   local id
   wait_until 90 "etcd to accept a learner" add_learner ||
     die "etcd accepts no new member: $(tail -n 1 "$LOG" | cut -c 1-300)" \
-      "check all members (kubeadm-ha/docs/etcd.md, \"Run etcdctl\"): each must be healthy, and none a learner"
+      "check all members (kubeadm-ha/docs/operate/etcd.md, \"Run etcdctl\"): each must be healthy, and none a learner"
   note "learner added"
   id=$(member_ids "$ADDRESS")
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $id"
@@ -229,7 +229,7 @@ finish_learner() {
   note "promoted"
 }
 
-# add_learner: only asks etcd when it has no learner, because etcd keeps each request that it refuses (docs/design.md). It does not ask
+# add_learner: only asks etcd when it has no learner, because etcd keeps each request that it refuses (docs/develop/design.md). It does not ask
 # again if etcd has this member, which may have been added although etcdctl failed.
 add_learner() {
   local members learner

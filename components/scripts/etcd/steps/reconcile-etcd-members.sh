@@ -68,5 +68,5 @@ verify_members() {
   [[ $wanted == "$there" ]] || die "etcd's members are not those of the stack file:
 $(diff <(printf '%s\n' "$wanted") <(printf '%s\n' "$there") | sed -n 's/^< /    wanted: /p; s/^> /    found:  /p')" \
     "a member that is missing or differs joins again with $(repeat_steps NAME), or needs \`maintenance: true\` if its host is down;\
- remove a surplus member: etcdctl member remove ID (kubeadm-ha/docs/etcd.md, \"Run etcdctl\")"
+ remove a surplus member: etcdctl member remove ID (kubeadm-ha/docs/operate/etcd.md, \"Run etcdctl\")"
 }

@@ -11,7 +11,7 @@ export WITHOUT_LOCK=yes
 main() {
   local list kind name value
   [[ $(owner) == "$CLUSTER_ID $HOST_NAME "* ]] || die "this machine is not the one that the stack has prepared: $MARKER differs" \
-    "check its address; for another machine see kubeadm-ha/docs/replacing-hosts.md"
+    "check its address; for another machine see kubeadm-ha/docs/repair/replacing-hosts.md"
   if [[ -e $IN_MAINTENANCE ]]; then
     echo maintenance
     return

@@ -1,5 +1,5 @@
 # Hands this host over to plain kubeadm, for `kubeadm-ha release`, and restarts nothing. It brings its own program, because it removes
-# the installed ones. Each ACTION has ended on all hosts that get it before the next begins (docs/design.md#releasing-a-cluster):
+# the installed ones. Each ACTION has ended on all hosts that get it before the next begins (docs/develop/design.md#releasing-a-cluster):
 # - `check` and `check-cluster` change nothing;
 # - `hold` makes `pulumi destroy` fail;
 # - `mark` gives the host another owner, so that a teardown leaves it alone, and every other step refuses it;
@@ -93,7 +93,7 @@ refusing_runner() {
 [[ -t 0 ]] || cat >/dev/null
 case \$1 in teardown | remove-monitoring) exit 0 ;; esac
 echo "$HOST_NAME: \$1: this host was released to plain kubeadm; nothing was changed" >&2
-echo "  fix: manage the cluster with kubeadm, and give up this stack (kubeadm-ha/docs/deleting.md)" >&2
+echo "  fix: manage the cluster with kubeadm, and give up this stack (kubeadm-ha/docs/operate/deleting.md)" >&2
 exit 1
 RUNNER
 }

@@ -148,11 +148,11 @@ check_owner() {
   fi
   read -r cluster name role <<<"$(owner)"
   if [[ $cluster == released-* ]]; then
-    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/deleting.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine for a new cluster"
+    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/deleting.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine for a new cluster"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
-    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/disaster-recovery.md)"
+    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/disaster-recovery.md)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
-    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/nodes.md, \"Changing a name or role\")"
+    finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, \"Changing a name or role\")"
   fi
 }
 
@@ -272,7 +272,7 @@ check_containerd_version() {
   [[ -n $LOWEST_CONTAINERD ]] || return 0
   version=$(installed_version "$CONTAINERD_PACKAGE")
   if [[ $CONTAINERD_PACKAGE == containerd && -n $(distributions_containerd "$SYSTEM") ]]; then
-    version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/containerd.md)"
+    version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)"
   fi
   [[ -z $version ]] || ! older "$version" "$LOWEST_CONTAINERD" ||
     finding "gets containerd $version from the package $CONTAINERD_PACKAGE, and Kubernetes $KUBERNETES_VERSION needs $LOWEST_CONTAINERD or later; $fix"

@@ -10,7 +10,7 @@ main() {
     return
   fi
   wait_until 60 "the API" cluster_record clusterId || die "the Kubernetes API does not answer through the load balancer" \
-    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/disaster-recovery.md"
+    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   local recorded id
   id=$(cluster_record clusterId)
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
@@ -64,7 +64,7 @@ refuse_changed_settings() {
   while IFS='=' read -r key was; do
     [[ $key != network.ipv6.* || $SETTINGS == *"$key="* ]] || changed+=("$key is $was in the cluster, unset in the stack file")
   done <<<"$recorded"
-  if [[ ${changed[*]} == *"endpoint is "* ]]; then moving="; the endpoint can change with formerLoadBalancer (kubeadm-ha/docs/endpoint.md)"; fi
+  if [[ ${changed[*]} == *"endpoint is "* ]]; then moving="; the endpoint can change with formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md)"; fi
   ((${#changed[@]} == 0)) || die "these settings cannot change in a running cluster: $(printf '\n    %s' "${changed[@]}")" \
     "set them back, or create a new cluster$moving"
 }
@@ -78,7 +78,7 @@ refuse_changed_ipv6() {
     [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
     node=$(kube get node "$name" --ignore-not-found -o name)
     [[ -z $node ]] || die "$name is a member with the IPv6 address ${recorded_ipv6[$name]}, and the stack file has $address" \
-      "set its \`ipv6Address\` back, or let it leave the cluster and join again (kubeadm-ha/docs/dual-stack.md)"
+      "set its \`ipv6Address\` back, or let it leave the cluster and join again (kubeadm-ha/docs/configure/dual-stack.md)"
   done < <(pick member 'name ipv6' ipv6!= <<<"$MEMBERS")
 }
 

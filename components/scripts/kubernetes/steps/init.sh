@@ -104,7 +104,7 @@ with_one_reconnection() {
 }
 
 # create_etcd_data: creates the first member's data before kubeadm runs. The static pod is set up to only join a cluster, so that it never
-# starts a second one if its disk is replaced (docs/design.md).
+# starts a second one if its disk is replaced (docs/develop/design.md).
 create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
   # An interrupted run may have left it running.

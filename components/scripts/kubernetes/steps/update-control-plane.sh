@@ -1,5 +1,5 @@
 # Brings a control plane to the Kubernetes version and the settings of the stack file, one control plane after the other. kubeadm renders
-# the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/design.md).
+# the manifests of the static pods. Those that differ are replaced together, during one stop of the kubelet (docs/develop/design.md).
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${CLUSTER_ID:?}" "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${CERTIFICATE_NAMES:?}"
 : "${CERTIFICATES_UNTIL:?}" "${KUBECONFIG_USER?}" "${ETCD_TOPOLOGY:?}" "${KUBELET_ARGUMENTS?}" "${DRAIN_SECONDS:?}"
 : "${CONTAINERD_PACKAGE:?}" "${OPEN_FILES:?}" "${VERIFY_KUBELETS:=}" "${PROFILE:=}" "${PATCHES:=}" "${OWN_CONFIG:=}" "${KEYS_STAGE:=}"

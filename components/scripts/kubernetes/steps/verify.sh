@@ -217,7 +217,7 @@ verify_etcd() {
   find_stacked_etcd
   wanted=$(except host name "$(in_maintenance)" <<<"$1" | pick host name | sort)
   wait_until 60 "etcd's members" etcd_equals "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
-$(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/etcd.md);\
+$(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/operate/etcd.md);\
  one that is missing or a learner joins again with $(repeat_steps NAME), or needs \`maintenance: true\` if its host is down"
   for address in $(without_left_out "$1" | pick host address); do
     run_logged etcdctl_at "$address" endpoint health

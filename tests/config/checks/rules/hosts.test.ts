@@ -79,7 +79,7 @@ describe("permanently lost machines", () => {
     });
     expect(problemsWith({}, etcd(2))).toEqual([]);
     expect(problemsWith({}, etcd(0, 1, 2, 3))).toEqual([
-      "etcd.hosts: all hosts have gone: true, but at least one must be left; if all are lost, reinstall one under its old name, without gone: true (kubeadm-ha/docs/disaster-recovery.md)",
+      "etcd.hosts: all hosts have gone: true, but at least one must be left; if all are lost, reinstall one under its old name, without gone: true (kubeadm-ha/docs/repair/disaster-recovery.md)",
     ]);
   });
 

@@ -97,7 +97,7 @@ export function testWayFromFirstFormat(cluster: Suite, shape: Edit): void {
   it("today's program refuses the old state, and neither a resource nor a host changes", async () => {
     const [state, files] = [await exportedState(cluster), await ourFiles()];
     const said = await today.failingPulumi(["up", "--stack", stack, "--yes", "--skip-preview"]);
-    expect(said).toContain('follow "From version 0.1.0" in kubeadm-ha/docs/updating.md');
+    expect(said).toContain('follow "From version 0.1.0" in kubeadm-ha/docs/operate/updating.md');
     expect(await exportedState(cluster)).toEqual(expect.arrayContaining([...state]));
     expect(await ourFiles()).toEqual(files);
   });
@@ -106,7 +106,7 @@ export function testWayFromFirstFormat(cluster: Suite, shape: Edit): void {
     // Positive control of the search.
     expect(await onAll(formerFiles)).not.toContain("");
     await cluster.outputOf("w1", "touch /etc/default/kubelet");
-    const commands = commandsBelow("docs/updating.md", "From version 0.1.0");
+    const commands = commandsBelow("docs/operate/updating.md", "From version 0.1.0");
     const printed = await followIn(
       today,
       commands.map((command) => command.replace(/\bprod\b/g, stack)),

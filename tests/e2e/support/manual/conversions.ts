@@ -1,6 +1,6 @@
 import { task } from "./tasks";
 
-const page = "converting.md";
+const page = "start/converting.md";
 
 /** The sections of the page about conversions, which `adoption/archives` and `adoption/converted` follow. */
 export const conversions = {

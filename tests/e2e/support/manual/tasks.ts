@@ -33,7 +33,7 @@ const settings = /^config:\n/;
  * tests/docs/tasks.test.ts reads each of them without a cluster.
  */
 export const tasks = {
-  install: task("getting-started.md", "Install", {
+  install: task("start/getting-started.md", "Install", {
     commands: {
       folder: /^mkdir /,
       init: /^npm init/,
@@ -44,7 +44,7 @@ export const tasks = {
     // The scenarios share one tarball.
     notRun: [/npm pack/],
   }),
-  create: task("getting-started.md", "Create a cluster", {
+  create: task("start/getting-started.md", "Create a cluster", {
     // The first three are also the README's, which `journey/installed` runs.
     commands: {
       passphrase,
@@ -55,11 +55,11 @@ export const tasks = {
       nodes: /^kubectl /,
     },
   }),
-  conventions: task("getting-started.md", "The examples in this manual", {
+  conventions: task("start/getting-started.md", "The examples in this manual", {
     commands: { inventory: /^pulumi stack output / },
     texts: { select: /^pulumi stack select / },
   }),
-  changeSetting: task("changing-settings.md", "Change a setting", {
+  changeSetting: task("operate/changing-settings.md", "Change a setting", {
     commands: {
       validate: /kubeadm-ha validate/,
       plan: /kubeadm-ha plan/,
@@ -69,62 +69,64 @@ export const tasks = {
     },
     texts: { settings, valid: / is valid/, mistake: /^error: /, planned: /^This run will\n/ },
   }),
-  readPlan: task("plan.md", "Read the plan of an edit", {
+  readPlan: task("operate/plan.md", "Read the plan of an edit", {
     commands: { plan: /kubeadm-ha plan/ },
     texts: { gentle: /^restart none/ },
   }),
-  makeBackup: task("disaster-recovery.md", "Make a backup", {
+  makeBackup: task("repair/disaster-recovery.md", "Make a backup", {
     commands: { backup: /kubeadm-ha backup/ },
   }),
-  testBackup: task("disaster-recovery.md", "Test a backup", {
+  testBackup: task("repair/disaster-recovery.md", "Test a backup", {
     commands: { rehearse: /kubeadm-ha backup/ },
     texts: { restorable: /can be restored/ },
   }),
-  goBack: task("disaster-recovery.md", "Go back to a snapshot", {
+  goBack: task("repair/disaster-recovery.md", "Go back to a snapshot", {
     commands: { list: /kubeadm-ha backup/, up },
     texts: { listed: /^NAME /, settings },
   }),
-  finishRestore: task("disaster-recovery.md", "Finish the restore", {
+  finishRestore: task("repair/disaster-recovery.md", "Finish the restore", {
     texts: { status, formerData: /^\/var\/lib\/kubeadm-ha\/[\w-]+$/ },
   }),
-  importState: task("disaster-recovery.md", "Pulumi's state is lost", {
+  importState: task("repair/disaster-recovery.md", "Pulumi's state is lost", {
     commands: { create: /^pulumi stack init /, import: /^pulumi stack import /, up },
     // They need a backup repository.
     notRun: [/^export RESTIC_/, /^restic /],
     texts: { folder: /^backups\//, file: /^[\w-]+\.json$/ },
   }),
-  saveState: task("state.md", "Save the state", { commands: { export: /^pulumi stack export / } }),
-  stateFromHistory: task("state.md", "Without an export", {
+  saveState: task("operate/state.md", "Save the state", {
+    commands: { export: /^pulumi stack export / },
+  }),
+  stateFromHistory: task("operate/state.md", "Without an export", {
     commands: { list: /^ls /, copy: /^cp .*NUMBER/, check: /^pulumi stack / },
   }),
-  checkCluster: task("operations.md", "Is the cluster healthy?", {
+  checkCluster: task("operate/operations.md", "Is the cluster healthy?", {
     commands: { status, probe: status },
     texts: { passed: /^passed on / },
   }),
-  maintain: task("maintenance.md", "Apply the waiting updates", {
+  maintain: task("operate/maintenance.md", "Apply the waiting updates", {
     commands: { before: status, maintain: /kubeadm-ha maintenance/, after: status },
     texts: { lastLine: /^the probe / },
   }),
-  findDrift: task("manual-changes.md", "Find and repair drift", {
+  findDrift: task("repair/manual-changes.md", "Find and repair drift", {
     commands: { drift: /kubeadm-ha drift/ },
   }),
-  etcdMembers: task("etcd.md", "The members", {
+  etcdMembers: task("operate/etcd.md", "The members", {
     commands: { members: /kubeadm-ha etcd/, defragment: /kubeadm-ha etcd/ },
   }),
-  etcdctl: task("etcd.md", "Run etcdctl", {
+  etcdctl: task("operate/etcd.md", "Run etcdctl", {
     commands: { member: /^member=/, define: /^etcdctl\(\)/, try: /^etcdctl / },
   }),
-  countObjects: task("etcd.md", "No space left", {
+  countObjects: task("operate/etcd.md", "No space left", {
     commands: { count: /^etcdctl / },
     // Here it is for a full etcd.
     notRun: [/kubeadm-ha etcd defragment/],
   }),
-  checkCertificates: task("certificates.md", "Check and renew certificates", {
+  checkCertificates: task("operate/certificates.md", "Check and renew certificates", {
     commands: { expiration: /^ssh cp1 / },
     // The cluster has no external etcd, and no certificate is due.
     notRun: [/^ssh etcd1 /, up],
   }),
-  personalKubeconfig: task("certificates.md", "A kubeconfig for a person", {
+  personalKubeconfig: task("operate/certificates.md", "A kubeconfig for a person", {
     commands: {
       issue: /kubeadm-ha kubeconfig/,
       bind: /^kubectl create /,
@@ -132,22 +134,22 @@ export const tasks = {
     },
     texts: { wrote: /^wrote / },
   }),
-  preparePipeline: task("pipelines.md", "Prepare the project", {
+  preparePipeline: task("operate/pipelines.md", "Prepare the project", {
     commands: {
       key: /^pulumi config set --secret /,
       folder: /^mkdir /,
       script: /cluster\.sh/,
     },
   }),
-  gitHubActions: task("pipelines.md", "GitHub Actions", {
+  gitHubActions: task("operate/pipelines.md", "GitHub Actions", {
     commands: { folder: /^mkdir /, workflow: /github\.yaml/ },
   }),
-  gitLabCi: task("pipelines.md", "GitLab CI", { commands: { workflow: /gitlab\.yaml/ } }),
-  trustProvider: task("oidc.md", "Trust the provider, and give a group its rights", {
+  gitLabCi: task("operate/pipelines.md", "GitLab CI", { commands: { workflow: /gitlab\.yaml/ } }),
+  trustProvider: task("configure/oidc.md", "Trust the provider, and give a group its rights", {
     commands: { plan: /kubeadm-ha plan/, up },
     texts: { settings },
   }),
-  oidcKubeconfig: task("oidc.md", "A kubeconfig without a secret", {
+  oidcKubeconfig: task("configure/oidc.md", "A kubeconfig without a secret", {
     commands: {
       ca: /^kubectl get /,
       cluster: / set-cluster /,
@@ -158,7 +160,7 @@ export const tasks = {
       rights: / auth can-i --list/,
     },
   }),
-  adopt: task("adopting.md", "Adopt the cluster", {
+  adopt: task("start/adopting.md", "Adopt the cluster", {
     commands: {
       passphrase,
       adopt: /kubeadm-ha adopt /,
