@@ -4,7 +4,7 @@
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
  * overwrite something (docs/develop/architecture.md#stored-formats).
  */
-export const storedFormat = 12;
+export const storedFormat = 13;
 
 /** The type of the resource whose output `format` is the state's format. Every later release must keep both, or this one cannot refuse. */
 export const formatType = "kubeadm-ha:index:Format";

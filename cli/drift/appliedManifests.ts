@@ -1,4 +1,6 @@
+import { appliedAddons } from "../../components/addons/summaries";
 import type { StackState } from "../../components/plan/state";
+import type { ListedObject } from "../../config/sources/addonContents";
 import type { Addon } from "../../config/sources/addons";
 
 /** A manifest as the last run that succeeded has applied it. */
@@ -11,18 +13,21 @@ export interface AppliedManifest {
   readonly manager: string;
   /** The resource that applies it, by its name after the component's. */
   readonly step: string;
-  /** Its text, which may have secrets. */
-  readonly manifest: string;
+  /** Its text, which may have secrets; `undefined` for an add-on whose text the cluster keeps. */
+  readonly manifest: string | undefined;
+  /** The objects of an add-on. */
+  readonly objects?: readonly ListedObject[];
   /** Where its objects go that name no namespace. Default: `default`. */
   readonly namespace?: string;
 }
 
-/** The manifests of the pod network, metrics-server and the add-ons. Changes of the settings that no run has applied do not count. */
+/** The manifests of the pod network, metrics-server and the add-ons but for bootstraps. Changes of the settings that no run has applied do not count. */
 export function appliedManifests(state: StackState): AppliedManifest[] {
   const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
   const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
   const step = "apply-manifests";
-  const { METRICS_SERVER = "", ADDONS = "[]" } = state.applied(step) ?? {};
+  const { METRICS_SERVER = "" } = state.applied(step) ?? {};
+  const { summaries, inState } = appliedAddons(state);
   const all: AppliedManifest[] = [
     {
       owner: "pod-network",
@@ -32,12 +37,13 @@ export function appliedManifests(state: StackState): AppliedManifest[] {
       ...(chart.namespace !== undefined && { namespace: chart.namespace }),
     },
     { owner: "metrics-server", manager: "kubeadm-ha", step, manifest: METRICS_SERVER },
-    ...(JSON.parse(ADDONS) as readonly Addon[]).map(
-      ({ name, manifest, namespace }): AppliedManifest => ({
-        ...{ owner: "addons", addon: name, manager: "kubeadm-ha-addons", step, manifest },
+    ...summaries
+      .filter(({ bootstrap }) => !bootstrap)
+      .map(({ name, namespace, objects }): AppliedManifest => ({
+        ...{ owner: "addons", addon: name, manager: "kubeadm-ha-addons", step, objects },
+        manifest: inState.find((one) => one.name === name)?.manifest,
         ...(namespace !== undefined && { namespace }),
-      }),
-    ),
+      })),
   ];
   return all.filter(({ manifest }) => manifest !== "");
 }

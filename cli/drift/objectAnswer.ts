@@ -31,3 +31,8 @@ export function objectAnswersIn(printed: string): ObjectAnswer[] {
     .filter((line) => line.startsWith(prefix))
     .map((line) => JSON.parse(line.slice(prefix.length)) as ObjectAnswer);
 }
+
+/** The positions of the manifests of which that script has said that the cluster no longer keeps them. */
+export function unknownSourcesIn(printed: string): number[] {
+  return [...printed.matchAll(/^unknown\t(\d+)$/gm)].map(([, position]) => Number(position));
+}

@@ -1,10 +1,10 @@
+import { manifestObjects, type AppliedObject } from "../../components/addons/objects";
 import { networkDaemons } from "../../components/network/daemons";
-import { isCustom, type GroupKind } from "../../config/facts/kinds";
-import { isClusterScoped } from "../../config/sources/addons";
-import { readManifest } from "../../config/sources/manifest";
+import { groupOf, isCustom, type GroupKind } from "../../config/facts/kinds";
+import { readContents } from "../../config/sources/addonContents";
 import type { AppliedManifest } from "./appliedManifests";
 import { changedFields, type ChangedField } from "./changedFields";
-import { objectAnswersIn, type ObjectAnswer, type Refusal } from "./objectAnswer";
+import { objectAnswersIn, unknownSourcesIn, type ObjectAnswer, type Refusal } from "./objectAnswer";
 
 /** An object, and the manifest that has it. */
 export interface NamedObject extends Pick<AppliedManifest, "owner" | "addon"> {
@@ -55,13 +55,11 @@ export async function compareObjects(
   manifests: readonly AppliedManifest[],
   ask: (parameter: string) => Promise<string>,
 ): Promise<CheckedObjects> {
-  const parameter = manifests.map(({ manager, manifest, namespace }) => ({
-    manager,
-    manifest,
-    namespace,
+  const parameter = manifests.map(({ manager, manifest, addon, namespace }) => ({
+    ...{ manager, manifest, addon, namespace },
   }));
-  const answers =
-    manifests.length === 0 ? [] : objectAnswersIn(await ask(JSON.stringify(parameter)));
+  const printed = manifests.length === 0 ? "" : await ask(JSON.stringify(parameter));
+  const answers = objectAnswersIn(printed);
   const nameOf = namer(manifests);
   const differences: ObjectDifference[] = [];
   const ignored: TakenFields[] = [];
@@ -93,10 +91,18 @@ export async function compareObjects(
     else unchecked.push(`${object.name}: ${refusals[answer.result]}`);
   }
 
+  const compared = answers.length - unchecked.length;
+  unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifest(manifests[source])));
   const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
   const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
-  const compared = answers.length - unchecked.length;
   return { objects: { state, ...reason, compared, differences, ignored }, repairs: [...repairs] };
+}
+
+function lostManifest(source: AppliedManifest | undefined): string {
+  return (
+    `the cluster no longer has the manifest of the add-on ${source?.addon ?? ""} in its Secrets of kube-system\n` +
+    "  fix: run `pulumi up --replace '**Command::*-apply-manifests'`, which also undoes all manual changes of the add-ons' objects"
+  );
 }
 
 const cannotBeSetBack =
@@ -135,19 +141,27 @@ function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField)
 }
 
 function namer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
-  let objects: ReturnType<typeof readManifest>["objects"] | undefined;
+  let known: readonly AppliedObject[] | undefined;
   return (answer) => {
     // Large manifests take seconds to parse, and most clusters have no object to name.
-    objects ??= manifests.flatMap(({ manifest }) => readManifest(manifest).objects);
-    const type = typeOf(answer);
+    known ??= manifestObjects(
+      manifests.map(({ manifest = "", objects }) => ({
+        name: "",
+        objects: objects ?? readContents({ name: "", manifest }).objects,
+      })),
+    );
+    const { kind, group } = typeOf(answer);
+    const hasNoNamespace = known.some(
+      (one) => one.kind === kind && one.group === group && one.namespace === "",
+    );
     return [
-      isCustom(type) ? `${type.kind}.${type.group}` : type.kind,
-      ...(isClusterScoped(type, objects) ? [] : [answer.namespace]),
+      isCustom({ kind, group }) ? `${kind}.${group}` : kind,
+      ...(hasNoNamespace ? [] : [answer.namespace]),
       answer.name,
     ].join("/");
   };
 }
 
 function typeOf({ kind, apiVersion }: ObjectAnswer): GroupKind {
-  return { kind, group: apiVersion.slice(0, Math.max(apiVersion.indexOf("/"), 0)) };
+  return { kind, group: groupOf(apiVersion) };
 }

@@ -2,16 +2,21 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { nodesOf } from "../../config/facts/topology";
-import type { Addon } from "../../config/sources/addons";
+import { readContents } from "../../config/sources/addonContents";
 import { runStep } from "../engine/command";
+import { hooked } from "../engine/hooks";
 import { Part } from "../engine/part";
 import type { Host } from "../hosts/host";
 import type { Cluster } from "../kubernetes/cluster";
 import { caValidityHours, Certificates } from "../pki/certificates";
 import { certificateSuffix, keysInUse } from "../pki/keyState";
+import { dueAddons } from "./due";
 import { previewOf } from "./preview";
+import { deliveryOf } from "./render/delivery";
 import { metricsServerHost, metricsServerManifest } from "./render/metricsServer";
 import { manifestParameters, metricsServerWithoutKeys } from "./render/parameters";
+import { sendingHooks } from "./send";
+import { appliedAddons, contentsOf, summariesOf } from "./summaries";
 
 /**
  * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
@@ -28,32 +33,41 @@ export function applyManifests(
   const { name, spec, state, config } = cluster;
   if (!spec.metricsServer && spec.addons.length === 0 && !state.has("manifests")) return undefined;
   const parent = new Part("Manifests", `${name}-manifests`, {}, opts);
+  const wanted = summariesOf(config);
+  const delivery = (isNew: boolean): string => {
+    const { addons, allBecause } = dueAddons(state, spec, wanted);
+    return deliveryOf(config.addons, {
+      wanted,
+      former: appliedAddons(state).summaries,
+      due: isNew ? wanted : addons,
+      isMetricsDue: isNew || allBecause !== undefined,
+    });
+  };
   const applied = runStep(
     `${name}-apply-manifests`,
     "apply-manifests",
     first.target,
-    manifestParameters(spec, config.addons, (nodes) => metricsServer(cluster, nodes, parent)),
+    manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
     {
       parent,
       dependsOn: after,
       secret: true,
       publicOutput: true,
-      // An upgrade replaces objects of kubeadm's that an add-on may have patched.
+      options: hooked(parent, () => sendingHooks(name, config, first.target.host.name, delivery)),
       runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
     },
   );
 
   // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
-  const show = (type: string, own: string, addon: Addon): void => {
-    const options = { parent, dependsOn: [applied], protect: false };
-    new Part(type, `${name}-${own}`, previewOf(addon), options);
+  const show = (type: string, own: string, shown: pulumi.Inputs): void => {
+    new Part(type, `${name}-${own}`, shown, { parent, dependsOn: [applied], protect: false });
   };
   if (spec.metricsServer) {
     const manifest = metricsServerWithoutKeys(nodesOf(spec).length);
-    show("MetricsServer", "metrics-server", { name: "metrics-server", manifest });
+    show("MetricsServer", "metrics-server", previewOf(readContents({ name: "", manifest })));
   }
   for (const addon of config.addons) {
-    show("Addon", `addon-${addon.name}`, config.charts?.addons.get(addon.name)?.shown ?? addon);
+    show("Addon", `addon-${addon.name}`, previewOf(contentsOf(addon, config.charts), addon.namespace));
   }
   return applied;
 }

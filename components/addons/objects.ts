@@ -1,11 +1,10 @@
-import { createHash } from "node:crypto";
-
-import { isCustom, type GroupKind } from "../../config/facts/kinds";
-import { isTree } from "../../config/schema/fragments/tree";
-import { isClusterScoped, kindDefinedBy, objectsOf, type Addon } from "../../config/sources/addons";
+import { clusterScopedKinds, groupOf, isCustom, type GroupKind } from "../../config/facts/kinds";
+import { listed, type ObjectTraits } from "../../config/sources/addonContents";
+import { readManifest } from "../../config/sources/manifest";
+import type { AddonSummary } from "./summaries";
 
 /** An object that the step `apply-manifests` applies. */
-export interface AppliedObject extends GroupKind {
+export interface AppliedObject extends GroupKind, ObjectTraits {
   /** Empty if its kind is known to have no namespaces. */
   readonly namespace: string;
   readonly name: string;
@@ -13,14 +12,9 @@ export interface AppliedObject extends GroupKind {
   readonly title: string;
   /** The name of its add-on; `undefined` for an object of the setting `metricsServer`. */
   readonly addon: string | undefined;
-  /** SHA-256 of its content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
+  /** Of its content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
   readonly digest: string;
-  /** The kind that a CRD defines; `undefined` for any other object. */
-  readonly defines: GroupKind | undefined;
 }
-
-/** The parameters of the step `apply-manifests` that have objects. */
-export type ManifestSource = Readonly<Record<"ADDONS" | "METRICS_SERVER", string>>;
 
 /** The fields of metrics-server's manifest that depend on its certificate, which a configuration does not have. */
 const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certificate"];
@@ -32,22 +26,31 @@ const dataKinds = [
   "Namespace",
 ];
 
-/** The objects of metrics-server and of the add-ons, each once. An object that both have counts as the add-on's, which is applied later. */
-export function manifestObjects(source: ManifestSource): AppliedObject[] {
-  const [metrics, addons] = [source.METRICS_SERVER, JSON.parse(source.ADDONS) as readonly Addon[]];
+/**
+ * The objects of metrics-server and of the add-ons, each once. An object that both have counts as the add-on's, which is applied later.
+ *
+ * @param metricsServer its manifest, which may be empty.
+ */
+export function manifestObjects(
+  addons: readonly Pick<AddonSummary, "name" | "objects">[],
+  metricsServer = "",
+): AppliedObject[] {
+  const own = readManifest(metricsServer).objects;
   const found = [
-    { addon: undefined, objects: objectsOf({ name: "", manifest: metrics }) },
-    ...addons.map((addon) => ({ addon: addon.name, objects: objectsOf(addon) })),
+    { name: undefined, objects: own.map((one) => listed(one, undefined, certificateKeys)) },
+    ...addons,
   ];
-  const all = found.flatMap(({ objects }) => objects);
-  const described = found.flatMap(({ addon, objects }) =>
-    objects.map((object): AppliedObject => {
-      const { kind, group, name, value } = object;
-      const namespace = isClusterScoped(object, all) ? "" : object.namespace;
-      const type = isCustom(object) ? `${kind}.${group}` : kind;
-      const title = [type, namespace, name].filter((part) => part !== "").join("/");
-      const digest = digestOf(value, addon === undefined ? certificateKeys : []);
-      return { kind, group, namespace, name, title, addon, digest, defines: kindDefinedBy(object) };
+  const defined = found.flatMap(({ objects }) => objects.flatMap((one) => one[5]?.defines ?? []));
+  const described = found.flatMap(({ name: addon, objects }) =>
+    objects.map(([apiVersion, kind, given, name, digest, traits]): AppliedObject => {
+      const type = { kind, group: groupOf(apiVersion) };
+      const isClusterScoped = isCustom(type)
+        ? defined.some((one) => one.isClusterScoped && isSameKind(one, type))
+        : clusterScopedKinds.includes(kind);
+      const namespace = isClusterScoped ? "" : given;
+      const parts = [isCustom(type) ? `${kind}.${type.group}` : kind, namespace, name];
+      const title = parts.filter((part) => part !== "").join("/");
+      return { ...type, namespace, name, title, addon, digest, ...traits };
     }),
   );
   return [...new Map(described.map((object) => [object.title, object])).values()];
@@ -66,7 +69,7 @@ export interface PruningFacts {
  * What `components/scripts/kubernetes/prune.sh` does with an object that has left the manifests. The cluster may still keep one that is
  * called `deleted` here: if the object existed before its add-on, or if it owns a volume.
  *
- * @returns `kept` until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD that stays because a wanted object needs it.
+ * @returns `kept` for its resource policy, or until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD that stays because a wanted object needs it.
  */
 export function pruningOf(
   object: AppliedObject,
@@ -74,25 +77,23 @@ export function pruningOf(
 ): "deleted" | "kept" | "needed" {
   const isNeeded = (outer: AppliedObject): boolean =>
     wanted.some((one) => one.title === outer.title || holds(outer, one));
+  const isRetained = ({ isKept, title }: AppliedObject): boolean =>
+    isKept === true && !mayDelete.includes(title);
   if (isNeeded(object)) return "needed";
+  if (isRetained(object)) return "kept";
+  if (applied.some((inner) => holds(object, inner) && isRetained(inner))) return "kept";
   if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
   const goesWith = (outer: AppliedObject): boolean =>
-    holds(outer, object) && mayDelete.includes(outer.title) && !isNeeded(outer);
+    holds(outer, object) && pruningOf(outer, { applied, wanted, mayDelete }) === "deleted";
   return mayDelete.includes(object.title) || applied.some(goesWith) ? "deleted" : "kept";
 }
 
 /** Whether the first is the Namespace or the CRD of the second. */
 function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
   if (kind === "Namespace" && group === "") return name === inner.namespace;
-  return defines?.kind === inner.kind && defines.group === inner.group;
+  return defines !== undefined && isSameKind(defines, inner);
 }
 
-/** The order of keys makes no difference. */
-function digestOf(value: unknown, ignoredKeys: readonly string[]): string {
-  const text = JSON.stringify(value, (key, inner: unknown) => {
-    if (ignoredKeys.includes(key)) return undefined;
-    if (!isTree(inner)) return inner;
-    return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
-  });
-  return createHash("sha256").update(text).digest("hex");
+function isSameKind(one: GroupKind, other: GroupKind): boolean {
+  return one.kind === other.kind && one.group === other.group;
 }

@@ -1,20 +1,11 @@
-import { hookEvents, hooksOf, objectsOf, type Addon } from "../../config/sources/addons";
-import { withoutSecretData, type ManifestObject } from "../../config/sources/manifest";
+import type { AddonContents } from "../../config/sources/addonContents";
 import { yamlDocuments } from "../text/yaml";
 
-/**
- * What a preview and the plain state show of an add-on: its objects, and a chart's hooks by event, all without the values of Secrets.
- *
- * @param addon of a chart, the rendering with stand-ins for its secret values.
- */
-export function previewOf(addon: Addon): Readonly<Record<string, string>> {
-  const { namespace, release } = addon;
-  const textOf = (objects: readonly ManifestObject[]): string =>
-    yamlDocuments(objects.map(({ value }) => withoutSecretData(value)));
-  const events = hookEvents.filter((event) => release?.hooks[event] !== undefined);
-  return {
-    manifest: textOf(objectsOf(addon)),
-    ...(namespace !== undefined && { namespace }),
-    ...Object.fromEntries(events.map((event) => [event, textOf(hooksOf(addon, event))])),
-  };
+/** What a preview and the plain state show of an add-on: its objects, and a chart's hooks by event. */
+export function previewOf(
+  { shown }: AddonContents,
+  namespace?: string,
+): Readonly<Record<string, string>> {
+  const texts = Object.entries(shown).map(([part, objects]) => [part, yamlDocuments(objects)]);
+  return { ...Object.fromEntries(texts), ...(namespace !== undefined && { namespace }) };
 }

@@ -32,6 +32,7 @@ export function installAddons(
   });
   // With a chart the step's input is secret, so this shows the changes in a preview.
   const options = { parent: cluster.beforeJoins, dependsOn: [installed], protect: false };
-  if (chart) new Part("PodNetwork", `${name}-pod-network`, previewOf(chart.shown), options);
+  const shown = chart && previewOf(chart.contents, chart.shown.namespace);
+  if (shown) new Part("PodNetwork", `${name}-pod-network`, shown, options);
   return installed;
 }

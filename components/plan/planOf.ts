@@ -1,8 +1,8 @@
 import { heldPoolsOf } from "../../config/facts/pools";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
+import { chartWarnings, hookActions } from "./actions/charts";
 import { foundationActions } from "./actions/foundation";
-import { hookActions } from "./actions/hooks";
 import { hostActions, servicesOf } from "./actions/hosts";
 import { inClusterActions } from "./actions/inCluster";
 import { keyActions } from "./actions/keys";
@@ -89,6 +89,7 @@ export function planOf(
       finishedSections,
       lostRunRecords,
       emergencyWarnings,
+      chartWarnings,
     ].flatMap((warn) => warn(situation)),
     refusals: [
       ...parentRefusals(situation),

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 
 import { hostEntriesOf, nodesOf, type HostEntry } from "../../config/facts/topology";
+import { summariesOf } from "../addons/summaries";
 import { imagesConfiguration } from "../kubernetes/render/kubeadm";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import type { RunRecord, Runs } from "./state";
@@ -60,7 +61,7 @@ export function unfinishedOf(
 
 /** The digests of what a stack file asks of each part. A setting counts for every part, unless it is known not to concern it. */
 export function askedOf(wanted: Wanted): RunRecord["asked"] {
-  const { cniManifest, addons, secretFiles } = wanted;
+  const { cniManifest, secretFiles } = wanted;
   const none = undefined;
   // The conditions of turns leave nothing on a host, and editing them is how a user goes on after a stop. The digests of
   // earlier releases have `drainSeconds`, so its default stays in them.
@@ -110,7 +111,7 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
   };
   return {
     [clusterPart]: digest([ofCluster, cniManifest]),
-    [addonsPart]: digest([addons, spec.addonsMayDelete, spec.metricsServer]),
+    [addonsPart]: digest([summariesOf(wanted), spec.addonsMayDelete, spec.metricsServer]),
     ...Object.fromEntries(
       hostEntriesOf(spec).map(({ host, role }) => [
         host.name,

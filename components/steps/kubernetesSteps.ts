@@ -102,7 +102,7 @@ export interface KubernetesSteps {
     HOST_NAME: string;
     /** Its manifest; empty if the stack file does not want it. */
     METRICS_SERVER: string;
-    /** A list in JSON, of `Addon` in config/sources/addons.ts. */
+    /** A list in JSON, of `AddonSummary` in components/addons/summaries.ts. */
     ADDONS: string;
     /** The setting `addonsMayDelete`, an entry a line. */
     MAY_DELETE: string;

@@ -153,7 +153,7 @@ export interface OperationSteps {
   "end-maintenance": { HOST_NAME: string; ROLE: Role };
   "compare-objects": {
     HOST_NAME: string;
-    /** A list in JSON, with the field `manager` and the `manifest` of each, and perhaps its `namespace`. It may have secrets. */
+    /** A list in JSON, with the `manager` of each, its `manifest` or its `addon`, and perhaps its `namespace`. It may have secrets. */
     APPLIED_MANIFESTS: string;
   };
   "read-route": {

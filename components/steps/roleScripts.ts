@@ -136,6 +136,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "pod-security": controlPlanes,
   workloads: controlPlanes,
   charts: controlPlanes,
+  "applied-addons": controlPlanes,
   "metrics-server": controlPlanes,
   readings: controlPlanes,
   "pod-paths": controlPlanes,

@@ -1,7 +1,5 @@
-import { createHash, randomUUID } from "node:crypto";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { createHash } from "node:crypto";
+import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA, load } from "js-yaml";
 import { list } from "tar";
@@ -9,6 +7,7 @@ import { list } from "tar";
 import type { ChartSpec } from "../schema/chart";
 import { valueAt } from "../schema/fragments/tree";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
+import { chartCache, writeToCache } from "./cache";
 import { download, type Logins } from "./download";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
@@ -57,12 +56,6 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive
   return { path, files };
 }
 
-/** The folder with the downloaded charts. */
-export function chartCache(): string {
-  const { KUBEADM_HA_CHART_CACHE: own, XDG_CACHE_HOME: caches } = process.env;
-  return resolve(own || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
-}
-
 /** A file's name also has the chart's name and version, so a new version with the former digest does not find the former archive. */
 function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffer {
   const { name = "", version = "", digest } = chart;
@@ -72,11 +65,8 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffe
   if (cached !== undefined && digestOf(cached) === digest) return cached;
   const bytes = download(helm, chart, logins);
   const file = fileFor(digestOf(bytes));
-  const unfinished = `${file}.${randomUUID()}`;
   try {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(unfinished, bytes, { mode: 0o600 });
-    renameSync(unfinished, file);
+    writeToCache(file, bytes);
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;
     throw new ChartFault(
@@ -86,7 +76,8 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffe
   return bytes;
 }
 
-function digestOf(bytes: Buffer): string {
+/** The digest of an archive, as the stack file has it. */
+export function digestOf(bytes: Buffer): string {
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 

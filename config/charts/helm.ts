@@ -21,15 +21,19 @@ const installation =
 export class Helm {
   private readonly folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-helm-"));
 
+  /** Helm's version, once {@link requireVersion} has found it out. */
+  version = "";
+
   /** @throws ChartFault unless this machine has Helm 4 or later. */
   requireVersion(): void {
     const { stdout, error } = this.run(["version", "--template", "{{.Version}}"]);
     if (error !== undefined) {
       throw new ChartFault(`a chart needs Helm on this machine, but ${error}; ${installation}`);
     }
+    this.version = stdout.trim();
     if (Number(/\d+/.exec(stdout)?.[0]) >= 4) return;
     throw new ChartFault(
-      `this machine has Helm ${stdout.trim()}, which is too old; ${installation}`,
+      `this machine has Helm ${this.version}, which is too old; ${installation}`,
     );
   }
 

@@ -2,24 +2,31 @@ import { renderedChartProblems } from "../checks/chartProblems";
 import type { Problem } from "../checks/problem";
 import { stableApis } from "../facts/stableApis";
 import type { Spec } from "../schema/spec";
-import { addonsOf, apisDefinedBy } from "../sources/addons";
-import type { ChartSecrets } from "../sources/chartSecrets";
-import { readManifest } from "../sources/manifest";
-import { readLocalFile } from "../sources/readLocalFile";
+import { readContents, type AddonContents } from "../sources/addonContents";
+import { addonsOf, type Addon } from "../sources/addons";
+import { secretNamesIn, type ChartSecrets } from "../sources/chartSecrets";
+import { readLocalBytes, readLocalFile } from "../sources/readLocalFile";
 import type { RegistryPasswords } from "../sources/registryPasswords";
 import { InvalidStackFile, problemsText } from "../sources/stackSettings";
-import { archiveOf } from "./archive";
+import { archiveOf, digestOf } from "./archive";
+import { remembered } from "./cache";
 import { chartsOf, type ChartEntry } from "./chartsOf";
 import { ChartFault } from "./fault";
 import { Helm } from "./helm";
 import { renderChart, type RenderedChart } from "./renderChart";
+import type { Capabilities } from "./template";
+
+/** A rendered chart whose objects have been read. */
+export interface KnownChart extends RenderedChart {
+  readonly contents: AddonContents;
+}
 
 /** The charts of a stack file. */
 export interface RenderedCharts {
   /** `undefined` unless the pod network is a chart. */
-  readonly network: RenderedChart | undefined;
+  readonly network: KnownChart | undefined;
   /** By the names of their add-ons. */
-  readonly addons: ReadonlyMap<string, RenderedChart>;
+  readonly addons: ReadonlyMap<string, KnownChart>;
 }
 
 /** What the charts need of a stack file beside its settings. */
@@ -32,19 +39,19 @@ export interface ChartAccess {
 }
 
 /**
- * Renders all charts of a valid stack file. Without a chart it needs no Helm, and with all charts in the cache no network.
+ * Renders all charts of a valid stack file. A chart is only rendered if the cache does not have it. Without a chart it needs no Helm, and with all charts in the cache no network.
  *
  * @throws InvalidStackFile with the problem of each chart.
  */
 export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   const entries = chartsOf(spec);
-  const rendered = new Map<string | undefined, RenderedChart>();
+  const rendered = new Map<string | undefined, KnownChart>();
   const problems = entries.length === 0 ? [] : renderAll(entries, spec, access, rendered);
   if (problems.length > 0) {
     throw new InvalidStackFile(problemsText(access.fileName, problems), problems);
   }
   const addons = [...rendered].filter(
-    (one): one is [string, RenderedChart] => one[0] !== undefined,
+    (one): one is [string, KnownChart] => one[0] !== undefined,
   );
   return { network: rendered.get(undefined), addons: new Map(addons) };
 }
@@ -53,54 +60,58 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
 function renderAll(
   entries: readonly ChartEntry[],
   spec: Spec,
-  { passwords, secrets }: ChartAccess,
-  rendered: Map<string | undefined, RenderedChart>,
+  access: ChartAccess,
+  rendered: Map<string | undefined, KnownChart>,
 ): Problem[] {
-  const shown = (name: string | undefined): RenderedChart["shown"] | undefined =>
-    rendered.get(name)?.shown;
+  const { cni } = spec.network;
+  const network = cni.plugin === "manifest" ? readLocalFile(cni.file) : undefined;
+  // The pod network and the add-ons, in the order in which they are applied.
+  const all: Addon[] = [{ name: "", manifest: network ?? "" }, ...addonsOf(spec)];
+  const contents: AddonContents[] = [];
   const helm = new Helm();
   try {
     const missing = problemsOf(entries[0]?.path ?? "", () => helm.requireVersion());
     if (missing.length > 0) return missing;
-    const problems = entries.flatMap((entry) =>
-      problemsOf(entry.path, () => {
-        const archive = archiveOf(helm, entry.chart, { registries: spec.registries, passwords });
-        const apis = [...stableApis, ...earlierApis(entry, spec, shown)];
-        const cluster = { kubernetes: spec.kubernetes.version, apis };
-        rendered.set(entry.addon, renderChart(helm, entry, archive, cluster, secrets));
-      }),
-    );
-    return problems.length > 0 ? problems : renderedChartProblems(spec, addonsOf(spec, shown));
+    const problems = all.flatMap((addon) => {
+      const entry = entries.find((one) => (one.addon ?? "") === addon.name);
+      const apis = [...stableApis, ...contents.flatMap((earlier) => earlier.apis)];
+      const cluster = { kubernetes: spec.kubernetes.version, apis };
+      return problemsOf(entry?.path ?? "", () => {
+        const chart = entry && knownChart(helm, entry, cluster, spec, access);
+        if (chart) rendered.set(entry.addon, chart);
+        contents.push(chart?.contents ?? readContents(addon));
+      });
+    });
+    const objects = contents.slice(1).map((one) => one.objects);
+    return problems.length > 0 ? problems : renderedChartProblems(spec, objects);
   } finally {
     helm.remove();
   }
 }
 
-/** The APIs that the pod network and the add-ons before a chart define. */
-function earlierApis(
-  { addon }: ChartEntry,
-  spec: Spec,
-  shown: (name: string | undefined) => RenderedChart["shown"] | undefined,
-): string[] {
-  if (addon === undefined) return [];
-  const { cni } = spec.network;
-  const addons = spec.addons.slice(
-    0,
-    spec.addons.findIndex(({ name }) => name === addon),
-  );
-  return [
-    (cni.plugin === "manifest" ? readLocalFile(cni.file) : shown(undefined)?.manifest) ?? "",
-    ...addonsOf({ addons }, shown).map(({ manifest }) => manifest),
-  ].flatMap(apisIn);
-}
-
-const knownApis = new Map<string, readonly string[]>();
-
-/** Large CRDs take a second to parse, and every later chart asks for them. */
-function apisIn(manifest: string): readonly string[] {
-  const apis = knownApis.get(manifest) ?? apisDefinedBy(readManifest(manifest).objects);
-  knownApis.set(manifest, apis);
-  return apis;
+/** Takes a chart from the cache, or renders it. @throws ChartFault */
+function knownChart(
+  helm: Helm,
+  entry: ChartEntry,
+  cluster: Capabilities,
+  { registries }: Spec,
+  { passwords, secrets }: ChartAccess,
+): KnownChart {
+  const { chart } = entry;
+  const files = [chart.file, chart.valuesFile].map((file) => {
+    const bytes = file === undefined ? undefined : readLocalBytes(file);
+    return bytes && digestOf(bytes);
+  });
+  const used = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
+  const inputs = [helm.version, { ...entry, path: undefined }, files, cluster];
+  const known = remembered(inputs, used, () => {
+    const archive = archiveOf(helm, chart, { registries, passwords });
+    const { shown, ...rest } = renderChart(helm, entry, archive, cluster, secrets);
+    // Without secrets both renderings are the same, and the cache needs only one.
+    const other = used.length > 0 ? shown : undefined;
+    return { ...rest, ...(other && { shown: other }), contents: readContents(rest.applied, other) };
+  });
+  return { shown: known.applied, ...known };
 }
 
 function problemsOf(path: string, act: () => void): Problem[] {

@@ -1,12 +1,9 @@
-import { isDeepStrictEqual } from "node:util";
-
 import { chartsOf } from "../charts/chartsOf";
+import { clusterScopedKinds, groupOf } from "../facts/kinds";
 import { placeholdersIn } from "../facts/staticPods";
-import { objectsOf, type Addon } from "../sources/addons";
-import type { ManifestObject } from "../sources/manifest";
+import type { ListedObject } from "../sources/addonContents";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import type { Problem } from "./problem";
-import { takesMetricsApi } from "./rules/addons";
 import type { Settings } from "./rules/rule";
 
 /** Checks the files that charts name. It needs neither Helm nor the network, because every command checks the stack file. */
@@ -25,27 +22,27 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 /**
  * Checks the objects of charts against those of the other add-ons, as `addonProblems` does with those of files.
  *
- * @param addons all add-ons of the settings, without secret values.
+ * @param objects those of each add-on of the settings.
  */
 export function renderedChartProblems(
-  { metricsServer }: Settings<"metricsServer">,
-  addons: readonly Addon[],
+  { metricsServer, addons }: Settings<"metricsServer" | "addons">,
+  objects: readonly (readonly ListedObject[])[],
 ): Problem[] {
-  const seen = new Map<string, { readonly index: number; readonly object: ManifestObject }>();
+  const seen = new Map<string, { readonly index: number; readonly digest: string }>();
   const problems = addons.flatMap((addon, index) =>
-    objectsOf(addon).flatMap((object): Problem[] => {
-      const key = [object.group, object.kind, object.namespace, object.name].join("/");
-      const first = seen.get(key) ?? { index, object };
-      seen.set(key, first);
-      const path = `addons[${addon.release === undefined ? first.index : index}].chart`;
-      if (addon.release !== undefined && metricsServer && takesMetricsApi(object)) {
-        const message = `this chart and metricsServer both provide the APIService ${object.name}; set metricsServer: false`;
+    (objects[index] ?? []).flatMap(([version, kind, namespace, name, digest, traits]) => {
+      const key = [groupOf(version), kind, clusterScopedKinds.includes(kind) || namespace, name];
+      const first = seen.get(key.join("/")) ?? { index, digest };
+      seen.set(key.join("/"), first);
+      const path = `addons[${addon.chart === undefined ? first.index : index}].chart`;
+      if (addon.chart !== undefined && metricsServer && traits?.takesMetricsApi) {
+        const message = `this chart and metricsServer both provide the APIService ${name}; set metricsServer: false`;
         return [{ path, message }];
       }
-      if (isDeepStrictEqual(first.object.value, object.value)) return [];
+      if (first.digest === digest) return [];
       const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
-      const fix = object.kind === "CustomResourceDefinition" ? " or with `skipCrds: true`" : "";
-      const message = `the ${object.kind} ${object.name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
+      const fix = kind === "CustomResourceDefinition" ? " or with `skipCrds: true`" : "";
+      const message = `the ${kind} ${name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
       return [{ path, message }];
     }),
   );

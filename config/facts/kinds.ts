@@ -29,3 +29,8 @@ export const clusterScopedKinds: readonly string[] = [
 export function isCustom({ group }: GroupKind): boolean {
   return group.includes(".") && !builtInGroups.some((own) => group === `${own}.k8s.io`);
 }
+
+/** The API group of an `apiVersion`; empty for the core group. */
+export function groupOf(apiVersion: string): string {
+  return apiVersion.slice(0, Math.max(apiVersion.indexOf("/"), 0));
+}

@@ -36,6 +36,13 @@ const addon = z
           { repository: "https://charts.jetstack.io", name: "cert-manager", version: "v1.19.1" },
         ],
       }),
+    bootstrap: z
+      .boolean()
+      .optional()
+      .describe(
+        "Only install it if the cluster does not have it, and then leave it to a program such as Flux or Argo CD: no run changes or prunes its objects, and `kubeadm-ha drift` ignores them. Default: false.",
+      )
+      .meta({ examples: [true] }),
     wait: z
       .boolean()
       .optional()

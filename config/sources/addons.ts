@@ -4,7 +4,7 @@ import type { Spec } from "../schema/spec";
 import { readManifest, type ManifestObject } from "./manifest";
 import { readLocalFile } from "./readLocalFile";
 
-/** One of the user's add-ons. The step `apply-manifests` gets it in this form. */
+/** One of the user's add-ons. Hosts get it in this form. */
 export interface Addon {
   readonly name: string;
   /** Its text; empty if its file cannot be read. */
@@ -13,6 +13,8 @@ export interface Addon {
   readonly namespace?: string;
   /** Objects whose annotation `helm.sh/hook` has one of these values are not applied. Default: none. */
   readonly skippedHooks?: readonly string[];
+  /** Whether it is only installed if it is missing, and then left to another owner. Default: false. */
+  readonly bootstrap?: true;
   /** Whether the step waits until its workloads are ready. Default: false. */
   readonly wait?: true;
   /** The limit of that wait, and of each hook. Default: the step's. */
@@ -50,7 +52,8 @@ export function addonsOf(
   { addons }: Pick<Spec, "addons">,
   rendered: (name: string) => Addon | undefined = () => undefined,
 ): readonly Addon[] {
-  return addons.map(({ name, file, manifest: text, namespace, wait, timeoutSeconds }) => {
+  return addons.map((entry) => {
+    const { name, file, manifest: text, namespace, bootstrap, wait, timeoutSeconds } = entry;
     const manifest = (file === undefined ? text : readLocalFile(file)) ?? "";
     const skippedHooks = skippedHooksIn(manifest);
     return {
@@ -59,6 +62,7 @@ export function addonsOf(
       ...(namespace !== undefined && { namespace }),
       ...(skippedHooks.length > 0 && { skippedHooks }),
       ...rendered(name),
+      ...(bootstrap === true && { bootstrap }),
       ...(wait === true && { wait }),
       ...(timeoutSeconds !== undefined && { timeoutSeconds }),
     };
@@ -131,6 +135,17 @@ export function apisDefinedBy(objects: readonly ManifestObject[]): string[] {
       .map((version) => `${defined.group}/${String(valueAt(version, "name"))}`)
       .flatMap((api) => [api, `${api}/${defined.kind}`]);
   });
+}
+
+/** Whether the object makes another program serve the API of `metricsServer`. A mere patch, such as a label, does not. */
+export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
+  if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;
+  const ours = {
+    "spec.service.name": "metrics-server",
+    "spec.service.namespace": "kube-system",
+    "spec.insecureSkipTLSVerify": false,
+  };
+  return Object.entries(ours).some(([path, own]) => (valueAt(value, path) ?? own) !== own);
 }
 
 function skippedHooksIn(manifest: string): string[] {

@@ -1,7 +1,7 @@
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import type { Addon } from "../../../config/sources/addons";
 import type { BuiltParameters } from "../../steps/built";
+import type { AddonSummary } from "../summaries";
 import { metricsServerManifest } from "./metricsServer";
 
 /**
@@ -11,7 +11,7 @@ import { metricsServerManifest } from "./metricsServer";
  */
 export function manifestParameters<T>(
   spec: Spec,
-  addons: readonly Addon[],
+  addons: readonly AddonSummary[],
   metricsServer: (nodes: number) => T,
 ): BuiltParameters<"apply-manifests", T | "", "METRICS_SERVER"> {
   return {

@@ -1,25 +1,72 @@
 // The lines of a plan about the objects of the add-ons and of metrics-server.
+import { dueAddons } from "../../addons/due";
 import { manifestObjects, pruningOf, type AppliedObject } from "../../addons/objects";
 import { manifestParameters, metricsServerWithoutKeys } from "../../addons/render/parameters";
+import { appliedAddons, summariesOf, type AddonSummary } from "../../addons/summaries";
 import { action, type Action, type Effects } from "../plan";
 import type { Situation } from "../situation";
 import { listed } from "../words";
 
-/** What the step `apply-manifests` deletes, keeps, creates and changes. */
-export function addonActions({ state, wanted: { spec, addons } }: Situation): Action[] {
-  const {
-    ADDONS = "[]",
-    METRICS_SERVER = "",
-    MAY_DELETE = "",
-  } = state.applied("apply-manifests") ?? {};
+/** Which add-ons the step `apply-manifests` applies, and which objects it deletes, keeps, creates and changes. */
+export function addonActions(situation: Situation): Action[] {
+  const summaries = summariesOf(situation.wanted);
+  return [
+    ...objectActions(situation, summaries),
+    ...applyingActions(situation, summaries),
+    ...bootstrapActions(situation, summaries),
+  ];
+}
+
+const reasonsForAll = {
+  restore: "after the restore",
+  upgrade: "for the new version of Kubernetes",
+  failure: "because the last run did not finish",
+};
+
+/** Applying an add-on also overwrites what others have set in those of its objects that have not changed. */
+function applyingActions({ state, wanted }: Situation, all: readonly AddonSummary[]): Action[] {
+  const { addons, allBecause } = dueAddons(state, wanted.spec, all);
+  const former = appliedAddons(state).summaries;
+  const again = addons.flatMap(({ name }) => (former.some((one) => one.name === name) ? name : []));
+  if (again.length === 0) return [];
+  const what =
+    allBecause === undefined
+      ? `the whole add-on${again.length > 1 ? "s" : ""} ${listed(again)} again`
+      : `all add-ons again ${reasonsForAll[allBecause]} (${listed(again)})`;
+  return [action("change", `apply ${what}; fields that others have changed are set back`, [])];
+}
+
+function bootstrapActions({ state }: Situation, all: readonly AddonSummary[]): Action[] {
+  const former = appliedAddons(state).summaries;
+  const wanted = all.flatMap(({ name, digest, bootstrap }) => {
+    const before = former.find((one) => one.name === name);
+    if (!bootstrap || (before?.bootstrap && before.digest === digest)) return [];
+    return before === undefined
+      ? action("create", `install the bootstrap ${name} if the cluster does not have it`, [])
+      : action("change", `leave the bootstrap ${name} to its owner, unless it is missing`, []);
+  });
+  const gone = former
+    .filter(({ name, bootstrap }) => bootstrap && !all.some((one) => one.name === name))
+    .map(({ name }) => action("change", `forget the bootstrap ${name}; its objects stay`, []));
+  return [...wanted, ...gone];
+}
+
+function objectActions(
+  { state, wanted: { spec } }: Situation,
+  summaries: readonly AddonSummary[],
+): Action[] {
+  const { METRICS_SERVER = "", MAY_DELETE = "" } = state.applied("apply-manifests") ?? {};
   const mayDelete = spec.addonsMayDelete;
-  const next = manifestParameters(spec, addons, metricsServerWithoutKeys);
-  // Large manifests take seconds to parse.
-  const isSame = ADDONS === next.ADDONS && MAY_DELETE === next.MAY_DELETE;
-  if (isSame && METRICS_SERVER + next.METRICS_SERVER === "") return [];
-  const unparsed = isSame && { ADDONS: "[]" };
-  const applied = manifestObjects({ ADDONS, METRICS_SERVER, ...unparsed });
-  const wanted = manifestObjects({ ...next, ...unparsed });
+  const next = manifestParameters(spec, [], metricsServerWithoutKeys);
+  const bootstraps = summaries.flatMap(({ name, bootstrap }) => (bootstrap ? name : []));
+  const owned = appliedAddons(state).summaries.filter(
+    ({ name, bootstrap }) => !bootstrap && !bootstraps.includes(name),
+  );
+  const applied = manifestObjects(owned, METRICS_SERVER);
+  // An object that a bootstrap shares with another add-on counts as the latter's.
+  const ordered = summaries.toSorted((a, b) => Number(!a.bootstrap) - Number(!b.bootstrap));
+  const wanted = manifestObjects(ordered, next.METRICS_SERVER);
+  const written = wanted.filter(({ addon = "" }) => !bootstraps.includes(addon));
 
   const [before, after] = [byTitle(applied), byTitle(wanted)];
   const left = (fate: string): string[] =>
@@ -39,9 +86,10 @@ export function addonActions({ state, wanted: { spec, addons } }: Situation): Ac
     ]),
   ];
   const deleted = left("deleted").filter((title) => !withData.includes(title));
-  const created = wanted.filter(({ title }) => !before.has(title));
-  const changed = wanted.filter(({ title, digest }) => (before.get(title) ?? digest) !== digest);
+  const created = written.filter(({ title }) => !before.has(title));
+  const changed = written.filter(({ title, digest }) => (before.get(title) ?? digest) !== digest);
   const titles = (objects: readonly AppliedObject[]): string[] => objects.map(({ title }) => title);
+  const retained = titles(applied.filter(({ isKept }) => isKept));
   const line = (
     kind: Action["kind"],
     objects: readonly string[],
@@ -61,8 +109,13 @@ export function addonActions({ state, wanted: { spec, addons } }: Situation): Ac
     ),
     ...line(
       "change",
-      left("kept"),
+      left("kept").filter((title) => !retained.includes(title)),
       (list) => `keep what has left the add-ons and may hold data: ${list}`,
+    ),
+    ...line(
+      "change",
+      left("kept").filter((title) => retained.includes(title)),
+      (list) => `keep what has left the add-ons and has \`helm.sh/resource-policy: keep\`: ${list}`,
     ),
   ];
 }

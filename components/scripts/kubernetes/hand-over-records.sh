@@ -29,6 +29,7 @@ remove_cluster_records() {
   run_logged kube annotate nodes --all kubeadm-ha/{labels,taints,control-plane,leaving,pool,turn}-
   record=$(kube -n kube-system get configmap kubeadm-ha --ignore-not-found -o json)
   jq -r '.data | to_entries[] | select(.key | startswith("objects.")).value' <<<"$record" | disown_objects
+  run_logged kube -n kube-system delete secrets -l "$ADDON_LABEL"
   run_logged kube -n kube-system delete configmap kubeadm-ha --ignore-not-found
 }
 

@@ -1,9 +1,7 @@
 import { lt } from "semver";
 
 import { requestsServingCertificates } from "../../facts/servingCertificates";
-import { valueAt } from "../../schema/fragments/tree";
-import { addonsOf, objectsOf } from "../../sources/addons";
-import type { ManifestObject } from "../../sources/manifest";
+import { addonsOf, objectsOf, takesMetricsApi } from "../../sources/addons";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
@@ -57,15 +55,4 @@ export function secondMetricsProblems(
     const message = `${addon.file ?? addon.name}, line ${other.line}: this add-on and metricsServer both provide the APIService ${other.name}; set metricsServer: false, or remove the APIService from the add-on`;
     return [{ path: `addons[${index}].${source}`, message }];
   });
-}
-
-/** An add-on may still patch the APIService of `metricsServer`, for example with a label. */
-export function takesMetricsApi({ kind, name, value }: ManifestObject): boolean {
-  if (kind !== "APIService" || name !== "v1beta1.metrics.k8s.io") return false;
-  const ours = {
-    "spec.service.name": "metrics-server",
-    "spec.service.namespace": "kube-system",
-    "spec.insecureSkipTLSVerify": false,
-  };
-  return Object.entries(ours).some(([path, own]) => (valueAt(value, path) ?? own) !== own);
 }

@@ -17,6 +17,7 @@ const failures = [
   ["cp1 reconcile-members", "same"],
   ["cp1 verify", "former"],
   ["cp1 check-backups", "same"],
+  ["cp1 send-addons", "same"],
   ["cp1 apply-manifests", "former"],
 ] as const;
 

@@ -116,6 +116,7 @@ function stepOf(command: string, input: string): string {
   if (named !== undefined) return named;
   if (command.startsWith("cat ")) return "host-key";
   if (command === "bash -s") return "preflight";
+  if (input.startsWith("umask 077;")) return "send-addons";
   const parameters = readAssignments(input);
   if ("PROGRAM_FILE" in parameters) return "prepare";
   return input.includes('/run" teardown') ? "teardown" : "unknown";

@@ -1,37 +1,156 @@
 # Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
-# is a list in JSON, with the `name` and the `manifest` of each, and perhaps further keys of config/sources/addons.ts. MAY_DELETE has a
-# line for each object with data that may be pruned.
+# is a list in JSON, of `AddonSummary` in components/addons/summaries.ts; DELIVERY_FILE has their manifests (render/delivery.ts).
+# MAY_DELETE has a line for each object with data that may be pruned.
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}"
 
+# No add-on can have this name.
+METRICS_MARK=metrics.server
+
+# shellcheck disable=SC2016 # These variables are jq's.
+STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
+
 main() {
-  local metrics='' names name all wanted=''
-  local -A addons=() objects=()
-  [[ -z $METRICS_SERVER ]] || metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit
-  names=$(jq -r '.[].name' <<<"$ADDONS")
-  for name in $names; do
-    addons[$name]=$(jq -c --arg name "$name" '.[] | select(.name == $name)' <<<"$ADDONS")
-    objects[$name]=$(addon_objects "the add-on $name" "${addons[$name]}" .manifest) || exit
-    wanted+=${objects[$name]}$'\n'$(release_objects "the add-on $name" "${addons[$name]}")$'\n' || exit
-  done
-  all=$(for name in $names; do printf '%s\n' "${objects[$name]}"; done)
+  local metrics='' metrics_mark name all wanted='' owned='' handed=''
+  local -a names=() ordinary=() due=()
+  local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
+  read_delivery
+  read_marks
+  metrics_mark=$(sha256sum <<<"$METRICS_SERVER" | cut -d ' ' -f 1)
+  [[ -z $METRICS_SERVER ]] || ! is_due "$METRICS_MARK" "$metrics_mark" || metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit
+  for name in "${names[@]}"; do sort_addon "$name"; done
+  all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
   [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
 
+  hand_over_objects "$handed" "$owned"
   # The webhook of an add-on that was removed because it is broken could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
-  install_metrics_server "$metrics"
-  record_objects addons "$wanted"
+  [[ -z $metrics && -n $METRICS_SERVER ]] || install_metrics_server "$metrics"
+  record_objects addons "$owned"
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
-  for name in $names; do
+  for name in "${due[@]}"; do
+    # A webhook that refuses these writes may need this add-on, or a later one.
+    mark "$name" pending || true
     install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" \
       apply_manifest addons "the add-on $name" "${objects[$name]}"
+    finish_addon "$name" || true
   done
   prune_objects addons "$wanted"
   HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
   # An add-on may have brought the pod network.
   [[ -z $metrics ]] || prove_metrics
+  complete_record "$metrics_mark"
 }
 
-# create_namespaces OBJECTS: creates the missing Namespaces of all add-ons, because an earlier add-on may need that of a later one. An
+# read_delivery: fills the caller's `names`, and for each name `addons`, `digests`, `packed`, `stubs` and `asked`.
+read_delivery() {
+  local lines=() line fields name
+  [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
+  rm -f "$DELIVERY_FILE"
+  for line in "${lines[@]:1}"; do
+    mapfile -t fields < <(jq -rc '.addon.name, .addon, .digest, .isDue' <<<"$line")
+    name=${fields[0]}
+    names+=("$name")
+    addons[$name]=${fields[1]} digests[$name]=${fields[2]} asked[$name]=${fields[3]}
+    packed[$name]=$(jq -r .packed <<<"$line")
+    stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
+    handed+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
+  done
+  ((${#lines[@]} > 0)) && [[ $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
+    die "the manifests of this run have not arrived on the host; no add-on was changed" "$RUN_AGAIN"
+  asked[$METRICS_MARK]=$(jq .isMetricsDue <<<"${lines[0]}")
+}
+
+read_marks() {
+  local lines name value
+  lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
+  while read -r name value; do
+    [[ -z $name ]] || marks[$name]=$value
+  done <<<"$lines"
+  # Only the cluster can tell whether it has this manifest, which has a certificate.
+  : "${marks[$METRICS_MARK]:=none}"
+}
+
+# is_due NAME MARK: succeeds if the run asks for it, or if a run that has failed has left something else in the cluster.
+is_due() {
+  [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
+}
+
+# sort_addon NAME: adds its objects to those that are `wanted`, and to those that are `owned` or `handed` to another owner. If it has to be
+# applied, its name goes to `due`, and its whole objects to `objects`.
+sort_addon() {
+  local what="the add-on $1" own
+  own=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
+  wanted+=$own
+  if is_bootstrap "$1"; then
+    handed+=$own
+    [[ ${marks[$1]:-} == pending ]] || is_missing "$what" "${stubs[$1]}" || return 0
+  else
+    owned+=$own
+    ordinary+=("$1")
+    is_due "$1" "${digests[$1]}" || patches_metrics_server "${stubs[$1]}" || return 0
+  fi
+  due+=("$1")
+  own=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
+  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$own")
+}
+
+is_bootstrap() {
+  [[ $(jq .bootstrap <<<"${addons[$1]}") == true ]]
+}
+
+# is_missing WHAT OBJECTS: a bootstrap is missing if the cluster has none of its workloads. Its other objects may be left over, or may have
+# been created for it. Without workloads, its objects count but for Namespaces and CRDs, which other add-ons may share.
+is_missing() {
+  local telling found
+  telling=$(jq -cs '[map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))),
+    map(select(.kind | IN("Namespace", "CustomResourceDefinition") | not)), .] | map(select(. != []))[0][]?' <<<"$2")
+  [[ -n $telling ]] || return 1
+  found=$(installed_objects "$telling") || die "cannot find out whether the cluster has $1" "$RUN_AGAIN when the API answers"
+  [[ -z $found ]]
+}
+
+# patches_metrics_server OBJECTS: succeeds if this run applies metrics-server, and so undoes what these objects have set in it.
+patches_metrics_server() {
+  local names='"\(.kind) \(.metadata.name)"'
+  [[ -n $metrics ]] && grep -qxFf <(jq -r "$names" <<<"$metrics") <(jq -r "$names" <<<"$1")
+}
+
+# hand_over_objects OBJECTS OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them.
+hand_over_objects() {
+  local leaving recorded rest
+  leaving=$(object_lines "$1" | without_lines "$(object_lines "$2")")
+  [[ -n $leaving ]] || return 0
+  recorded=$(recorded_objects addons)
+  rest=$(without_lines "$leaving" <<<"$recorded")
+  [[ $rest == "$recorded" ]] || write_cluster_record objects.addons "$rest"
+}
+
+# mark NAME [MARK]: without a mark it removes the add-on's.
+mark() {
+  local name
+  marks[$1]=${2:-}
+  for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
+}
+
+# finish_addon NAME: the cluster keeps nothing of a bootstrap.
+finish_addon() {
+  if is_bootstrap "$1"; then mark "$1"; else store_manifest "$1" "${packed[$1]}" && mark "$1" "${digests[$1]}"; fi
+}
+
+# complete_record METRICS-MARK: forgets the add-ons that have left, and writes what the cluster still lacks. That includes an unchanged
+# add-on that was renamed, or that an earlier release has applied.
+complete_record() {
+  local name
+  for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
+  for name in "${ordinary[@]}"; do
+    [[ ${marks[$name]:-} == "${digests[$name]}" ]] || until_written store_manifest "$name" "${packed[$name]}"
+    marks[$name]=${digests[$name]}
+  done
+  until_written mark "$METRICS_MARK" "$1"
+  forget_manifests "${ordinary[@]}"
+}
+
+# create_namespaces OBJECTS: creates the missing Namespaces of the due add-ons, because an earlier add-on may need that of a later one. An
 # add-on's `namespace` that no manifest has is not recorded, and so is never pruned. A failure is left to the add-on that needs the
 # Namespace: an earlier one may repair the webhook that refuses it.
 create_namespaces() {
@@ -41,13 +160,14 @@ create_namespaces() {
     'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
   if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
   existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
-  for name in $(jq -r '[.[].namespace | values] | unique[]' <<<"$ADDONS" | without_lines "$existing"); do
+  for name in $(for name in "${due[@]}"; do jq -r '.namespace | values' <<<"${addons[$name]}"; done | sort -u | without_lines "$existing"); do
     attempt kube create namespace "$name"
   done
 }
 
 # install_metrics_server OBJECTS: without objects it removes it.
 install_metrics_server() {
+  [[ ${marks[$METRICS_MARK]} == none ]] || mark "$METRICS_MARK" none || true
   record_objects metrics-server "$1"
   apply_manifest metrics-server metrics-server "$1"
   prune_objects metrics-server "$1"

@@ -1,6 +1,7 @@
 # Asks the API server what applying the manifests again would change, for `kubeadm-ha drift`. In a dry run it stores nothing. The step
 # brings its own program, so it also works with the scripts of an earlier release. APPLIED_MANIFESTS is a list in JSON, with the field `manager`
-# and the `manifest` of each, and perhaps its `namespace`. For each object it prints `object`, a tab, and a line of JSON
+# of each, its `manifest` or the `addon` whose manifest the cluster keeps, and perhaps its `namespace`. It prints `unknown`, a tab and the
+# position of each manifest that the cluster has lost. For each object it prints `object`, a tab, and a line of JSON
 # (cli/drift/objectAnswer.ts). That line may have the values of a Secret, so it must never be shown or logged.
 : "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
 
@@ -12,12 +13,18 @@ ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
   def answer($more): "object\t\({$source, apiVersion, kind, name: .metadata.name, namespace: .metadata.namespace} + $more)";'
 
 main() {
-  local SOURCE MANAGER source objects
+  local SOURCE MANAGER source manifest objects
   require_answer
   for SOURCE in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
     source=$(jq -c ".[$SOURCE]" <<<"$APPLIED_MANIFESTS")
     MANAGER=$(jq -r .manager <<<"$source")
-    objects=$(lasting_objects "$source") || exit
+    manifest=$(jq -r '.manifest // ""' <<<"$source")
+    if [[ -z $manifest ]] && ! manifest=$(stored_manifest "$(jq -r .addon <<<"$source")"); then
+      require_answer
+      printf 'unknown\t%s\n' "$SOURCE"
+      continue
+    fi
+    objects=$(lasting_objects "$source" "$manifest") || exit
     [[ -z $objects ]] || compare_objects "$objects"
   done
 }
@@ -28,10 +35,10 @@ require_answer() {
     die "the Kubernetes API does not answer: ${said##*$'\n'}" "repair what \`kubeadm-ha status\` reports, then try again"
 }
 
-# lasting_objects SOURCE: prints its objects without those that may be gone for a good reason: Helm's hooks, and Jobs that expire.
+# lasting_objects SOURCE MANIFEST: prints its objects without those that may be gone for a good reason: Helm's hooks, and Jobs that expire.
 lasting_objects() {
   local objects
-  objects=$(objects_in "the last run" "$(jq -r .manifest <<<"$1")") || return 1
+  objects=$(objects_in "the last run" "$2") || return 1
   jq -c --arg namespace "$(jq -r '.namespace // "default"' <<<"$1")" '
     select(.metadata.annotations["helm.sh/hook"] or (.kind == "Job" and .spec.ttlSecondsAfterFinished) | not)
     | if (.metadata.namespace // "") == "" then .metadata.namespace = $namespace else . end' <<<"$objects"

@@ -1,0 +1,38 @@
+// Decides which add-ons a run applies, for the run and for the plan.
+import type { Spec } from "../../config/schema/spec";
+import { restoreId } from "../etcd/restoreId";
+import type { StackState } from "../plan/state";
+import { addonsPart } from "../steps/repeats";
+import { appliedAddons, type AddonSummary } from "./summaries";
+
+/** The add-ons that a run applies. The step adds those that a failed run has touched, which only the cluster knows. */
+export interface DueAddons {
+  readonly addons: readonly AddonSummary[];
+  /** Why the unchanged add-ons are among them; `undefined` if they are not. */
+  readonly allBecause: "restore" | "upgrade" | "failure" | undefined;
+}
+
+/** Compares the wanted add-ons with the state. A bootstrap is never due: the cluster shows whether it is missing. */
+export function dueAddons(
+  state: StackState,
+  spec: Spec,
+  wanted: readonly AddonSummary[],
+): DueAddons {
+  const allBecause = reasonForAll(state, spec);
+  const known = appliedAddons(state).summaries.filter(({ bootstrap }) => !bootstrap);
+  const isDue = ({ digest }: AddonSummary): boolean =>
+    allBecause !== undefined || !known.some((one) => one.digest === digest);
+  return { addons: wanted.filter((one) => !one.bootstrap && isDue(one)), allBecause };
+}
+
+function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
+  const before = state.applied("apply-manifests");
+  if (before === undefined) return undefined;
+  if (![before["RESTORED"], ""].includes(restoreId(spec.restore))) return "restore";
+  // An upgrade replaces objects of kubeadm's that an add-on may have patched.
+  if (before["KUBERNETES_VERSION"] !== spec.kubernetes.version) return "upgrade";
+  // Up to format 12, a run that failed has left no trace of how far it got.
+  const { begun, ended } = state.runs;
+  const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
+  return hasFailed && appliedAddons(state).inState.length > 0 ? "failure" : undefined;
+}

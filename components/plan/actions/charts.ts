@@ -1,0 +1,97 @@
+// What a plan says of charts beside their objects: their hooks, and where Helm could give another result.
+import type { KnownChart } from "../../../config/charts/renderCharts";
+import type { ListedObject } from "../../../config/sources/addonContents";
+import { uninstallEvents, type Addon } from "../../../config/sources/addons";
+import { appliedAddons, summariesOf, type AddonSummary } from "../../addons/summaries";
+import { action, type Action, type Objection } from "../plan";
+import type { Situation } from "../situation";
+import { listed } from "../words";
+
+/**
+ * The hooks of new, changed and removed charts. The step goes by the release's record in the cluster, which is older than the state after
+ * a restore, and newer after a run that has failed at a later add-on.
+ */
+export function hookActions(situation: Situation): Action[] {
+  const ofChanges = changedCharts(situation).flatMap(({ name, chart, change }) => {
+    const hooksOf = (event: typeof change): ListedObject[] =>
+      (["pre", "post"] as const).flatMap((when) => chart.contents.hooks[`${when}-${event}`] ?? []);
+    const [hooks, ofTakeover] = [hooksOf(change), change === "install" ? hooksOf("upgrade") : []];
+    const text = `run the ${change} hooks of the chart ${name}: ${titlesOf(hooks)}`;
+    const instead = `run the upgrade hooks of the chart ${name} if it takes over a release of Helm's: ${titlesOf(ofTakeover)}`;
+    return [
+      ...(hooks.length > 0 ? [action("change", text, [])] : []),
+      ...(ofTakeover.length > 0 && situation.exists ? [action("change", instead, [])] : []),
+    ];
+  });
+  const ofRemovals = removedCharts(situation).flatMap(({ name, titles, runs }) => {
+    const text = `RUN THE UNINSTALL HOOKS of the chart ${name}, which may delete data: ${titles}`;
+    return runs ? action("delete", text, [], { erases: true }) : [];
+  });
+  return [...ofChanges, ...ofRemovals];
+}
+
+/** Warns of the uninstall hooks that a removal skips, and of what Helm could render differently in a new or changed chart. */
+export function chartWarnings(situation: Situation): Objection[] {
+  const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
+  const skipped = removedCharts(situation).filter(({ runs }) => !runs);
+  return [
+    ...cautions.map((text) => {
+      const [problem = "", fix = ""] = text.split("\n  fix: ");
+      return { problem, fix };
+    }),
+    ...skipped.map(({ name, titles }) => ({
+      problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${titles}`,
+      fix: "to run them, keep the add-on for one more run, with `uninstallHooks: true` below `chart`, and then remove it",
+    })),
+  ];
+}
+
+interface ChangedChart {
+  readonly name: string;
+  readonly chart: KnownChart;
+  readonly change: "install" | "upgrade";
+}
+
+function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
+  const network = JSON.parse(state.applied("addons")?.["CNI_CHART"] ?? "{}") as Partial<Addon>;
+  const applied = [network, ...appliedAddons(state).summaries];
+  const all = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
+  return all.flatMap((chart): ChangedChart[] => {
+    const { name, namespace, release } = chart.applied;
+    const before = applied.find(
+      (one) => one.release?.name === release?.name && one.namespace === namespace,
+    );
+    if (before === undefined) return [{ name, chart, change: "install" }];
+    const isLeftAlone = addons.some((one) => one.bootstrap && one.release === release);
+    const isSame = before.release?.revision === release?.revision;
+    return isSame || isLeftAlone ? [] : [{ name, chart, change: "upgrade" }];
+  });
+}
+
+/** The charts with uninstall hooks that have left the stack file. A release that moves to another namespace has not. */
+function removedCharts({ state, wanted }: Situation): RemovedChart[] {
+  const staying = summariesOf(wanted);
+  const stays = (former: AddonSummary): boolean =>
+    former.bootstrap === true ||
+    staying.some((one) => one.bootstrap && one.name === former.name) ||
+    staying.some((one) => one.release?.name === former.release?.name);
+  return appliedAddons(state).summaries.flatMap((former) => {
+    const { name, release } = former;
+    const hooks = uninstallEvents.flatMap((event) => release?.hooks[event] ?? []);
+    if (hooks.length === 0 || stays(former)) return [];
+    return { name, titles: titlesOf(hooks), runs: release?.uninstallHooks === true };
+  });
+}
+
+interface RemovedChart {
+  readonly name: string;
+  readonly titles: string;
+  readonly runs: boolean;
+}
+
+/** If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
+function titlesOf(hooks: readonly ListedObject[]): string {
+  const running = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
+  const titles = (running.length > 0 ? running : hooks).map(([, kind, , name]) => `${kind}/${name}`);
+  return listed([...new Set(titles)], 3);
+}

@@ -1,0 +1,67 @@
+# What the cluster keeps of the applied add-ons, in Secrets of kube-system, so that every control plane has it and a restore takes it back
+# with the objects. A mark says which content of an add-on was applied last, and is `pending` while a run applies the add-on. The manifests
+# are for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
+
+DELIVERY_FILE=/run/kubeadm-ha/addons
+MARKS_SECRET=kubeadm-ha-addons
+ADDON_LABEL=kubeadm-ha/addon
+# A Secret holds 1 MiB. This is in characters of base64, and so a multiple of four.
+PART_CHARACTERS=1000000
+
+# addon_marks: prints a line with the name and the mark of each add-on.
+addon_marks() {
+  kube -n kube-system get secret "$MARKS_SECRET" --ignore-not-found -o json | jq -r '.data // {} | to_entries[] | "\(.key) \(.value | @base64d)"'
+}
+
+# write_marks < LINES: replaces all marks.
+write_marks() {
+  jq -cRn --arg name "$MARKS_SECRET" --arg key "$ADDON_LABEL" '{apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/addons",
+    metadata: {$name, labels: {($key): ""}}, data: ([inputs | split(" ") | {(.[0]): (.[1] | @base64)}] | add // {})}' | write_secrets
+}
+
+# store_manifest NAME PACKED
+store_manifest() {
+  local count=$(((${#2} + PART_CHARACTERS - 1) / PART_CHARACTERS))
+  fold -w "$PART_CHARACTERS" <<<"$2" | jq -cRn --arg name "$1" --arg key "$ADDON_LABEL" --arg count "$count" '[inputs] | to_entries[]
+    | {apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/manifest", data: {manifest: .value},
+      metadata: {name: "kubeadm-ha-addon.\($name).\(.key)", labels: {($key): $name, "kubeadm-ha/parts": $count}}}' | write_secrets &&
+    kube -n kube-system delete secrets -l "$ADDON_LABEL=$1,kubeadm-ha/parts!=$count" --wait=false &>"$ANSWER"
+}
+
+# stored_manifest NAME: prints its text, or fails if the cluster does not have all of it.
+stored_manifest() {
+  kube -n kube-system get secrets -l "$ADDON_LABEL=$1" -o json |
+    jq -j '.items | sort_by(.metadata.name | split(".")[-1] | tonumber)[].data.manifest' | unpacked 2>/dev/null
+}
+
+# forget_manifests NAME...: deletes those of all other add-ons.
+forget_manifests() {
+  local IFS=,
+  run_logged kube -n kube-system delete secrets --field-selector type=kubeadm-ha/manifest -l "$ADDON_LABEL${*:+ notin ($*)}" --wait=false
+}
+
+# unpacked < PACKED
+unpacked() {
+  base64 -d | gzip -d
+}
+
+# write_secrets < OBJECTS: the API's answer may quote them, so only known phrases of it reach the file ANSWER.
+write_secrets() {
+  local said
+  said=$(kube -n kube-system apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - 2>&1) && return
+  { grep -o 'database space exceeded' <<<"$said" || without_secrets <<<"$said"; } >"$ANSWER"
+  return 1
+}
+
+# until_written COMMAND...: repeats one of these writes while a webhook does not answer yet, and ends the step if the write fails.
+until_written() {
+  local begin=$SECONDS said
+  until "$@"; do
+    said=$(<"$ANSWER")
+    [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
+    [[ $said =~ $NOT_YET ]] && ((SECONDS - begin < APPLY_SECONDS)) ||
+      die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
+        "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"
+    sleep 2
+  done
+}

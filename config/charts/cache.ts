@@ -1,0 +1,96 @@
+// Keeps what is known of a rendered chart between runs. A rendering may have secrets, so each file is encrypted with a key that is derived
+// from all that the chart was rendered from: only somebody who could render the chart can read the file.
+import * as crypto from "node:crypto";
+import * as fs from "node:fs";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { gunzipSync, gzipSync } from "node:zlib";
+
+/** A rendering is deleted when no run has used it for this long, in milliseconds. */
+const lifetime = 30 * 24 * 3600 * 1000;
+
+const [cipher, nonceBytes, tagBytes] = ["aes-256-gcm", 12, 16] as const;
+
+/** The folder with the downloaded and the rendered charts. */
+export function chartCache(): string {
+  const { KUBEADM_HA_CHART_CACHE: own, XDG_CACHE_HOME: caches } = process.env;
+  return resolve(own || join(caches || join(homedir(), ".cache"), "kubeadm-ha-charts"));
+}
+
+/** Writes a file of the cache whole or not at all, and for its owner alone. */
+export function writeToCache(file: string, bytes: Buffer): void {
+  const unfinished = `${file}.${crypto.randomUUID()}`;
+  fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  fs.writeFileSync(unfinished, bytes, { mode: 0o600 });
+  fs.renameSync(unfinished, file);
+}
+
+/**
+ * Returns what `render` has returned for the same inputs in an earlier run, or else calls it. A cache that is damaged or cannot be
+ * written only costs time.
+ *
+ * @param inputs all that the result depends on, but for the secrets.
+ * @param secrets with any, deriving the key is slow on purpose, so that a password is hard to guess from the file.
+ * @param render its result must be JSON.
+ */
+export function remembered<T>(inputs: unknown, secrets: readonly string[], render: () => T): T {
+  const plain = sha256(JSON.stringify([ownCode(), inputs]));
+  const cost = { N: 2 ** 15, maxmem: 2 ** 26 };
+  const key =
+    secrets.length === 0 ? plain : crypto.scryptSync(JSON.stringify(secrets), plain, 32, cost);
+  const file = join(chartCache(), "rendered", sha256(key).toString("hex"));
+  const found = orNothing(() => JSON.parse(decrypted(fs.readFileSync(file), key)) as T);
+  if (found !== undefined) {
+    orNothing(() => fs.utimesSync(file, new Date(), new Date()));
+    return found;
+  }
+  const rendered = render();
+  orNothing(() => {
+    writeToCache(file, encrypted(JSON.stringify(rendered), key));
+    for (const other of filesIn(dirname(file))) {
+      if (Date.now() - fs.statSync(other).mtimeMs > lifetime) fs.rmSync(other);
+    }
+  });
+  return rendered;
+}
+
+function encrypted(text: string, key: Buffer): Buffer {
+  const nonce = crypto.randomBytes(nonceBytes);
+  const own = crypto.createCipheriv(cipher, key, nonce);
+  const body = Buffer.concat([own.update(gzipSync(text, { level: 1 })), own.final()]);
+  return Buffer.concat([nonce, own.getAuthTag(), body]);
+}
+
+function decrypted(bytes: Buffer, key: Buffer): string {
+  const own = crypto.createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes));
+  own.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
+  const body = Buffer.concat([own.update(bytes.subarray(nonceBytes + tagBytes)), own.final()]);
+  return gunzipSync(body).toString();
+}
+
+let code: string | undefined;
+
+/** A digest of the code that renders and reads charts. Another version of kubeadm-ha may do that in another way. */
+function ownCode(): string {
+  return (code ??= [__dirname, join(__dirname, "../sources")]
+    .flatMap(filesIn)
+    .reduce((hash, file) => hash.update(fs.readFileSync(file)), crypto.createHash("sha256"))
+    .digest("hex"));
+}
+
+function filesIn(folder: string): string[] {
+  const entries = fs.readdirSync(folder, { withFileTypes: true });
+  return entries.flatMap((one) => (one.isDirectory() ? [] : join(folder, one.name))).sort();
+}
+
+function sha256(data: string | Buffer): Buffer {
+  return crypto.createHash("sha256").update(data).digest();
+}
+
+function orNothing<T>(act: () => T): T | undefined {
+  try {
+    return act();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,126 @@
+// All that a run must know of an add-on's objects. Reading megabytes of CRDs takes seconds, so the cache keeps this of a chart.
+import { createHash } from "node:crypto";
+
+import type { GroupKind } from "../facts/kinds";
+import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import {
+  apisDefinedBy,
+  hookEvents,
+  hooksOf,
+  kindDefinedBy,
+  namesNamespace,
+  objectsOf,
+  takesMetricsApi,
+  type Addon,
+  type HookEvent,
+} from "./addons";
+import { withoutSecretData, type ManifestObject } from "./manifest";
+
+/** What only some objects have. */
+export interface ObjectTraits {
+  /** The kind that a CRD defines. */
+  readonly defines?: GroupKind & { readonly isClusterScoped: boolean };
+  /** Whether it has the annotation `helm.sh/resource-policy: keep`. */
+  readonly isKept?: true;
+  /** Whether it makes another program than `metricsServer` serve the API of `kubectl top`. */
+  readonly takesMetricsApi?: true;
+}
+
+/**
+ * An object as the state has it. The `namespace` is the one that hosts give it, also if its kind has none. The `digest` covers a Secret's
+ * values, which could be guessed from it: compare it, and never show it.
+ */
+export type ListedObject = readonly [
+  apiVersion: string,
+  kind: string,
+  namespace: string,
+  name: string,
+  digest: string,
+  traits?: ObjectTraits,
+];
+
+/** The objects and the hooks of an add-on. */
+export interface AddonContents {
+  readonly objects: readonly ListedObject[];
+  /** The hooks of each event that has any, in the order in which they run. */
+  readonly hooks: Readonly<Partial<Record<HookEvent, readonly ListedObject[]>>>;
+  /** What its CRDs serve, as `GROUP/VERSION` and `GROUP/VERSION/KIND`. */
+  readonly apis: readonly string[];
+  /** What a preview shows: the objects as `manifest`, and the hooks by event, without the values of Secrets and without large schemas. */
+  readonly shown: Readonly<Record<string, readonly unknown[]>>;
+}
+
+/** A CRD's schema is only shown up to this length in JSON. */
+const longestSchema = 2000;
+
+/**
+ * Reads an add-on's manifest and hooks.
+ *
+ * @param shown of a chart with secret values, its rendering with stand-ins.
+ */
+export function readContents(addon: Addon, shown = addon): AddonContents {
+  const partsOf = (one: Addon): [string, ManifestObject[]][] => [
+    ["manifest", objectsOf(one)],
+    ...hookEvents
+      .filter((event) => one.release?.hooks[event] !== undefined)
+      .map((event): [string, ManifestObject[]] => [event, hooksOf(one, event)]),
+  ];
+  const parts = partsOf(addon);
+  const each = <T>(of: typeof parts, convert: (one: ManifestObject) => T): Record<string, T[]> =>
+    Object.fromEntries(of.map(([part, objects]) => [part, objects.map(convert)]));
+  const { manifest = [], ...hooks } = each(parts, (object) => listed(object, addon.namespace));
+  return {
+    objects: manifest,
+    hooks,
+    apis: apisDefinedBy(parts[0]?.[1] ?? []),
+    shown: each(shown === addon ? parts : partsOf(shown), shownOf),
+  };
+}
+
+/**
+ * An object's entry in a list.
+ *
+ * @param ignoredKeys fields that do not count for its digest.
+ */
+export function listed(
+  object: ManifestObject,
+  addonNamespace = "default",
+  ignoredKeys: readonly string[] = [],
+): ListedObject {
+  const { kind, name, value } = object;
+  const [defined, annotations] = [kindDefinedBy(object), valueAt(value, "metadata.annotations")];
+  const policy = isTree(annotations) ? annotations["helm.sh/resource-policy"] : undefined;
+  const isClusterScoped = valueAt(value, "spec.scope") === "Cluster";
+  const traits: ObjectTraits = {
+    ...(defined && { defines: { ...defined, isClusterScoped } }),
+    ...(String(policy).trim().toLowerCase() === "keep" && { isKept: true }),
+    ...(takesMetricsApi(object) && { takesMetricsApi: true }),
+  };
+  const namespace = namesNamespace(object) ? object.namespace : addonNamespace;
+  const digest = digestOf(value, ignoredKeys);
+  const entry = [String(value["apiVersion"]), kind, namespace, name, digest] as const;
+  return Object.keys(traits).length === 0 ? entry : [...entry, traits];
+}
+
+/** A digest of a value, for which the order of keys makes no difference. */
+export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): string {
+  const text = JSON.stringify(value, (key, inner: unknown) => {
+    if (ignoredKeys.includes(key)) return undefined;
+    if (!isTree(inner)) return inner;
+    return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
+  });
+  return createHash("sha256").update(text).digest("hex").slice(0, 20);
+}
+
+function shownOf(object: ManifestObject): unknown {
+  const { value } = object;
+  const versions = kindDefinedBy(object) && valueAt(value, "spec.versions");
+  if (!Array.isArray(versions)) return withoutSecretData(value);
+  const short = versions.map((version: unknown) => {
+    if (!isTree(version) || JSON.stringify(version["schema"] ?? "").length <= longestSchema) {
+      return version;
+    }
+    return { ...version, schema: `[too long to show; digest ${digestOf(version["schema"])}]` };
+  });
+  return withoutSecretData({ ...value, spec: { ...(value["spec"] as Tree), versions: short } });
+}
