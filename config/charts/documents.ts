@@ -1,6 +1,8 @@
 // Sorts what `helm template` prints into a chart's objects and its hooks.
+import { parse } from "node:path";
+
 import { isTree, valueAt } from "../schema/fragments/tree";
-import { hookOf, type HookEvent } from "../sources/addons";
+import { hookOf, uninstallEvents, type HookEvent } from "../sources/addons";
 import { readManifest, type ManifestObject } from "../sources/manifest";
 
 /** A YAML document that has objects. Hosts get its text, so that kubectl decides what a value such as `0644` means. */
@@ -20,10 +22,14 @@ export type Rendering = Readonly<Record<"objects" | HookEvent, readonly ChartDoc
 /**
  * @param installed what Helm prints for an installation.
  * @param upgraded what it prints for an upgrade. Only hooks are taken from it.
+ * @param uninstalls whether the uninstall hooks will run. If not, they have only their kinds and names, and cannot be faulty.
  */
-export function renderingOf(installed: string, upgraded: string): Rendering {
-  const documents = documentsIn(installed);
-  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded);
+export function renderingOf(installed: string, upgraded: string, uninstalls = false): Rendering {
+  const running = uninstalls ? /install|upgrade|delete/i : /install|upgrade/i;
+  const documents = documentsIn(installed, running);
+  const ofUpgrade = upgraded === installed ? documents : documentsIn(upgraded, running);
+  const ofUninstall = (event: HookEvent): ChartDocument[] =>
+    hooksOf(event, documents).map((one) => (uninstalls ? one : outlineOf(one)));
   // Helm's order of the subcharts' folders crds/ can change from one call to the next.
   const definitions = documents.filter(isFromCrds).sort((a, b) => compare(a.source, b.source));
   const others = documents.filter((one) => !isFromCrds(one) && eventsOf(one).length === 0);
@@ -33,7 +39,28 @@ export function renderingOf(installed: string, upgraded: string): Rendering {
     "post-install": hooksOf("post-install", documents),
     "pre-upgrade": hooksOf("pre-upgrade", ofUpgrade),
     "post-upgrade": hooksOf("post-upgrade", ofUpgrade),
+    "pre-delete": ofUninstall("pre-delete"),
+    "post-delete": ofUninstall("post-delete"),
   };
+}
+
+/**
+ * The uninstall hooks of a chart that does not run them, as they are in every run. A hook whose name is random gets that of its template,
+ * so that it is no reason to refuse the chart.
+ *
+ * @param one a rendering without secret values.
+ * @param other a second rendering with the same values.
+ */
+export function skippedHooksOf(one: Rendering, other: Rendering): Partial<Rendering> {
+  const steady = (event: HookEvent): ChartDocument[] =>
+    one[event]
+      .map((hook) =>
+        other[event].some(({ text }) => text === hook.text)
+          ? hook
+          : outlineOf(hook, parse(hook.source).name),
+      )
+      .sort((a, b) => compare(a.text, b.text));
+  return Object.fromEntries(uninstallEvents.map((event) => [event, steady(event)]));
 }
 
 /** Whether the document is in a folder `crds/`, which is no template, and which Helm installs before it renders the chart. */
@@ -46,21 +73,41 @@ export function titleOf({ objects }: ChartDocument): string {
   return objects.map(({ kind, name }) => `the ${kind} ${name}`).join(" and ");
 }
 
-function documentsIn(printed: string): ChartDocument[] {
+/** @param running matches the events whose hooks run. */
+function documentsIn(printed: string, running: RegExp): ChartDocument[] {
   let source = "";
-  return printed.split(/(?<=\n)(?=---)/).flatMap((text) => {
+  return printed.split(/(?<=\n)(?=---)/).flatMap((given) => {
+    const text = withName(given);
     // Of a file in crds/, only the first document has this comment.
     source = /^---\n# Source: [^/\n]*\/(.*)/.exec(text)?.[1] ?? source;
     const { objects, faults } = readManifest(text);
     if (objects.length + faults.length === 0) return [];
-    // A hook may have `generateName` instead of a name, which does not matter if the hook never runs.
+    // The faults of a hook that never runs do not matter.
     const [, events = "install"] = /^ +"?helm\.sh\/hook"?: (.*)/m.exec(text) ?? [];
-    if (objects.length === 0 && !/install|upgrade/i.test(events)) return [];
+    if (objects.length === 0 && !running.test(events)) return [];
     return {
       ...{ source, objects, faults: faults.map(({ message }) => message) },
       text: text.replace(/^(?!---)/, "---\n").replace(/(?<!\n)$/, "\n"),
     };
   });
+}
+
+/** Gives a hook that has only a `generateName` a fixed name, by which a later run finds what it has left. */
+function withName(text: string): string {
+  if (!text.includes("generateName") || !text.includes("helm.sh/hook")) return text;
+  if (readManifest(text).objects.length > 0) return text;
+  const prefix = /^([^#\n]*)generateName("?: *["']?)([a-z0-9.-]{1,58})[a-z0-9.-]*/m;
+  return text.replace(prefix, "$1name$2$3hook");
+}
+
+/** @param name default: each object's own. */
+function outlineOf({ source, objects }: ChartDocument, name?: string): ChartDocument {
+  const text = objects
+    .map(({ kind, value: { apiVersion }, name: own }) => {
+      return `---\n${JSON.stringify({ apiVersion, kind, metadata: { name: name ?? own } })}\n`;
+    })
+    .join("");
+  return { source, text, objects: readManifest(text).objects, faults: [] };
 }
 
 function eventsOf(document: ChartDocument): string[] {

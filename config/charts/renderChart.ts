@@ -2,12 +2,12 @@
 // that is shown therefore comes from a second rendering, in which Helm has got stand-ins for the secrets.
 import { createHash } from "node:crypto";
 
-import { apisDefinedBy, hookEvents, type Addon } from "../sources/addons";
+import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
 import { secretNamesIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
 import type { Archive } from "./archive";
 import type { ChartEntry } from "./chartsOf";
 import { differing, unsteadiness } from "./differences";
-import { isFromCrds, titleOf, type ChartDocument, type Rendering } from "./documents";
+import { isFromCrds, skippedHooksOf, titleOf, type ChartDocument, type Rendering } from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { template, type Capabilities, type TemplateCall } from "./template";
@@ -65,13 +65,16 @@ export function renderChart(
     shown = renderShown();
   }
   awaitNextSecond();
-  const unsteady = unsteadiness(shown, renderShown(secondZone), archive);
+  const again = renderShown(secondZone);
+  const skipped = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, again);
+  shown = { ...shown, ...skipped };
+  const unsteady = unsteadiness(shown, { ...again, ...skipped }, archive);
   if (unsteady !== undefined) throw new ChartFault(unsteady, "values");
   if (real === undefined) return { applied: addonOf(entry, shown), shown: addonOf(entry, shown) };
 
   const renderReal = (zone: string): Rendering => {
     const rendering = render({ values: real, skipsSchema: false, zone });
-    if (typeof rendering !== "string" && faultsOf(rendering).length === 0) return rendering;
+    if (typeof rendering !== "string" && faultsOf(rendering).length === 0) return { ...rendering, ...skipped };
     const ofStandIns = render({ skipsSchema: false });
     const hint =
       typeof ofStandIns === "string" ? `; with ${standIn} as each secret, ${ofStandIns}` : "";
@@ -120,7 +123,7 @@ function awaitNextSecond(): void {
 }
 
 function addonOf(
-  { addon, release, namespace }: ChartEntry,
+  { addon, release, namespace, chart }: ChartEntry,
   rendering: Rendering,
   secrets: readonly string[] = [],
 ): Addon {
@@ -128,8 +131,8 @@ function addonOf(
     documents.map(({ text }) => text).join("");
   const events = hookEvents.filter((event) => rendering[event].length > 0);
   // Of the objects and not of their text, in which another release of Helm may have other white space.
-  const contents = Object.values(rendering).map((documents) =>
-    documents.flatMap(({ objects }) => objects.map(({ value }) => value)),
+  const contents = (["objects", ...changeEvents] as const).map((part) =>
+    rendering[part].flatMap(({ objects }) => objects.map(({ value }) => value)),
   );
   return {
     name: addon ?? release,
@@ -139,6 +142,7 @@ function addonOf(
       name: release,
       revision: createHash("sha256").update(JSON.stringify(contents)).digest("hex"),
       hooks: Object.fromEntries(events.map((event) => [event, textOf(rendering[event])])),
+      ...(chart.uninstallHooks === true && { uninstallHooks: true }),
       secrets,
     },
   };

@@ -82,6 +82,13 @@ export const chart = z
         "Leave out the chart's folder `crds/`, for example because another add-on has these CRDs. Default: false.",
       )
       .meta({ examples: [true] }),
+    uninstallHooks: z
+      .boolean()
+      .optional()
+      .describe(
+        "Run the chart's `pre-delete` and `post-delete` hooks when its add-on is removed. They can delete data. Set it in a run before the one that removes the add-on. Default: false.",
+      )
+      .meta({ examples: [true] }),
   })
   .refine(
     ({ repository, name, version, file }) =>

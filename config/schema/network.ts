@@ -124,6 +124,10 @@ const cni = z
             "The chart's namespace. It is created if it is missing, and the hardened profile exempts it from Pod Security.",
           ),
         chart: chart
+          .refine(({ uninstallHooks }) => uninstallHooks !== true, {
+            path: ["uninstallHooks"],
+            message: "is only for add-ons, because a pod network is never removed; delete it",
+          })
           .describe("The Helm chart of your pod network: see kubeadm-ha/docs/pod-networks.md.")
           .meta({ examples: [{ file: "charts/flannel.tgz" }] }),
       }),

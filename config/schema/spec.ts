@@ -144,7 +144,7 @@ export const specSchema = z.strictObject({
     .meta({ examples: [[{ name: "metallb", file: "addons/metallb.yaml" }]] }),
   addonsMayDelete: addonsMayDelete
     .describe(
-      "Namespaces, CustomResourceDefinitions, custom resources and volumes that are deleted, with all their data, when no add-on has them any more. Others of these kinds stay, and a warning names them.",
+      "Namespaces, CustomResourceDefinitions, custom resources and volumes that are deleted, with all their data, when no add-on has them any more. That also holds for one with `helm.sh/resource-policy: keep`. Others of these kinds stay, and a warning names them.",
     )
     .meta({
       examples: [

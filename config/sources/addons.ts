@@ -21,8 +21,14 @@ export interface Addon {
   readonly release?: Release;
 }
 
-/** The events of Helm whose hooks run. */
-export const hookEvents = ["pre-install", "post-install", "pre-upgrade", "post-upgrade"] as const;
+/** The events of Helm whose hooks always run. */
+export const changeEvents = ["pre-install", "post-install", "pre-upgrade", "post-upgrade"] as const;
+
+/** The events of a chart's removal, whose hooks only run with {@link Release.uninstallHooks}. */
+export const uninstallEvents = ["pre-delete", "post-delete"] as const;
+
+/** The events of Helm whose hooks can run. */
+export const hookEvents = [...changeEvents, ...uninstallEvents] as const;
 
 /** One of {@link hookEvents}. */
 export type HookEvent = (typeof hookEvents)[number];
@@ -30,10 +36,12 @@ export type HookEvent = (typeof hookEvents)[number];
 /** What a chart has beside its objects. */
 export interface Release {
   readonly name: string;
-  /** A digest of its objects and hooks. Secret values could be guessed from it: compare it, and never show it. */
+  /** A digest of its objects and of the hooks of {@link changeEvents}. Secret values could be guessed from it: compare it, and never show it. */
   readonly revision: string;
-  /** For each event that has hooks, a manifest with them in the order in which they run. */
+  /** For each event that has hooks, a manifest with them in the order in which they run. Hooks that will not run have only a kind and a name. */
   readonly hooks: Readonly<Partial<Record<HookEvent, string>>>;
+  /** Whether the hooks of {@link uninstallEvents} run when the release is removed. Default: false. */
+  readonly uninstallHooks?: true;
   /** The entries of `chartSecrets` that it was rendered with. If it has any, no field of its objects may be shown but their names. */
   readonly secrets: readonly string[];
 }

@@ -64,10 +64,19 @@ describe("a chart with hooks and a secret value", () => {
     ]);
   });
 
-  it("has its hooks by their weights, and not that of an uninstall", () => {
+  it("has its hooks by their weights, and only the name of that of an uninstall", () => {
     const names = hookEvents.map((event) => hooksOf(shop.applied, event).map(({ name }) => name));
-    expect(names).toEqual([["temporary", "setup"], ["greet"], ["temporary", "migrate"], ["greet"]]);
-    expect(JSON.stringify(shop)).not.toContain("uninstall");
+    expect(names).toEqual([["temporary", "setup"], ["greet"], ["temporary", "migrate"], ["greet"], ["uninstall"], []]);
+    expect(hooksOf(shop.applied, "pre-delete")[0]?.value).not.toHaveProperty("spec");
+    expect(shop.applied.release?.uninstallHooks).toBeUndefined();
+  });
+
+  it("has the revision that format 12 gave it, also with its uninstall hooks", () => {
+    const { applied } = render({ ...charts.pack(shopChart), values: password, uninstallHooks: true });
+    expect(hooksOf(applied, "pre-delete")[0]?.value).toHaveProperty("spec.template");
+    const revision = "REVISION";
+    expect(applied.release).toMatchObject({ revision, uninstallHooks: true });
+    expect(shop.applied.release?.revision).toBe(revision);
   });
 
   it("gives the hosts the secret as it is, and shows what does not depend on the secret", () => {
@@ -100,6 +109,15 @@ it("a hook that a chart only has in an upgrade is found", () => {
   const hook = map("b").replace("\ndata", "\n  annotations: { helm.sh/hook: pre-upgrade }\ndata");
   const text = `${map("a")}---\n{{ if .Release.IsUpgrade }}\n${hook}{{ end }}`;
   expect(hooksOf(render(withTemplate(text)).applied, "pre-upgrade")).toMatchObject([{ name: "b" }]);
+});
+
+it("an uninstall hook gets a name for its `generateName`, and may only be random if it does not run", () => {
+  const hook = (name: string): string =>
+    `---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  ${name}\n  annotations:\n    helm.sh/hook: post-delete\n`;
+  const text = map("b") + hook("generateName: clean-") + hook("name: x{{ randAlpha 9 | lower }}");
+  const names = hooksOf(render(withTemplate(text)).applied, "post-delete").map(({ name }) => name);
+  expect(names).toEqual(["a", "clean-hook"]);
+  expect(refusal({ ...withTemplate(text), uninstallHooks: true })).toMatch(/renders differently/);
 });
 
 it.each([

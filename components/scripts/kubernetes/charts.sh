@@ -6,6 +6,8 @@
 
 # How long a hook may run and an add-on may take to get ready, unless the add-on says otherwise.
 TIMEOUT_SECONDS=300
+# What precedes the release's name in that of its record.
+RECORD_PREFIX=kubeadm-ha-release-
 
 # addon_objects WHAT ADDON JQ-PATH: prints the objects of the manifest at that path, without the skipped hooks. All that name no namespace
 # get the add-on's: kubectl removes it again from those whose kind has none.
@@ -24,15 +26,20 @@ placed_objects() {
     | if $addon.namespace and (.metadata.namespace // "") == "" then .metadata.namespace = $addon.namespace else . end'
 }
 
-# release_objects WHAT ADDON: prints a chart's hooks and its record. They are not pruned while the chart has them.
+# release_objects WHAT ADDON: prints a chart's record, and the hooks that have or may have run. They are not pruned while the chart has them.
 release_objects() {
-  addon_objects "$1" "$2" '([.release.hooks[]?] | join("\n---\n"))' && release_record "$2"
+  addon_objects "$1" "$2" '([.release.hooks // {} | del(.["pre-delete", "post-delete"])[]] | join("\n---\n"))' && release_record "$2"
 }
 
 # release_record ADDON: prints nothing unless it is a chart.
 release_record() {
-  jq -c 'select(.release) | {apiVersion: "v1", kind: "Secret", type: "kubeadm-ha/release",
-    metadata: {name: "kubeadm-ha-release-\(.release.name)", namespace}, data: {revision: (.release.revision | @base64)}}' <<<"$1"
+  jq -c --arg prefix "$RECORD_PREFIX" --slurpfile hooks <(uninstall_data "$1") 'select(.release) | {apiVersion: "v1", kind: "Secret",
+    type: "kubeadm-ha/release", metadata: {name: ($prefix + .release.name), namespace}, data: ({revision: (.release.revision | @base64)} + $hooks[0])}' <<<"$1"
+}
+
+# time_limit ADDON: prints the value for LIMIT.
+time_limit() {
+  jq -r ".timeoutSeconds // $TIMEOUT_SECONDS" <<<"$1"
 }
 
 # has_secrets ADDON: prints the value for HAS_SECRETS. It also takes a list of add-ons.
@@ -40,31 +47,40 @@ has_secrets() {
   jq -r 'if [.] | flatten | any(.release.secrets[0]) then "yes" else "no" end' <<<"$1"
 }
 
-# release_change ADDON: prints `install` or `upgrade`; nothing if the cluster has this rendering of the chart, or if it is no chart.
+# release_change ADDON: prints `install`, `takeover` (helm-release.sh) or `upgrade`, or `record` if only its uninstall hooks differ. It
+# prints nothing if the cluster has this rendering of the chart, or if it is no chart.
 release_change() {
-  local record
+  local record change revisions
   record=$(release_record "$1") || return 1
   [[ -n $record ]] || return 0
-  jq -c 'del(.data)' <<<"$record" | kube get --ignore-not-found -o json -f - | jq -rn --slurpfile wanted <(printf %s "$record") '
-    [inputs | .items[]? // . | select(.kind == "Secret").data.revision]
-    | if . == [] then "install" elif . != [$wanted[0].data.revision] then "upgrade" else empty end'
+  change=$(jq -c 'del(.data)' <<<"$record" | kube get --ignore-not-found -o json -f - |
+    jq -rn --arg taking "$TAKING_OVER" --slurpfile wanted <(printf %s "$record") '[inputs | .items[]? // . | select(.kind == "Secret").data][0]
+    | if . == null then "install" elif .revision == ($taking | @base64) then "takeover"
+      elif .revision != $wanted[0].data.revision then "upgrade" elif . != $wanted[0].data then "record" else empty end') || return 1
+  [[ $change != install ]] || revisions=$(helm_revisions "$1") || return 1
+  if [[ -n ${revisions:-} ]]; then echo takeover; else echo "$change"; fi
 }
 
 # install_with OWNER WHAT ADDON OBJECTS COMMAND...: runs the command, which applies the objects, and waits for them if the add-on asks for
 # that. The hooks of a chart that is new or has changed run before and after it.
 install_with() {
-  local HAS_SECRETS LIMIT change waits
+  local HAS_SECRETS LIMIT change event waits record helms=''
   HAS_SECRETS=$(has_secrets "$3")
-  LIMIT=$(jq -r ".timeoutSeconds // $TIMEOUT_SECONDS" <<<"$3")
+  LIMIT=$(time_limit "$3")
   waits=$(jq -r .wait <<<"$3")
+  record=$(release_record "$3")
+  ((${#record} <= MOST_HOOK_BYTES)) || die "the uninstall hooks of $2 are too large for a Secret" "remove its \`uninstallHooks\`, then $RUN_AGAIN"
   change=$(release_change "$3") || die "the record of $2 cannot be read" "$RUN_AGAIN when the API answers"
-  [[ $change != install ]] || prepare_release "$@"
-  [[ -z $change ]] || run_hooks "$1" "$2" "$3" "pre-$change"
+  event=${change/takeover/upgrade} event=${event#record}
+  [[ $change != takeover ]] || helms=$(helm_objects "$2" "$3") || exit
+  [[ $change != install && $change != takeover ]] || prepare_release "$@"
+  [[ -z $event ]] || run_hooks "$1" "$2" "$3" "pre-$event"
+  [[ $change != takeover ]] || take_fields "${@:1:4}" "$helms"
   "${@:5}"
   [[ $waits != true ]] || wait_for_workloads "$2" "$4" "$LIMIT"
-  [[ -n $change ]] || return 0
-  run_hooks "$1" "$2" "$3" "post-$change"
-  apply_manifest "$1" "the record of $2" "$(release_record "$3")"
+  [[ -z $event ]] || run_hooks "$1" "$2" "$3" "post-$event"
+  [[ $change != takeover ]] || end_takeover "${@:1:4}" "$helms"
+  [[ -z $change ]] || apply_manifest "$1" "the record of $2" "$record"
 }
 
 # prepare_release OWNER WHAT ADDON OBJECTS: the first hooks may need the chart's CRDs and namespaces.
@@ -100,7 +116,7 @@ run_hooks() {
     succeeded=("$hook" "${succeeded[@]}")
   done
   for hook in "${succeeded[@]}"; do delete_hook "$hook" hook-succeeded; done
-  [[ -z $problem ]] || die "$title" "$problem; correct that, then $RUN_AGAIN, which repeats the hooks"
+  [[ -z $problem ]] || die "$title" "$problem. The next run repeats the hooks: correct that, then $RUN_AGAIN"
 }
 
 # shellcheck disable=SC2016 # These variables are jq's.

@@ -29,12 +29,12 @@ try_on_this_node() {
   rm -f "$file"
 }
 
-# apply_settings OBJECTS: the errors of apply_objects may quote a chart's secret values.
+# apply_settings OBJECTS: the errors of apply_fields may quote a chart's secret values.
 apply_settings() {
   local said
   if [[ $HAS_SECRETS == no ]]; then
-    apply_objects "$1"
-  elif ! said=$(kube apply --server-side --force-conflicts --field-manager=kubeadm-ha -f - <<<"$1" 2>&1 >>"$LOG"); then
+    run_logged apply_fields kubeadm-ha <<<"$1"
+  elif ! said=$(apply_fields kubeadm-ha <<<"$1" 2>&1 >>"$LOG"); then
     manifest_fails "the pod network" "$(without_fields "$1" "$said")" "$1"
   fi
 }

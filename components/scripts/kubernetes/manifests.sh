@@ -118,17 +118,15 @@ pass_on_warnings() {
     tr '\t' ' ' | cut -c 1-400)
 }
 
-# apply_part OWNER first|secrets|rest OBJECTS: add-ons have a field manager of their own. With the same one, an add-on that patches an
-# object of ours would remove all its other fields.
+# apply_part OWNER first|secrets|rest OBJECTS
 apply_part() {
-  local objects manager=kubeadm-ha
-  [[ $1 != addons ]] || manager=kubeadm-ha-addons
+  local objects
   objects=$(jq -cn --arg part "$2" '[inputs | select($part == (if .kind | IN("Namespace", "CustomResourceDefinition", "ServiceAccount")
     then "first" elif .kind == "Secret" then "secrets" else "rest" end))]
     | (.[] | select(.kind == "Namespace")), (.[] | select(.kind != "Namespace"))' <<<"$3") || return 1
   [[ -n $objects ]] || return 0
   objects=$(with_owner "$1" "$objects") || return 1
-  kube apply --server-side --force-conflicts "--field-manager=$manager" -f - <<<"$objects"
+  apply_fields "$(field_manager "$1")" <<<"$objects"
 }
 
 # without_secrets < ERRORS: the API and webhooks may quote a Secret that they refuse, so only known phrases are printed.

@@ -6,27 +6,39 @@ DATA_KINDS='PersistentVolumeClaim PersistentVolume CustomResourceDefinition Name
 # Its controller may delete anything with it, so it also goes only if MAY_DELETE names it.
 BUILT_IN_GROUPS='admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events'
 BUILT_IN_GROUPS+=' flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration'
-# How long all deletions together may wait for finalizers.
+# An object stays if this annotation is `keep`.
+KEEP_POLICY=helm.sh/resource-policy
+# How long the deletions may wait for finalizers: those of objects with data together, and those of all others.
 PRUNE_SECONDS=120
 # How far the owners of owners are followed. They may form a circle.
 OWNER_LEVELS=5
 
 # prune_objects OWNER OBJECTS [PATTERN]: prunes what the record has beside these objects, or only the lines of it that match the pattern.
-# The last one goes first, so that a custom resource goes while its controller still runs.
+# The last one goes first, so that a custom resource goes while its controller still runs. With any pattern, the pre-delete hooks of all
+# charts that leave come before. Their post-delete hooks still find the release's record and its Namespace.
 prune_objects() {
-  local recorded leaving entry rest
-  local OWNER=$1 WANTED DEPENDENTS GOING PRUNE_BEGIN=$SECONDS DONE='' STAYING='' KEPT='' UNTOLD='' FOREIGN=''
+  local recorded leaving records entry rest
+  local OWNER=$1 WANTED DEPENDENTS GOING DONE='' STAYING='' RETAINED='' KEPT='' UNTOLD='' FOREIGN=''
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
-  leaving=$(without_lines "$WANTED" <<<"$recorded" | grep -E "${3:-.}" | tac) || return 0
+  leaving=$(without_lines "$WANTED" <<<"$recorded" | tac)
+  begin_uninstalls "$OWNER" "$leaving" "$WANTED"
+  leaving=$(grep -E "${3:-.}" <<<"$leaving") || return 0
+  records=$(records_among <<<"$leaving")
   DEPENDENTS=$(data_with_owners)
   GOING=$(going_with_contents "$leaving") || exit
-  while read -r entry; do
-    prune_object "$entry" </dev/null
-  done < <(except object kind "$DATA_KINDS" <<<"$leaving" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
+  prune_each < <(except object kind "$DATA_KINDS" <<<"$leaving" | without_lines "$records")
+  run_uninstall_hooks "$OWNER" "$records" post-delete
+  prune_each < <(records_among <<<"$records" && for entry in $DATA_KINDS; do pick object line kind="$entry" <<<"$leaving"; done)
   rest=$(without_lines "$DONE" <<<"$recorded")
   [[ $rest == "$recorded" ]] || write_cluster_record "objects.$OWNER" "$rest"
   warn_of_kept
+}
+
+# prune_each < ENTRIES
+prune_each() {
+  local entry PRUNE_BEGIN=$SECONDS
+  while read -r entry; do prune_object "$entry" </dev/null; done
 }
 
 # without_lines LINES < LINES
@@ -55,15 +67,43 @@ data_with_owners() {
 # going_with_contents ENTRIES: prints `Namespace/NAME` for each Namespace among them that will be deleted, and `KIND.GROUP` for each such
 # CRD. Their contents need not be named, and go first, while their controllers still run.
 going_with_contents() {
-  local entry found owner kind group namespace name
+  local entry found owner kind group namespace name retained
   while read -r entry; do
     read -r kind _ _ name <<<"$entry"
     grep -qxF -- "$kind/$name" <<<"${MAY_DELETE:-}" || continue
     found=$(find_object "$entry" </dev/null) || exit
-    read -r _ owner _ kind group namespace name <<<"$found"
+    read -r _ owner _ _ kind group namespace name <<<"$found"
     if [[ $owner != "$OWNER" ]] || is_wanted "$kind" "$group" "$namespace" "$name" || holds "$WANTED" "$kind" "$name"; then continue; fi
+    [[ -v retained ]] || retained=$(retained_among "$1" </dev/null) || exit
+    ! holds "$retained" "$kind" "$name" || continue
     if [[ $kind == Namespace ]]; then echo "$kind/$name"; else echo "$(kind_defined_by "$name").${name#*.}"; fi
   done < <(among object kind 'Namespace CustomResourceDefinition' <<<"$1")
+}
+
+# retained_among ENTRIES: prints those that their policy keeps, as the cluster has them.
+retained_among() {
+  local entry found
+  while read -r entry; do
+    found=$(find_object "$entry" </dev/null) || exit
+    ! is_retained "$found" || cut -d ' ' -f 5- <<<"$found"
+  done <<<"$1"
+}
+
+# is_retained FOUND: succeeds if its policy keeps the object, unless MAY_DELETE names this very object.
+is_retained() {
+  local owner keeps entry
+  read -r _ owner _ keeps entry <<<"$1"
+  [[ $keeps == true && $owner == "$OWNER" ]] && ! grep -qxF -- "$(titles_of <<<"$entry")" <<<"${MAY_DELETE:-}"
+}
+
+# titles_of < ENTRIES: prints their names as MAY_DELETE has them.
+titles_of() {
+  local kind group namespace name
+  while read -r kind group namespace name; do
+    ! is_custom_group "$group" || kind+=.$group
+    [[ $namespace == - ]] || kind+=/$namespace
+    [[ -z $name ]] || printf '%s\n' "$kind/$name"
+  done
 }
 
 is_custom_group() {
@@ -85,17 +125,22 @@ untold_data() {
 prune_object() {
   local found uid owner waits kind group namespace name title untold
   found=$(find_object "$1") || exit
-  read -r uid owner waits kind group namespace name <<<"$found"
-  title=$kind
-  ! is_custom_group "$group" || title+=.$group
-  title+=/${namespace/#-/}/$name
-  title=${title/\/\///}
+  read -r uid owner waits _ kind group namespace name <<<"$found"
+  title=$(titles_of <<<"$kind $group $namespace $name")
   if [[ -z $found ]] || is_wanted "$kind" "$group" "$namespace" "$name"; then
     :
   elif [[ $owner != "$OWNER" ]]; then
     [[ $owner != - ]] || FOREIGN+=", $title"
   elif holds "$WANTED" "$kind" "$name"; then
     warn "kept $title: it has left its manifest, but objects that need it have not" "put it back, or remove these, too"
+    return
+  elif is_retained "$found"; then
+    note "keeping $title for its resource policy"
+    RETAINED+="$kind $group $namespace $name"$'\n'
+    return
+  elif holds "$RETAINED" "$kind" "$name"; then
+    warn "kept $title: it holds what has \`$KEEP_POLICY: keep\`: $(held_by "$RETAINED" "$kind" "$name" | titles_of | paste -sd , | sed 's/,/, /g')" \
+      "to delete it, first delete these objects with kubectl; to keep it without this warning, remove its annotation $OWNER_ANNOTATION"
     return
   else
     untold=$(untold_data "$title" "$uid" "$namespace")
@@ -115,10 +160,12 @@ on_object() {
   kube -n "$namespace" "$1" --ignore-not-found "${@:3}" -- "$kind.${group/#-/v1.}" "$name"
 }
 
-# find_object ENTRY: prints its UID, its owner, whether its deletion takes time, and its entry; nothing if it or its kind does not exist.
+# find_object ENTRY: prints its UID, its owner, whether its deletion takes time, whether its policy is `keep`, and its entry; nothing if it
+# or its kind does not exist.
 find_object() {
   on_object get "$1" -o json 2>"$ANSWER" | jq -r "$OBJECT_FUNCTIONS"'
-    "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") \(installed_entry)"' ||
+    "\(.metadata.uid) \(owner // "" | capture("^(?<word>[a-z-]+)$").word // "-") \(.metadata.finalizers != null or .kind == "Namespace") "
+    + "\(.metadata.annotations["'$KEEP_POLICY'"] // "" | test("^\\s*keep\\s*$"; "i")) \(installed_entry)"' ||
     grep -qE "doesn't have a resource type|no matches for|may not (contain|be)" "$ANSWER" ||
     die "cannot read the object $1: $(tail -n 1 "$ANSWER")" "$RUN_AGAIN when the API serves it"
 }
@@ -132,14 +179,21 @@ is_wanted() {
 
 # holds ENTRIES KIND NAME: succeeds for a Namespace or a CRD whose deletion would take one of these objects.
 holds() {
+  local held
+  held=$(held_by "$@") || exit
+  [[ -n $held ]]
+}
+
+# held_by ENTRIES KIND NAME: prints these objects.
+held_by() {
   local kind
   case $2 in
-    Namespace) [[ -n $(pick object line namespace="$3" <<<"$1") ]] ;;
+    Namespace) pick object line namespace="$3" <<<"$1" ;;
     CustomResourceDefinition)
+      [[ $1 == *" ${3#*.} "* ]] || return 0
       kind=$(kind_defined_by "$3") || exit
-      [[ -n $(pick object line kind="$kind" group="${3#*.}" <<<"$1") ]]
+      pick object line kind="$kind" group="${3#*.}" <<<"$1"
       ;;
-    *) return 1 ;;
   esac
 }
 

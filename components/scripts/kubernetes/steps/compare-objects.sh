@@ -49,6 +49,8 @@ compare_objects() {
     compare_objects "$(sed "1,${half}d" <<<"$1")"
     return
   fi
+  # The run has then applied it on the client (fields.sh).
+  if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
   case $said in
     *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
     *"denied the request"* | *"denied request"*) reason=denied ;;
@@ -57,21 +59,23 @@ compare_objects() {
   jq -r --argjson source "$SOURCE" --arg result "$reason" "$ANSWER_FUNCTIONS"' answer({$result})' <<<"$1"
 }
 
-# dry_run_answers OBJECTS: prints the answers for all of them, or fails without any. An object that is being deleted counts as missing. The
-# annotation of the owner stays as it is, because users may remove or set it.
+# dry_run_answers OBJECTS [on-client]: prints the answers for all of them, or fails without any. An object that is being deleted counts as
+# missing. The annotation of the owner stays as it is, because users may remove or set it.
 dry_run_answers() {
-  local live existing applied=''
+  local live existing applied='' side=(--server-side --force-conflicts)
+  [[ -z ${2:-} ]] || side=()
   live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
   existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
     INDEX($live[]; installed_entry) as $index | inputs | (among($index) | values | owner) as $owner
     | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
   if [[ -n $existing ]]; then
-    applied=$(kube apply --server-side --force-conflicts "--field-manager=$MANAGER" --dry-run=server --validate=false \
+    applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
       --show-managed-fields -o json -f - <<<"$existing" | jq -c '.items[]? // .') || return 1
   fi
   jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
     INDEX($live[]; installed_entry) as $before | INDEX($applied[]; installed_entry) as $after
-    | inputs | among($before) as $live | among($after) as $applied
+    | def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
+    inputs | (among($before) | without_copy) as $live | (among($after) | without_copy) as $applied
     | answer(if $live == null then {result: "missing"}
       elif [$live, $applied | del(.metadata.managedFields)] | .[0] == .[1] then {result: "same"}
       else {result: "different", $live, $applied} end)' <<<"$1"

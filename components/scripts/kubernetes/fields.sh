@@ -1,0 +1,96 @@
+# Sends OBJECTS (manifests.sh) to the API, and removes the fields that their earlier manifest had. They are applied on the server, which
+# knows who has set each field. It refuses some objects that `kubectl apply` accepts, and these are applied on the client.
+
+# The server refuses a list with a key twice, a null in a custom resource, and a change that does not fit a field which it has not got from
+# the manifest, such as the default of `rollingUpdate` beside the strategy `Recreate`.
+REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
+LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
+
+# `fields_of` joins what these managers own. `only` reduces a value to such fields.
+# shellcheck disable=SC2016 # These variables are jq's.
+FIELD_FUNCTIONS='
+  def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
+  def fields_of($managers): reduce (.metadata.managedFields[]? | select(is_of($managers)).fieldsV1) as $more ({}; . * $more);
+  def names($item): (.[2:] | fromjson) as $key
+    | if startswith("v:") then $key == $item else all($key | to_entries[]; .value == $item[.key]) end;
+  def only($fields): if $fields == {} then .
+    elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and names($item))) as $key | only($fields[$key]))
+    elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner)) else . end;'
+
+# field_manager OWNER: add-ons have one of their own. With the same one, an add-on that patches an object of ours would remove all its other
+# fields.
+field_manager() {
+  if [[ $1 == addons ]]; then echo kubeadm-ha-addons; else echo kubeadm-ha; fi
+}
+
+# apply_fields MANAGER < OBJECTS: its errors may quote the objects.
+apply_fields() {
+  local objects said named others object status=0
+  objects=$(cat)
+  remove_former_keys "$1" "$objects" || return 1
+  if { said=$(apply_on_server "$1" "$objects" 2>&1 >&3) || status=1; } 3>&1; [[ $status == 1 && $said =~ $REFUSED_ON_SERVER ]]; then
+    # The client copies an object into an annotation, which is no place for a Secret's values.
+    named=$(jq -c --rawfile said <(printf %s "$said") 'select(.kind != "Secret")
+      | .metadata.name as $name | select($said | contains("\"\($name)\" is invalid") or contains("/\($name); "))' <<<"$objects")
+  fi
+  if [[ -z ${named:-} ]]; then
+    [[ -z $said ]] || printf '%s\n' "$said" >&2
+    return "$status"
+  fi
+  status=0
+  others=$(jq -c --slurpfile named <(printf %s "$named") 'select(IN($named[]) | not)' <<<"$objects")
+  [[ -z $others ]] || apply_on_server "$1" "$others" || status=1
+  while read -r object; do apply_either_way "$1" "$object" </dev/null || status=1; done <<<"$named"
+  return "$status"
+}
+
+# apply_on_server MANAGER OBJECTS
+apply_on_server() {
+  kube apply --server-side --force-conflicts "--field-manager=$1" -f - <<<"$2"
+}
+
+# apply_either_way MANAGER OBJECT: when the server accepts the object again, kubectl hands it the client's fields, and drops the annotation.
+apply_either_way() {
+  local said answer
+  if { said=$(apply_on_server "$1" "$2" 2>&1 >&3); } 3>&1; then
+    [[ -z $said ]] || printf '%s\n' "$said" >&2
+    return 0
+  fi
+  if [[ $said =~ $REFUSED_ON_SERVER ]]; then
+    if { answer=$(apply_on_client "$1" "$2" 2>&1 >&3); } 3>&1; then
+      grep '^Warning: ' <<<"$answer" >&2 || true
+      apply_on_server "$1" "$2" 2>/dev/null || true
+      return 0
+    fi
+    # A key that is there twice is not the reason, then. The client's answer begins with its whole patch.
+    [[ $said != *"duplicate entries"* ]] || said=$(sed '/error when applying patch:$/,/^Name: /d' <<<"$answer")
+  fi
+  printf '%s\n' "$said" >&2
+  return 1
+}
+
+# apply_on_client MANAGER OBJECT: the client removes what the annotation has and the manifest lacks. An object without the annotation first
+# gets one with the manager's fields.
+apply_on_client() {
+  local former
+  former=$(installed_objects "$2" . | jq -c --arg manager "$1" --arg key "$LAST_APPLIED" "$FIELD_FUNCTIONS"'
+    select(.metadata.annotations[$key] | not) | fields_of([$manager]) as $fields
+    | (if $fields == {} then {} else only($fields) end) * {apiVersion, kind, metadata: (.metadata | {name, namespace} | del(.[] | nulls))}') ||
+    return 1
+  [[ -z $former ]] || kube apply set-last-applied --create-annotation -f - <<<"$former" >/dev/null || return 1
+  ! kube apply "--field-manager=$1" -f - <<<"$2" || return 0
+  [[ -z $former ]] || kube annotate "$LAST_APPLIED-" -f - <<<"$former" >/dev/null
+  return 1
+}
+
+# remove_former_keys MANAGER OBJECTS: the API moves a Secret's `stringData` to `data`, where a key would stay when it leaves the manifest.
+remove_former_keys() {
+  local secrets changed
+  secrets=$(jq -c 'select(.kind == "Secret" and .apiVersion == "v1")' <<<"$2") || return 1
+  [[ -n $secrets ]] || return 0
+  changed=$(installed_objects "$secrets" . | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \
+    "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS"'INDEX($wanted[]; entry)[entry] as $new
+    | ([fields_of([$manager])["f:stringData"] // {} | keys[][2:]] - ($new.data + $new.stringData + {} | keys)) as $gone
+    | select(any(.data // {} | keys[]; IN($gone[]))) | del(.data[$gone[]])') || return 1
+  [[ -z $changed ]] || kube replace "--field-manager=$1" -f - <<<"$changed"
+}

@@ -1,0 +1,77 @@
+# Takes over the release that Helm has installed under a chart's name and namespace. An ADDON is as in charts.sh. The objects only become
+# the owner's when the upgrade has succeeded. So whoever gives up after a failure, and deletes the chart's entry, loses none of them.
+
+# Until then, this is their owner. It is also the revision of the record while Helm's Secrets are put aside.
+TAKING_OVER=helm
+
+# helm_revisions ADDON: prints the status and the content of Helm's last deployed revision and of later ones, which may have created
+# objects before they failed. It prints nothing for a release that is uninstalled.
+helm_revisions() {
+  kube -n "$(jq -r .namespace <<<"$1")" get secrets -l "owner=helm,name=$(jq -r .release.name <<<"$1")" -o json | jq -r '
+    [.items[] | select(.type == "helm.sh/release.v1") | .metadata.labels + .data] | sort_by(.version | tonumber)
+    | select(.[-1].status != "uninstalled") | .[(map(.status == "deployed") | indices(true)[-1] // 0):][] | "\(.status) \(.release)"'
+}
+
+# helm_objects WHAT ADDON: prints the objects of those revisions.
+helm_objects() {
+  local revisions content manifest
+  revisions=$(helm_revisions "$2") || die "Helm's release of $1 cannot be read" "$RUN_AGAIN when the API answers"
+  [[ $revisions != pending-* && $revisions != *$'\n'pending-* ]] || die "Helm is changing the release of $1, or was interrupted" \
+    "wait for Helm, or end that state with \`helm rollback\`, then $RUN_AGAIN"
+  while read -r _ content; do
+    [[ -n $content ]] || continue
+    manifest=$(base64 -d <<<"$content" | base64 -d | gzip -dcf | jq -r '.manifest // ""' 2>/dev/null) ||
+      die "Helm's release of $1 is damaged" "see what \`helm history\` says, and delete the Secret of that revision, then $RUN_AGAIN"
+    [[ $manifest != *apiVersion* ]] || objects_in "Helm's release of $1" "$manifest" | placed_objects "$2" || exit
+  done <<<"$revisions"
+}
+
+# take_fields OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: gives Helm's fields to the owner's field manager, so that applying removes those that
+# the chart no longer has. Helm does not annotate hooks and the folder crds/. A Secret that leaves the chart is not taken while the chart
+# names it: it has the password that Helm has generated, and is now the chart's `existingSecret`.
+take_fields() {
+  local hooks leaving
+  hooks=$(release_objects "$2" "$3") || exit
+  leaving=$(jq -cn --slurpfile wanted <(printf %s "$4$hooks") 'INDEX($wanted[] | select(.kind != "CustomResourceDefinition") | .. | strings; .)
+    as $named | inputs | select(.kind == "Secret" and $named[.metadata.name] | not)' <<<"$5")
+  # shellcheck disable=SC2016 # These variables are jq's.
+  edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$leaving" '
+    (.metadata.annotations | [.["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"] | values]) as $release
+    | ["helm", (.metadata.managedFields[]? | select(.fieldsV1["f:metadata"]["f:annotations"]["f:meta.helm.sh/release-name"]).manager)] as $helm
+    | select($release == [$addon.name, $addon.namespace] or ($release == [] and fields_of($helm) != {}))
+    | ($helm + [$manager]) as $both | fields_of($both) as $fieldsV1 | .apiVersion as $apiVersion
+    | .metadata.managedFields |= [(.[]? | select(is_of($both) | not)), {$manager, operation: "Apply", $apiVersion, fieldsType: "FieldsV1", $fieldsV1}]
+    | .metadata.annotations[$key] //= $taking'
+}
+
+# end_takeover OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: Helm finds its releases by a label. With another one, no `helm uninstall` deletes
+# the objects and no `helm upgrade` sets them back, while the Secrets still have the release's values and history.
+end_takeover() {
+  local hooks namespace name
+  hooks=$(release_objects "$2" "$3") || exit
+  namespace=$(jq -r .namespace <<<"$3") name=$(jq -r .release.name <<<"$3")
+  record_objects "$1" "$5"
+  # shellcheck disable=SC2016 # These variables are jq's.
+  edit_objects "$1" "$2" "$3" "$4"$'\n'"$hooks"$'\n'"$5" 'select(owner == $taking) | .metadata.annotations[$key] = $owner'
+  apply_manifest "$1" "the record of $2" "$(release_record "$3" | jq -c --arg taking "$TAKING_OVER" '.data = {revision: ($taking | @base64)}')"
+  run_logged kube -n "$namespace" label secrets -l "owner=helm,name=$name" --overwrite owner=kubeadm-ha
+  warn "$2 has taken over Helm's release $name, which Helm no longer lists" \
+    "its history stays; to delete that, run \`kubectl -n $namespace delete secrets -l owner=kubeadm-ha,name=$name\`"
+}
+
+# edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: replaces those in the cluster for which the filter prints an object. A controller may
+# write the same object meanwhile, so it tries several times.
+edit_objects() {
+  local manager edited said tries
+  manager=$(field_manager "$1")
+  for ((tries = 0; tries < 10; tries++)); do
+    edited=$(installed_objects "$4" . | jq -cn --arg owner "$1" --arg manager "$manager" --arg key "$OWNER_ANNOTATION" --arg taking "$TAKING_OVER" \
+      --argjson addon "$(jq -c '{name: .release.name, namespace}' <<<"$3")" \
+      "$OBJECT_FUNCTIONS$FIELD_FUNCTIONS [inputs] | unique_by(.metadata.uid)[] | . as \$before | $5 | select(. != \$before)") ||
+      die "the objects of $2 cannot be read" "$RUN_AGAIN when the API answers"
+    [[ -n $edited ]] || return 0
+    ! said=$(kube replace --validate=false "--field-manager=$manager" -f - <<<"$edited" 2>&1 >>"$LOG") || return 0
+    [[ $said == *"has been modified"* ]] || break
+  done
+  manifest_fails "$2" "$(without_fields "$edited" "$said")" "$edited"
+}

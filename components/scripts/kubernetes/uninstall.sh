@@ -1,0 +1,57 @@
+# Runs the uninstall hooks of charts that have left the stack file. The step no longer gets such a chart, so the record of its release
+# (charts.sh) has the hooks, if the chart had `uninstallHooks`: a key for each event, with an ADDON that has only these hooks, compressed.
+
+# A Secret holds 1 MiB, which this is in base64, less some room for the revision.
+MOST_HOOK_BYTES=1390000
+
+# uninstall_data ADDON: prints those keys of its record, as an object in JSON.
+uninstall_data() {
+  local event addon
+  for event in pre-delete post-delete; do
+    addon=$(jq -c --arg event "$event" 'select(.release | .uninstallHooks and .hooks[$event])
+      | {namespace, timeoutSeconds, release: (.release | {hooks: {($event): .hooks[$event]}, secrets: [.secrets[0] | values | "hidden"]})}' <<<"$1")
+    [[ -z $addon ]] || gzip -n <<<"$addon" | base64 -w0 | jq -Rc --arg event "$event" '{($event): .}'
+  done | jq -cs 'add // {}'
+}
+
+# records_among < ENTRIES: prints the records of releases.
+records_among() {
+  grep "^Secret - [^ ]* $RECORD_PREFIX" || true
+}
+
+# begin_uninstalls OWNER LEAVING WANTED: runs the pre-delete hooks of the releases among the leaving entries. A chart that moves to another
+# namespace is not removed, and its hooks could delete what it still needs. That only shows until it is installed there, so they are
+# forgotten now.
+begin_uninstalls() {
+  local namespace name other found
+  while read -r _ _ namespace name; do
+    for other in $(pick object namespace kind=Secret name="$name" <<<"$3"); do
+      found=$(find_object "Secret - $other $name" </dev/null) || exit
+      [[ -n $found ]] || forget_hooks "$namespace" "$name" '"pre-delete": null, "post-delete": null' </dev/null
+    done
+  done < <(records_among <<<"$2")
+  run_uninstall_hooks "$1" "$2" pre-delete
+}
+
+# run_uninstall_hooks OWNER LEAVING EVENT: hooks that have succeeded leave the record, because a later run may find the objects gone that
+# they need.
+run_uninstall_hooks() {
+  local namespace name addon HAS_SECRETS LIMIT again=$RUN_AGAIN RUN_AGAIN
+  while read -r _ _ namespace name; do
+    RUN_AGAIN="$again. To go on without the uninstall hooks, first run \`kubectl -n $namespace delete secret $name\`"
+    addon=$(kube -n "$namespace" get secret "$name" --ignore-not-found -o "jsonpath={.data.$3}" | base64 -d | gzip -dcf) ||
+      die "the Secret $name in the namespace $namespace cannot be read" "$RUN_AGAIN"
+    [[ -n $addon ]] || continue
+    HAS_SECRETS=$(has_secrets "$addon")
+    LIMIT=$(time_limit "$addon")
+    run_hooks "$1" "the release ${name#"$RECORD_PREFIX"}" "$addon" "$3" </dev/null
+    forget_hooks "$namespace" "$name" "\"$3\": null" </dev/null
+  done < <(records_among <<<"$2")
+}
+
+# forget_hooks NAMESPACE RECORD KEYS: a hook may have deleted the record, too.
+forget_hooks() {
+  local found
+  found=$(find_object "Secret - $1 $2") || exit
+  [[ -z $found ]] || run_logged kube -n "$1" patch secret "$2" --type merge -p "{\"data\": {$3}}"
+}
