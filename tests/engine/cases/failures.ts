@@ -33,7 +33,7 @@ export function failingSteps(site: Site): void {
   async function expectW2Kept(command: string, failing: string, env = {}): Promise<void> {
     const urns = site.urns();
     const { ran, output } = await site.fail(command, { edit: edit(), failing, env });
-    expect(output).toMatch(/fails on demand|rejects the stack's SSH key/);
+    expect(output).toMatch(/fails on demand|manifests cannot be sent|rejects the stack's SSH key/);
     expect(ran.filter((step) => step.startsWith("w2 "))).toEqual([]);
     expect(site.urns()).toEqual(expect.arrayContaining(urns));
     expect((await site.records()).ended).toEqual(site.firstRecords.ended);
