@@ -8,6 +8,7 @@ import { currentReleases } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { succeeded, type Outcome } from "../support/sandbox";
+import { applyAddons } from "../support/sentAddons";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);
@@ -63,12 +64,10 @@ const endJobs = `
 
 /** @returns also the objects that the run has applied, in their order. */
 async function run(
-  program: string,
-  step: string,
-  parameters: Record<string, string>,
+  act: () => Promise<Outcome>,
 ): Promise<Outcome & { readonly applied: string[] }> {
   const before = api.log().length;
-  const outcome = await api.bash(`${endJobs}\n${program}`, step, parameters);
+  const outcome = await act();
   const lines = api
     .log()
     .slice(before)
@@ -77,10 +76,7 @@ async function run(
 }
 
 const apply = (...addons: Addon[]): ReturnType<typeof run> =>
-  run("run_step apply-manifests", "apply-manifests", {
-    ...{ METRICS_SERVER: "", MAY_DELETE: "" },
-    ADDONS: JSON.stringify(addons),
-  });
+  run(() => applyAddons(api, addons, { before: endJobs }));
 
 const existing = (namespace: string): Promise<string> =>
   api.kubectl(
@@ -191,7 +187,7 @@ it("the pod network's chart gets its namespace, its hooks and its record", async
   };
   const all = ["setup", "settings", "kubeadm-ha-release-network"];
   for (const applied of [all, ["settings"]]) {
-    expect(await run("install_pod_network", "addons", parameters)).toEqual({
+    expect(await run(() => api.bash(`${endJobs}\ninstall_pod_network`, "addons", parameters))).toEqual({
       ...succeeded,
       applied,
     });

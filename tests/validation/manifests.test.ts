@@ -2,6 +2,7 @@ import { join } from "node:path";
 
 import { manifestObjects, pruningOf } from "../../components/addons/objects";
 import { metricsServerManifest } from "../../components/addons/render/metricsServer";
+import { summariesOf } from "../../components/addons/summaries";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { warningsIn } from "../../components/steps/warnings";
 import { merge } from "../../components/text/merge";
@@ -14,6 +15,7 @@ import { ApiServer, freePort } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { keyPair } from "../support/keyPair";
 import { succeeded, type Outcome } from "../support/sandbox";
+import { applyAddons } from "../support/sentAddons";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 
@@ -45,11 +47,7 @@ function apply(
     manifest: typeof objects === "string" ? objects : yamlDocuments(objects),
     ...(namespace !== undefined && { namespace }),
   }));
-  return api.bash(`${before}\nrun_step apply-manifests`, "apply-manifests", {
-    ADDONS: JSON.stringify(addonsOf({ addons: texts })),
-    METRICS_SERVER: metrics,
-    MAY_DELETE: mayDelete.join("\n"),
-  });
+  return applyAddons(api, addonsOf({ addons: texts }), { mayDelete, metrics, before });
 }
 
 function object(type: string, path: string, more: object = {}): object {
@@ -272,8 +270,8 @@ describe("downloaded manifests", () => {
     );
     const objects = [definition("gitops.test"), object("v1 Namespace", "team"), root, ...things];
     expect(await apply({ objects })).toEqual(succeeded);
-    const ADDONS = JSON.stringify([{ name: "objects", manifest: yamlDocuments(objects) }]);
-    const applied = manifestObjects({ ADDONS, METRICS_SERVER: "" });
+    const addons = [{ name: "objects", manifest: yamlDocuments(objects) }];
+    const applied = manifestObjects(summariesOf({ addons }));
     const living = async (): Promise<string[]> => {
       const { items } = JSON.parse(await api.kubectl("get things.gitops.test -A -o json"));
       return items.flatMap(({ metadata }: any) =>
@@ -304,12 +302,7 @@ describe("downloaded manifests", () => {
     const hook = (name: string, events: string): object =>
       job(name, "1", { "helm.sh/hook": events });
     const jobs = [hook("uninstall", "pre-delete"), hook("both", "post-install,pre-delete")];
-    const ADDONS = JSON.stringify([{ name: "a", manifest: yamlDocuments(jobs) }]);
-    await api.bash("run_step apply-manifests", "apply-manifests", {
-      ADDONS,
-      METRICS_SERVER: "",
-      MAY_DELETE: "",
-    });
+    await applyAddons(api, [{ name: "a", manifest: yamlDocuments(jobs) }]);
     expect(await existing("job/uninstall")).not.toBe("");
     expect(await apply({ a: jobs, onlyHooks: [hook("test", "test")] })).toEqual(succeeded);
     expect(await existing("job uninstall both test")).toBe("job.batch/both");

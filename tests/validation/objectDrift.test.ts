@@ -14,6 +14,7 @@ import { currentReleases } from "../../lab/build/versions";
 import { ApiServer, freePort } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { keyPair } from "../support/keyPair";
+import { applyAddons, summarized } from "../support/sentAddons";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 import { scriptText } from "../support/stepContracts";
@@ -51,11 +52,10 @@ async function bash(...args: Parameters<ApiServer["bash"]>): Promise<void> {
 
 /** Applies an add-on whose objects go to the namespace of its name. */
 async function addon(name: string, manifest: string): Promise<Applied> {
-  const ADDONS = JSON.stringify(addonsOf({ addons: [{ name, namespace: name, manifest }] }));
-  const parameters = { ADDONS, METRICS_SERVER: "", MAY_DELETE: "" };
-  const program = "write_cluster_record objects.addons ''; run_step apply-manifests";
-  await bash(program, "apply-manifests", parameters);
-  return { ADDONS };
+  const addons = addonsOf({ addons: [{ name, namespace: name, manifest }] });
+  const before = "write_cluster_record objects.addons ''";
+  expect(await applyAddons(api, addons, { before })).toMatchObject({ code: 0, stderr: "" });
+  return { ADDONS: summarized(addons) };
 }
 
 const install = (owner: string, TEXT: string): Promise<void> =>
@@ -204,6 +204,17 @@ data: { url: sesame }
 
   it("is clean when it has been applied again", async () => {
     expect(await compare(await addon("shop", shop))).toEqual(clean(6));
+  });
+
+  it("is incomplete if the cluster has lost the manifest, unless a state of format 12 has it", async () => {
+    await api.kubectl("-n kube-system delete secret kubeadm-ha-addon.shop.0");
+    expect((await compare(applied)).objects).toMatchObject({
+      ...{ state: "incomplete", compared: 0 },
+      reason: expect.stringMatching(/manifest of the add-on shop.*\n.*--replace/),
+    });
+    const ADDONS = JSON.stringify([{ name: "shop", namespace: "shop", manifest: shop }]);
+    expect(await compare({ ADDONS })).toEqual(clean(6));
+    await addon("shop", shop);
   });
 
   it("lacks the objects that are being deleted, or have gone with their CRD", async () => {

@@ -7,8 +7,8 @@ import { appliedIn, type ClusterState } from "../../../cli/state";
 import { ownNetworkOf } from "../../../cli/status/networkDaemons";
 import { knownSecretsIn } from "../../../cli/support/knownSecrets";
 import { renderCharts } from "../../../config/charts/renderCharts";
-import { Charts, shopChart } from "../../support/charts";
-import { beginRun, edited, type State } from "../../support/plans";
+import { Charts, keepsChart, shopChart } from "../../support/charts";
+import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { plan, standardInput, type Plan } from "../../support/product";
 import { late, runProgram } from "../../support/program";
 import type { Registration } from "../../support/registrations";
@@ -54,7 +54,7 @@ beforeAll(async () => {
 it("only the steps' secret inputs have the secret values, and the preview has the objects and hooks", () => {
   const { ADDONS = "" } = standardInput(run.command("apply-manifests")).parameters;
   expect(JSON.parse(ADDONS)).toMatchObject([
-    { wait: true, manifest: expect.stringContaining("open-sesame") },
+    { name: "shop", release: { secrets: ["open-sesame"] } },
   ]);
   expect(standardInput(run.command("addons")).parameters["CNI_MANIFEST"]).toContain("open-barley");
   expect(plainTextOf(run.resources)).not.toMatch(/sesame|barley/);
@@ -75,6 +75,7 @@ it("the plan names the objects and the hooks that a new secret changes and runs"
   const { plan } = await beginRun(state, file, { secrets: { chartSecrets } });
   expect(plan.actions.filter(({ kind }) => kind === "change").map(({ text }) => text)).toEqual([
     "change Secret/shop/login, ConfigMap/shop/settings and Deployment/shop/web; a changed workload restarts its pods",
+    "apply the whole add-on shop again; fields that others have changed are set back",
     "run the upgrade hooks of the chart shop: Job/migrate and Job/greet",
   ]);
 });
@@ -89,7 +90,7 @@ it("`status`, `drift` and `support` take what they need from the state", async (
   ]);
   expect(appliedManifests(appliedIn(state))).toMatchObject([
     { owner: "pod-network", namespace: "network", manifest: expect.stringContaining("agent:1") },
-    { addon: "shop", namespace: "shop", manifest: expect.not.stringContaining("kind: Job") },
+    { addon: "shop", namespace: "shop", manifest: undefined },
   ]);
   expect(knownSecretsIn(state, specOf(file))).toEqual(
     expect.arrayContaining(["open-sesame", btoa("open-sesame"), "open-barley"]),
@@ -115,10 +116,40 @@ it("the component takes charts, also with a secret that a preview does not know"
   const inputsOf = (all: readonly Registration[], own: string) =>
     all.find(({ name }) => name === `cluster-${own}`)?.inputs;
   expect(inputsOf(preview, "addon-shop")).toEqual(inputsOf(update, "addon-shop"));
-  expect(inputsOf(update, "apply-manifests")?.["stdin"]).toContain(
-    "postgres://shop:open-sesame@db",
-  );
+  expect(inputsOf(update, "apply-manifests")?.["stdin"]).toContain("open-sesame");
   expect(plainTextOf(update.filter(({ type }) => !type.startsWith("test:")))).not.toContain(
     "sesame",
   );
+});
+
+describe("the plan for a chart that keeps, looks up and has an uninstall hook", () => {
+  const withChart = (more: object = {}) => {
+    const chart = { ...packed, ...more };
+    return stackFile({}, { ...agent, addons: [{ name: "keeps", namespace: "keeps", chart }] });
+  };
+  let packed: object;
+  beforeAll(() => void (packed = charts.pack(keepsChart)));
+  const planned = async (from: object, to: object) => {
+    const { plan } = await beginRun(await stateAfter(from), to);
+    const lines = [...plan.actions.map(({ text }) => text), ...plan.warnings.map((w) => w.problem)];
+    return { ...plan, text: lines.join("\n") };
+  };
+
+  it("warns of what Helm would do otherwise when the chart changes, and only then", async () => {
+    const { text } = await planned(withChart(), withChart({ values: { note: "second" } }));
+    expect(text).toMatch(/add-on keeps .*the Secret copy-of-login/);
+    expect(text).toMatch(/add-on keeps .*the ConfigMap settings/);
+    expect((await planned(withChart(), withChart())).text).toBe("");
+  });
+
+  it("names what a removal keeps, and the hook that it skips or runs", async () => {
+    const skipping = await planned(withChart(), stackFile({}, agent));
+    expect(skipping.text).toContain("resource-policy: keep`: Secret/keeps/sealing-key");
+    expect(skipping.text).toMatch(/skips its uninstall hooks.*ConfigMap\/cleaned-up/);
+    const asking = await planned(withChart(), withChart({ uninstallHooks: true }));
+    expect(asking.text).toMatch(/^apply the whole add-on keeps again[^\n]*$/);
+    const running = await planned(withChart({ uninstallHooks: true }), stackFile({}, agent));
+    expect(running.text).toMatch(/RUN THE UNINSTALL HOOKS.*ConfigMap\/cleaned-up/);
+    expect(running.text).not.toContain("skips");
+  });
 });

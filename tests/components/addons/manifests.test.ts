@@ -48,7 +48,10 @@ it("a stack has the step only if it has, or has had, manifests", async () => {
 it("add-ons come after all other steps, and the preview has all but their Secrets", async () => {
   const addons = [{ name: "shop", file }];
   const product = await plan(stackFile({}, { ...agent, profile: "hardened", addons }));
-  expect(JSON.parse(parameters(product)["ADDONS"] ?? "")).toEqual([{ name: "shop", manifest }]);
+  expect(JSON.parse(parameters(product)["ADDONS"] ?? "")).toMatchObject([
+    { name: "shop", objects: { 0: ["v1", "ConfigMap", "default", "a", expect.any(String)] } },
+  ]);
+  expect(parameters(product)["ADDONS"]).not.toMatch(/color|sesame/);
   expect(product.get("kubeadm-ha:index:Addon", "addon-shop").inputs["manifest"]).toMatch(
     /color: red\n.*kind: Secret/s,
   );
@@ -56,6 +59,28 @@ it("add-ons come after all other steps, and the preview has all but their Secret
   expect(product.edges("apply-manifests")).toEqual(
     expect.arrayContaining(["verify", "lb1-verify", "backups-check", "encrypt-secrets"]),
   );
+});
+
+it("the state has only the digest of a large CRD's schema, for each version", async () => {
+  const inputsOf = async (word: string): Promise<any[]> => {
+    const schema = (description: string) => ({ openAPIV3Schema: { description } });
+    const versions = [
+      { name: "v1", schema: schema("long ".repeat(50_000)) },
+      { name: "v2", schema: schema(word.repeat(50_000)) },
+      { name: "v3", schema: schema("short") },
+    ];
+    const crd = path.join(folder, "crd.yaml");
+    const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+    const spec = { names: { kind: "Thing" }, versions };
+    writeFileSync(crd, JSON.stringify({ ...type, metadata: { name: "things.a.test" }, spec }));
+    const product = await plan(stackFile({}, { ...agent, addons: [{ name: "a", file: crd }] }));
+    const { manifest: shown } = product.get("kubeadm-ha:index:Addon", "addon-a").inputs;
+    expect(JSON.stringify([shown, parameters(product)]).length).toBeLessThan(1000);
+    return (loadAll(shown as string)[0] as any).spec.versions;
+  };
+  const [one, other] = [await inputsOf("one"), await inputsOf("other")];
+  expect(one.map(({ schema }, i) => schema === other[i].schema)).toEqual([true, false, false]);
+  expect(one[2]).toEqual({ name: "v3", schema: { openAPIV3Schema: { description: "short" } } });
 });
 
 it("a pod network's Secret is not readable in the state either", async () => {

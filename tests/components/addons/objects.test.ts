@@ -3,14 +3,10 @@ import path from "node:path";
 
 import { manifestObjects, pruningOf } from "../../../components/addons/objects";
 import { metricsServerManifest } from "../../../components/addons/render/metricsServer";
-import {
-  manifestParameters,
-  metricsServerWithoutKeys,
-} from "../../../components/addons/render/parameters";
+import { metricsServerWithoutKeys } from "../../../components/addons/render/parameters";
+import { summariesOf } from "../../../components/addons/summaries";
 import { builtInGroups } from "../../../config/facts/kinds";
 import { addonsOf } from "../../../config/sources/addons";
-import { specOf } from "../../support/spec";
-import { stackFile } from "../../support/stackFile";
 
 const text = (type: string, metadata: string, more = ""): string => {
   const [apiVersion, kind] = type.split(" ");
@@ -22,14 +18,9 @@ const definition = (kind: string, scope: string): string =>
     `name: ${kind.toLowerCase()}s.a.test`,
     `spec: { scope: ${scope}, names: { kind: ${kind} } }`,
   );
-const spec = specOf(stackFile());
 const wantedOf = (manifest: string, namespace = "shop") =>
   manifestObjects(
-    manifestParameters(
-      spec,
-      addonsOf({ addons: [{ name: "a", manifest, namespace }] }),
-      metricsServerWithoutKeys,
-    ),
+    summariesOf({ addons: addonsOf({ addons: [{ name: "a", manifest, namespace }] }) }),
   );
 const hook = text("batch/v1 Job", "name: wipe, annotations: { helm.sh/hook: pre-delete }");
 const app = text("a.test/v1 App", "name: root");
@@ -50,8 +41,7 @@ it("names each object once, where it goes", () => {
 });
 
 it("finds the hooks that the last release has applied", () => {
-  const ADDONS = JSON.stringify([{ name: "a", manifest: hook }]);
-  expect(manifestObjects({ ADDONS, METRICS_SERVER: "" })).toMatchObject([
+  expect(manifestObjects(summariesOf({ addons: [{ name: "a", manifest: hook }] }))).toMatchObject([
     { kind: "Job", group: "batch", namespace: "default", name: "wipe", addon: "a" },
   ]);
 });
@@ -68,13 +58,9 @@ it("gives the same metrics-server for the step and for the configuration", () =>
     certificate: "b",
     key: "c",
   });
-  const applied = manifestObjects({ ADDONS: "[]", METRICS_SERVER });
+  const applied = manifestObjects([], METRICS_SERVER);
   expect(applied.map(({ title }) => title)).toContain("APIService/v1beta1.metrics.k8s.io");
-  expect(
-    manifestObjects(
-      manifestParameters({ ...spec, metricsServer: true }, [], metricsServerWithoutKeys),
-    ),
-  ).toEqual(applied);
+  expect(manifestObjects([], metricsServerWithoutKeys(2))).toEqual(applied);
 });
 
 it.each([
@@ -92,6 +78,22 @@ it.each([
   const applied = wantedOf(shop);
   const object = applied.find((one) => one.title === title)!;
   expect(pruningOf(object, { applied, wanted: wantedOf(left), mayDelete })).toBe(fate);
+});
+
+it.each([
+  ["Secret/shop/key", ["Namespace/shop"], "kept"],
+  ["Namespace/shop", ["Namespace/shop"], "kept"],
+  ["App.a.test/shop/root", ["Namespace/shop"], "kept"],
+  ["PersistentVolumeClaim/own/data", ["PersistentVolumeClaim/own/data"], "deleted"],
+])("with resource policies, %s and addonsMayDelete %j, it is %s", (title, mayDelete, fate) => {
+  const keep = "annotations: { helm.sh/resource-policy: keep }";
+  const applied = wantedOf(
+    shop +
+      text("v1 Secret", `name: key, ${keep}`) +
+      text("v1 PersistentVolumeClaim", `name: data, namespace: own, ${keep}`),
+  );
+  const object = applied.find((one) => one.title === title)!;
+  expect(pruningOf(object, { applied, wanted: [], mayDelete })).toBe(fate);
 });
 
 it("knows the same groups as the script", () => {
