@@ -7,7 +7,13 @@ import { secretNamesIn, valuesWith, type ChartSecrets } from "../sources/chartSe
 import type { Archive } from "./archive";
 import type { ChartEntry } from "./chartsOf";
 import { differing, unsteadiness } from "./differences";
-import { isFromCrds, skippedHooksOf, titleOf, type ChartDocument, type Rendering } from "./documents";
+import {
+  isFromCrds,
+  skippedHooksOf,
+  titleOf,
+  type ChartDocument,
+  type Rendering,
+} from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { template, type Capabilities, type TemplateCall } from "./template";
@@ -74,7 +80,8 @@ export function renderChart(
 
   const renderReal = (zone: string): Rendering => {
     const rendering = render({ values: real, skipsSchema: false, zone });
-    if (typeof rendering !== "string" && faultsOf(rendering).length === 0) return { ...rendering, ...skipped };
+    if (typeof rendering !== "string" && faultsOf(rendering).length === 0)
+      return { ...rendering, ...skipped };
     const ofStandIns = render({ skipsSchema: false });
     const hint =
       typeof ofStandIns === "string" ? `; with ${standIn} as each secret, ${ofStandIns}` : "";

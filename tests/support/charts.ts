@@ -10,6 +10,9 @@ import { buildFirst } from "./builtPrograms";
 /** The folder of a chart with a CRD, hooks of each kind, and a password in several forms. */
 export const shopChart = path.join(__dirname, "shopChart");
 
+/** The folder of a chart with a kept Secret, an uninstall hook, a `lookup` and `.Release.IsInstall`. */
+export const keepsChart = path.join(__dirname, "keepsChart");
+
 /** A chart's archive, as a stack file names it. */
 export interface Packed {
   readonly file: string;

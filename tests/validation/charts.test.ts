@@ -66,15 +66,26 @@ describe("a chart with hooks and a secret value", () => {
 
   it("has its hooks by their weights, and only the name of that of an uninstall", () => {
     const names = hookEvents.map((event) => hooksOf(shop.applied, event).map(({ name }) => name));
-    expect(names).toEqual([["temporary", "setup"], ["greet"], ["temporary", "migrate"], ["greet"], ["uninstall"], []]);
+    expect(names).toEqual([
+      ["temporary", "setup"],
+      ["greet"],
+      ["temporary", "migrate"],
+      ["greet"],
+      ["uninstall"],
+      [],
+    ]);
     expect(hooksOf(shop.applied, "pre-delete")[0]?.value).not.toHaveProperty("spec");
     expect(shop.applied.release?.uninstallHooks).toBeUndefined();
   });
 
   it("has the revision that format 12 gave it, also with its uninstall hooks", () => {
-    const { applied } = render({ ...charts.pack(shopChart), values: password, uninstallHooks: true });
+    const { applied } = render({
+      ...charts.pack(shopChart),
+      values: password,
+      uninstallHooks: true,
+    });
     expect(hooksOf(applied, "pre-delete")[0]?.value).toHaveProperty("spec.template");
-    const revision = "REVISION";
+    const revision = "0adce74fa732e4391a34d54ce9df80878a9d946ebb467c3222feda9a0cfc7ac0";
     expect(applied.release).toMatchObject({ revision, uninstallHooks: true });
     expect(shop.applied.release?.revision).toBe(revision);
   });

@@ -6,14 +6,15 @@
 REFUSED_ON_SERVER='is invalid|failed to create typed patch object'
 LAST_APPLIED=kubectl.kubernetes.io/last-applied-configuration
 
-# `fields_of` joins what these managers own. `only` reduces a value to such fields.
+# `fields_of` joins what these managers own. `only` reduces a value to such fields. A list's item of which only the name is left stays
+# whole: somebody has changed the value of that variable.
 # shellcheck disable=SC2016 # These variables are jq's.
 FIELD_FUNCTIONS='
   def is_of($managers): (.manager | IN($managers[])) and (.subresource | not);
   def fields_of($managers): reduce (.metadata.managedFields[]? | select(is_of($managers)).fieldsV1) as $more ({}; . * $more);
   def names($item): (.[2:] | fromjson) as $key
     | if startswith("v:") then $key == $item else all($key | to_entries[]; .value == $item[.key]) end;
-  def only($fields): if $fields == {} then .
+  def only($fields): if $fields | IN({}, {".": {}, "f:name": {}}) then .
     elif type == "array" then map(. as $item | first($fields | keys[] | select(. != "." and names($item))) as $key | only($fields[$key]))
     elif type == "object" then with_entries(($fields["f:\(.key)"] | values) as $inner | .value |= only($inner)) else . end;'
 

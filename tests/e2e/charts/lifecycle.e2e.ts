@@ -1,5 +1,7 @@
-// One hardened cluster whose pod network is flannel's chart. It gets a chart from a registry with a login, and that of metrics-server.
+// One hardened cluster whose pod network is flannel's chart. It gets a chart from a registry with a login, and that of metrics-server,
+// and takes over a release of Helm's.
 import { createHash, randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { ensureArtefacts } from "../../../lab/build/artefacts";
@@ -18,7 +20,7 @@ import { attempt, type Result } from "../../../lab/process";
 import { productCommand, pulumi } from "../../../lab/pulumi";
 import { diagnostics } from "../../../lab/pulumiOutput";
 import { findPrograms } from "../../../lab/searchPath";
-import { Charts, shopChart, type Packed } from "../../support/charts";
+import { Charts, keepsChart, shopChart, type Packed } from "../../support/charts";
 import { auditLog, hardened } from "../support/cluster/hardening";
 import { eventually } from "../support/eventually";
 import { scanHosts } from "../support/secrets/hostScan";
@@ -282,6 +284,95 @@ it("a chart is removed with its hooks' Jobs, and its uninstall hook has never ru
     cluster.outputOf("cp1", `cat ${path.dirname(auditLog)}/* | grep -c '"name":"${job}"' || true`);
   expect(await requests("setup")).not.toBe("0");
   expect(await requests("uninstall")).toBe("0");
+});
+
+describe("a chart with a kept Secret and an uninstall hook, and a release that Helm has installed", () => {
+  const kubeconfig = path.join(charts.folder, "kubeconfig");
+  const helm = (...args: string[]): string =>
+    charts.helm([...args, "--kubeconfig", kubeconfig, "--namespace", "taken"]);
+  const get = (namespace: string, what: string, field: string): Promise<string> =>
+    cluster.kubectl(`-n ${namespace} get ${what} -o 'jsonpath={${field}}'`);
+  const namesIn = async (namespace: string): Promise<string[]> =>
+    (await get(namespace, "configmaps,secrets", ".items[*].metadata.name"))
+      .split(" ")
+      .filter((name) => name !== "kube-root-ca.crt")
+      .sort();
+  const map = (name: string, data: string, hook?: string): string =>
+    `---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n${hook ? `  annotations: { helm.sh/hook: ${hook} }\n` : ""}data: ${data}\n`;
+  const history = "sh.helm.release.v1.taken.v1";
+  let keeps: Packed;
+  let taken: Packed;
+
+  function addons(note: string): object[] {
+    const values = { note };
+    return [
+      metricsServer(),
+      { name: "keeps", namespace: "keeps", chart: { ...keeps, values } },
+      { name: "taken", namespace: "taken", chart: { ...taken, values, uninstallHooks: true } },
+    ];
+  }
+
+  async function plan(): Promise<string> {
+    const { stdout, stderr } = await command("plan");
+    console.log(stdout + stderr);
+    return stdout + stderr;
+  }
+
+  beforeAll(async () => {
+    keeps = charts.pack(keepsChart);
+    taken = charts.packFiles({
+      "templates/all.yaml": [
+        map("settings", "{ {{ .Values.note }}: here }"),
+        map("only-{{ .Values.note }}", "{}"),
+        ...["pre-install", "pre-upgrade", "pre-delete"].map((event) =>
+          map(event, "{ note: {{ .Values.note }} }", event),
+        ),
+      ].join(""),
+    });
+    writeFileSync(kubeconfig, await cluster.stackOutput<string>("kubeconfig"), { mode: 0o600 });
+    helm("install", "taken", taken.file, "--create-namespace", "--set", "note=helm");
+    await cluster.kubectl("create namespace keeps");
+    await cluster.kubectl("-n keeps create secret generic login --from-literal=password=example");
+  });
+
+  it("Helm's release is taken over with its upgrade hooks, and loses what the chart no longer has", async () => {
+    const uid = await get("taken", "configmap settings", ".metadata.uid");
+    set({ addons: addons("first"), addonsMayDelete: [] });
+    expect((await up()).output).toContain("has taken over Helm's release taken");
+    expect(await get("taken", "configmap settings", ".metadata.uid")).toBe(uid);
+    expect(await get("taken", "configmap settings", ".data")).toBe('{"first":"here"}');
+    expect(await get("taken", "configmap pre-install pre-upgrade", "..data.note")).toBe(
+      "helm first",
+    );
+    expect(await namesIn("taken")).toEqual([
+      "kubeadm-ha-release-taken",
+      "only-first",
+      "pre-install",
+      "pre-upgrade",
+      "settings",
+      history,
+    ]);
+    expect(() => helm("uninstall", "taken")).toThrow("not found");
+  });
+
+  it("the plan of an upgrade names the objects that Helm would render differently", async () => {
+    set({ addons: addons("second") });
+    const shown = await plan();
+    for (const name of ["copy-of-login", "settings"]) expect(shown).toContain(name);
+    await up();
+    expect(await get("keeps", "configmap settings", ".data.note")).toBe("second");
+    expect(await get("taken", "configmap settings", ".data")).toBe('{"second":"here"}');
+    expect(await get("taken", "configmap pre-upgrade", ".data.note")).toBe("second");
+  });
+
+  it("a removal keeps the Secret, and only runs the uninstall hook that was asked for", async () => {
+    set({ addons: [metricsServer()] });
+    const shown = await plan();
+    for (const name of ["cleaned-up", "sealing-key", "pre-delete"]) expect(shown).toContain(name);
+    await up();
+    expect(await namesIn("keeps")).toEqual(["login", "sealing-key"]);
+    expect(await namesIn("taken")).toEqual(["pre-delete", history]);
+  });
 });
 
 it("the secret values and the login are in no preview, output, argv or plain state", async () => {
