@@ -1,7 +1,10 @@
+import path from "node:path";
+
 import { Command, InvalidArgumentError } from "commander";
 
 import { endWithError, Failure } from "../failure";
 import { lines } from "../output";
+import { writeCharts } from "./charts/archives";
 import { writeDocument } from "./document";
 import { commit, disturbance, machine } from "./machine";
 import { parts, type PartName } from "./parts";
@@ -16,7 +19,10 @@ interface Options {
   readonly trials: number;
   readonly beside?: string;
   readonly kubernetes?: string;
+  readonly chartsInto?: string;
 }
+
+const withoutHosts: readonly PartName[] = ["scale", "manyCharts", "judgement"];
 
 function counts(text: string): number[] {
   if (!/^[1-9]\d{0,2}(,[1-9]\d{0,2})*$/.test(text)) {
@@ -31,6 +37,11 @@ function count(text: string): number {
 }
 
 async function main(names: readonly string[], options: Options): Promise<void> {
+  if (options.chartsInto !== undefined) {
+    await writeCharts(options.chartsInto);
+    process.stdout.write(`${path.resolve(options.chartsInto, "addons.yaml")}\n`);
+    return;
+  }
   const unknown = names.filter((name) => !Object.hasOwn(parts, name));
   if (unknown.length > 0) {
     throw new Failure(
@@ -63,7 +74,7 @@ async function main(names: readonly string[], options: Options): Promise<void> {
       return all;
     } finally {
       const isKept = options.keep === true && subject === current;
-      const hasHosts = chosen.some((name) => name !== "scale" && name !== "judgement");
+      const hasHosts = chosen.some((name) => !withoutHosts.includes(name));
       if (!isKept && hasHosts) await subject.suite.removeHosts();
     }
   };
@@ -81,12 +92,16 @@ new Command("npm run bench --")
   .option("--workers <counts>", "the sizes of the part scale", counts, [10, 100, 400])
   .option(
     "--trials <count>",
-    "how often the parts create, worker, setting and judgement measure",
+    "how often the parts create, worker, setting, charts and judgement measure",
     count,
     3,
   )
   .option("--kubernetes <version>", "the version of Kubernetes in the part setting")
   .option("--beside <commit>", "also measure this commit, and compare")
+  .option(
+    "--charts-into <folder>",
+    "only write the nine charts, and their entries for a stack file",
+  )
   .action(main)
   .parseAsync()
   .catch(endWithError);

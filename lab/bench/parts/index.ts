@@ -1,8 +1,10 @@
 import type { Progress } from "../../output";
 import type { PartResult } from "../report";
+import { charts } from "./charts";
 import { create } from "./create";
 import { gaps } from "./gaps";
 import { judgement } from "./judgement";
+import { manyCharts } from "./manyCharts";
 import { scale } from "./scale";
 import { setting } from "./setting";
 import type { Shared } from "./shared";
@@ -23,6 +25,8 @@ export const parts = {
   scale: { title: "Many workers", run: scale },
   gaps: { title: "Gaps in the API while something fails", run: gaps },
   setting: { title: "A kubelet setting, beside the last release", run: setting },
+  charts: { title: "Nine charts", run: charts },
+  manyCharts: { title: "Ninety charts", run: manyCharts },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
 } as const satisfies Record<string, Part>;
 

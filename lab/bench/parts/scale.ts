@@ -1,17 +1,16 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 
 import { Failure } from "../../failure";
-import type { Lab } from "../../lab";
 import type { Progress } from "../../output";
-import { ensureStack, pulumi } from "../../pulumi";
+import { ensureStack } from "../../pulumi";
 import { dropState, stateFile } from "../../state";
-import { watchMemory } from "../memory";
 import type { Measurement, PartResult } from "../report";
-import { costText, creation, figures, limitMinutes, stateMeasurements } from "../scale/figures";
+import { costText, creation, figures, stateMeasurements } from "../scale/figures";
 import type { Cost, Runs, SizeCosts, StateSizes } from "../scale/figures";
 import { openGreeters } from "../scale/greeters";
 import { noopEnvironment } from "../scale/noopPulumi";
 import { imaginaryLab, mostControlPlanes, portsFor, writeImaginaryStack } from "../scale/stack";
+import { timed } from "../timed";
 import type { Shared } from "./shared";
 
 /** One run of Pulumi on the imaginary stack. */
@@ -117,26 +116,4 @@ async function createSafely(measure: Measure, workers: number): Promise<Cost> {
     memory: Math.max(first.memory, second.memory),
     stopped: first.stopped || second.stopped,
   };
-}
-
-async function timed(
-  lab: Lab,
-  args: readonly string[],
-  env: Record<string, string>,
-): Promise<Cost> {
-  await ensureStack(lab);
-  const timeout = limitMinutes * 60;
-  const began = performance.now();
-  const seconds = (): number => (performance.now() - began) / 1000;
-  const peak = watchMemory();
-  try {
-    const all = [...args, "--non-interactive", "--color", "never"];
-    const { code, tail } = await pulumi(lab, all, { env, timeout });
-    if (code !== 0) throw new Failure(`pulumi ${args.join(" ")} failed:\n${tail}`);
-    return { seconds: seconds(), memory: peak(), stopped: false };
-  } catch (error) {
-    const memory = peak();
-    if (seconds() < timeout) throw error;
-    return { seconds: timeout, memory, stopped: true };
-  }
 }

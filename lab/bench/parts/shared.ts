@@ -4,7 +4,7 @@ import type { Subject } from "../subject";
 export interface Shared extends Subject {
   /** The numbers of workers that the part `scale` measures, in ascending order. */
   readonly workers: readonly number[];
-  /** How often the parts `create`, `worker`, `setting` and `judgement` repeat their measurement. */
+  /** How often the parts `create`, `worker`, `setting`, `charts` and `judgement` repeat their measurement. */
   readonly trials: number;
   /** The version of Kubernetes in the part `setting`. Default: that of the other parts. */
   readonly kubernetes?: string | undefined;

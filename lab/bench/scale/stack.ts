@@ -49,13 +49,21 @@ export function imaginaryHosts(
   };
 }
 
-/** Writes the stack file of {@link imaginaryLab}: the settings of the stack `dev`, with imaginary hosts. */
-export async function writeImaginaryStack(size: Size, ports: readonly number[]): Promise<void> {
+/**
+ * Writes the stack file of {@link imaginaryLab}: the settings of the stack `dev`, with imaginary hosts.
+ *
+ * @param more further settings.
+ */
+export async function writeImaginaryStack(
+  size: Size,
+  ports: readonly number[],
+  more: object = {},
+): Promise<void> {
   const dev = readFileSync(committedStackFile("dev"), "utf8");
   const stack = yaml.load(dev.replaceAll(".lab/dev/", `.lab/${name}/`)) as { config: object };
   // The default subnet has room for 256 nodes only.
   const network = { podSubnet: "10.128.0.0/12" };
-  const config = { ...stack.config, ...imaginaryHosts(size, ports), network };
+  const config = { ...stack.config, ...imaginaryHosts(size, ports), network, ...more };
   mkdirSync(imaginaryLab.directory, { recursive: true, mode: 0o700 });
   writeFileSync(imaginaryLab.stackFile, yaml.dump({ ...stack, config }));
   const wanted = readStack(imaginaryLab);
