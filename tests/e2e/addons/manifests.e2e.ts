@@ -2,8 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { gitopsFile, gitopsManifest, gitopsState, playFlux } from "../support/applications/gitops";
 import { eventually } from "../support/eventually";
-import { expectNoDrift } from "../support/hosts/drift";
+import { driftOf, expectNoDrift } from "../support/hosts/drift";
+import { planOf } from "../support/suite/plan";
 import { pulumiFiles } from "../support/suite/pulumiFiles";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
@@ -136,6 +138,79 @@ describe("an add-on", () => {
     pair.writeStackFile(settings({ addonsMayDelete: withData }));
     await pair.pulumiUp();
     expect(await existing("namespace/shop crd/offers.shop.test")).toEqual([]);
+  });
+});
+
+describe("an add-on that a GitOps controller has updated", () => {
+  const gitops = { name: "gitops", file: gitopsFile };
+  const other = {
+    name: "other",
+    manifest: "{apiVersion: v1, kind: ConfigMap, metadata: {name: other, namespace: default}}",
+  };
+  const changedFile = path.join(folder, "gitops.yaml");
+  const write = (...addons: object[]): void => pair.writeStackFile(settings({ addons }));
+  const applyAll = (): Promise<unknown> =>
+    pair.pulumiUp(["--replace", "**Command::*-apply-manifests"]);
+
+  it("stays as it is when an unrelated add-on is added", async () => {
+    write(gitops);
+    await pair.pulumiUp();
+    expect(await gitopsState(pair)).toBe("1 v1");
+    await playFlux(pair);
+    write(gitops, other);
+    const plan = await planOf(pair);
+    expect(plan).toContain("create ConfigMap/default/other");
+    expect(plan).not.toMatch(/gitops|all add-ons again/);
+    await pair.pulumiUp();
+    expect(await existing("configmap/other")).toEqual(["configmap/other"]);
+    expect(await gitopsState(pair)).toBe("3 v2");
+  });
+
+  it("is set back by the manual's --replace", async () => {
+    await applyAll();
+    expect(await gitopsState(pair)).toBe("1 v1");
+  });
+
+  describe("with `bootstrap: true`", () => {
+    it("survives that setting, and a change of its own manifest", async () => {
+      await playFlux(pair);
+      write({ ...gitops, bootstrap: true }, other);
+      await pair.pulumiUp();
+      expect(await gitopsState(pair)).toBe("3 v2");
+      writeFileSync(changedFile, gitopsManifest.replace("value: v1", "value: v1.1"));
+      write({ ...gitops, file: changedFile, bootstrap: true }, other);
+      expect(await planOf(pair)).not.toContain("change Deployment/default/gitops");
+      await pair.pulumiUp();
+      expect(await gitopsState(pair)).toBe("3 v2");
+    });
+
+    it("survives the --replace that brings back another add-on's object", async () => {
+      await pair.kubectl("delete configmap other");
+      await applyAll();
+      expect(await existing("configmap/other")).toEqual(["configmap/other"]);
+      expect(await gitopsState(pair)).toBe("3 v2");
+    });
+
+    it("is ignored by `drift` even if it is missing, and is then installed again", async () => {
+      await pair.kubectl("delete deployment gitops");
+      expect(await driftOf(pair)).toMatchObject({
+        code: 0,
+        objects: { state: "clean", differences: [], ignored: [] },
+      });
+      await applyAll();
+      expect(await gitopsState(pair)).toBe("1 v1.1");
+    });
+
+    it("survives its removal from the stack file, which prunes the other add-on", async () => {
+      await playFlux(pair);
+      write();
+      const plan = await planOf(pair);
+      expect(plan).toContain("delete ConfigMap/default/other");
+      expect(plan).not.toMatch(/delete .*Deployment\/default\/gitops/);
+      await pair.pulumiUp();
+      expect(await existing("configmap/other")).toEqual([]);
+      expect(await gitopsState(pair)).toBe("3 v2");
+    });
   });
 });
 

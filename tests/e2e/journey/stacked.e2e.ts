@@ -9,7 +9,7 @@ import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { stackedMembers } from "../support/cluster/stackedEtcd";
 import { powerOff } from "../support/faults/machines";
 import { removeSftp } from "../support/faults/sshServer";
-import { expectNoDrift } from "../support/hosts/drift";
+import { driftOf, expectNoDrift } from "../support/hosts/drift";
 import { expectClean, filterRules, leftovers } from "../support/hosts/leftovers";
 import { keptUpload, uploadsOn } from "../support/hosts/traces";
 import { followInClone } from "../support/runbooks/manual";
@@ -23,7 +23,10 @@ const stacked = suite("journey");
 
 const names = [...controlPlanes, "w1"];
 
+const note = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: note }, data: { by: stack } }";
+
 const labelled: Edit = ({ config }) => {
+  config["kubeadm-ha:addons"] = [{ name: "note", manifest: note }];
   Object.assign(config["kubeadm-ha:workers"][0] ?? {}, {
     zone: "north",
     labels: { "example.com/disk": "ssd" },
@@ -263,6 +266,20 @@ describe("the first control plane, permanently lost", () => {
     console.log(`gap: cp1 powered off: ${gap.toFixed(1)} s`);
     expect(lost).toEqual([]);
     expect(gap).toBeLessThan(10);
+  });
+
+  it("is not needed for kubeadm-ha drift to compare an add-on, nor is a cache", async () => {
+    const setBy = (by: string): Promise<string> =>
+      stacked.kubectl(`patch configmap note -p '{"data":{"by":"${by}"}}'`, { on: "cp2" });
+    await setBy("hand");
+    const { hosts, objects } = await driftOf(stacked, { isBare: true }).finally(() =>
+      setBy("stack"),
+    );
+    expect(hosts.find(({ name }) => name === "cp1")?.state).toBe("incomplete");
+    expect(objects).toMatchObject({
+      state: "drifted",
+      differences: [{ name: "ConfigMap/default/note", addon: "note", fields: ["data.by"] }],
+    });
   });
 
   it("is removed, and a control plane with another name joins, in one run", async () => {

@@ -1,13 +1,16 @@
-import { copyFileSync, existsSync, mkdirSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { checkout } from "../../../lab/lab";
+import { pulumi } from "../../../lab/pulumi";
 import { stateDirectory } from "../../../lab/state";
+import { Charts } from "../../support/charts";
 import { lastRelease, lastReleaseFolder } from "../../support/lastRelease";
 import { copySources } from "../../support/package";
+import { gitopsManifest, gitopsState, playFlux } from "../support/applications/gitops";
 import { spreadCoredns } from "../support/cluster/coredns";
 import { readyNodes } from "../support/cluster/nodes";
-import { expectNoDrift } from "../support/hosts/drift";
+import { driftOf, expectCleanResult } from "../support/hosts/drift";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { unpackForLab } from "../support/suite/earlierCommit";
 import { Project } from "../support/suite/project";
@@ -16,6 +19,7 @@ import { committed, save } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const cluster = suite("pair");
+const charts = new Charts();
 const { stack } = cluster.lab;
 const stackFile = `Pulumi.${stack}.yaml`;
 
@@ -23,7 +27,12 @@ const stackFile = `Pulumi.${stack}.yaml`;
 const backend = `file://${stateDirectory(cluster.lab)}`;
 const project = new Project({ PULUMI_BACKEND_URL: undefined });
 const release = project.clone;
-const todaysClone = new Project({ PULUMI_BACKEND_URL: backend });
+// Like a colleague's checkout, it has a cache of its own.
+const todaysClone = new Project({
+  PULUMI_BACKEND_URL: backend,
+  KUBEADM_HA_CHART_CACHE: undefined,
+  XDG_CACHE_HOME: undefined,
+});
 
 /** Follows a section of the manual, whose stack is called `prod`. */
 function follow(heading: string): Promise<string> {
@@ -43,13 +52,70 @@ function copyKeysTo({ folder }: Project): void {
   }
 }
 
-/** The release's own stack file, with the hosts and the version of Kubernetes that the next scenarios expect of this cluster. */
-function writeStackFile(): void {
+/** A manifest with a Secret and a Deployment, and the release's test chart, which has a secret value and hooks of each kind. */
+function addons(): object[] {
+  const file = path.join(charts.folder, "gitops.yaml");
+  const secret =
+    "apiVersion: v1\nkind: Secret\nmetadata: { name: gitops }\nstringData: { token: open-sesame }\n";
+  writeFileSync(file, `${gitopsManifest}---\n${secret}`);
+  const packed = charts.pack(path.join(release, "tests/support/shopChart"));
+  const chart = { ...packed, values: { password: "{{secret.shop}}" } };
+  return [
+    { name: "gitops", file },
+    { name: "shop", namespace: "shop", wait: true, chart },
+  ];
+}
+
+/** The release's own stack file, with add-ons, and with the hosts and the version of Kubernetes that the next scenarios expect. */
+async function writeStackFile(): Promise<void> {
   const file = committed(cluster.origin, path.join(checkout, lastReleaseFolder, "Pulumi.dev.yaml"));
   file.config["kubeadm-ha:controlPlanes"].splice(1);
   file.config["kubeadm-ha:workers"].splice(1);
+  file.config["kubeadm-ha:addons"] = addons();
   save(cluster.lab.stackFile, file);
-  save(path.join(release, stackFile), file);
+  const args = ["config", "set", "--secret", "--path", 'chartSecrets["shop"]'];
+  const { code, tail } = await pulumi(cluster.lab, args, { input: "the-shop-password" });
+  if (code !== 0) throw new Error(tail);
+  copyFileSync(cluster.lab.stackFile, path.join(release, stackFile));
+}
+
+/** The uid and the version of each object of the add-ons, and of each Job that a hook has left. */
+async function addonObjects(): Promise<Record<string, string>> {
+  const lists = await Promise.all(
+    [
+      "deployment/gitops secret/gitops crd/orders.shop.test namespace/shop",
+      "-n shop deployments,services,configmaps,secrets,jobs,orders.shop.test",
+    ].map(
+      async (what) =>
+        JSON.parse(await cluster.kubectl(`get ${what} -o json`)) as { items: Listed[] },
+    ),
+  );
+  // The record of the release is kubeadm-ha's own, and no object of the chart.
+  const objects = lists
+    .flatMap(({ items }) => items)
+    .filter(({ metadata }) => !/^kube(adm-ha|-root)-/.test(metadata.name));
+  return Object.fromEntries(
+    objects.map(({ kind, metadata: { name, uid, generation, resourceVersion } }) => [
+      `${kind}/${name}`,
+      // A controller writes the status of a workload, and so changes its resourceVersion.
+      `${uid} ${/^(Deployment|Job)$/.test(kind) ? generation : resourceVersion}`,
+    ]),
+  );
+}
+
+interface Listed {
+  readonly kind: string;
+  readonly metadata: { name: string; uid: string; generation?: number; resourceVersion: string };
+}
+
+/** Expects that `drift`, without Helm and without a cache, finds nothing. @returns the number of objects that it has compared. */
+async function expectNoDrift(): Promise<number | undefined> {
+  const found = await driftOf(cluster, { isBare: true });
+  expectCleanResult(found, ["lb", "cp1", "w1"]);
+  expect(found.objects?.ignored).toMatchObject([
+    { name: "Deployment/default/gitops", managers: ["kustomize-controller"] },
+  ]);
+  return found.objects?.compared;
 }
 
 /** A line for each service and each container of the cluster, with an id that is new after a restart. */
@@ -74,24 +140,31 @@ async function running(): Promise<string[]> {
 
 let kubeconfig: string;
 let before: string[];
+let objectsBefore: Record<string, string>;
+let compared: number | undefined;
 
 beforeAll(async () => {
   await unpackForLab(lastRelease, release);
-  writeStackFile();
+  await writeStackFile();
   await Promise.all([cluster.freshHosts(), project.packInClone()]);
   mkdirSync(stateDirectory(cluster.lab), { recursive: true });
   await project.pulumi(["login", backend]);
   await succeed({ ...cluster.lab, root: release }, ["up", "--yes", "--skip-preview"]);
   await cluster.kubectl("create configmap marker --from-literal=by=last-release");
+  await playFlux(cluster);
   kubeconfig = await cluster.stackOutput<string>("kubeconfig");
   await spreadCoredns(cluster);
   before = await running();
+  objectsBefore = await addonObjects();
 });
 
 afterAll(() => [project, todaysClone].forEach((one) => one.remove()));
 
-it("today's kubeadm-ha drift checks the hosts as the release has left them", () =>
-  expectNoDrift(cluster, ["lb", "cp1", "w1"]));
+it("today's kubeadm-ha drift checks the hosts and the add-ons as the release has left them", async () => {
+  compared = await expectNoDrift();
+  // Two objects of the manifest and seven of the chart, beside those of the pod network.
+  expect(compared).toBeGreaterThan(9);
+});
 
 it("in the project that the manual writes, validate names the files that have stayed in the clone", async () => {
   await follow("Write the project");
@@ -102,6 +175,12 @@ it("in the project that the manual writes, validate names the files that have st
   });
   copyKeysTo(project);
   expect(await validate()).toMatchObject({ code: 0 });
+});
+
+it("the plan names no object and no hook of the add-ons", async () => {
+  const { code, stdout, stderr } = await project.kubeadmHa(["plan", "--stack", stack]);
+  expect({ code, stdout, stderr }).toMatchObject({ code: 0, stdout: expect.stringMatching(/\S/) });
+  expect(stdout).not.toMatch(/shop|gitops|\bhooks?\b|all add-ons again/);
 });
 
 it("the package takes over a cluster of the last release, and replaces and deletes nothing", async () => {
@@ -119,6 +198,17 @@ it("the package takes over a cluster of the last release, and replaces and delet
   expect(await readyNodes(cluster)).toEqual(["cp1", "w1"]);
 });
 
+it("no object of the add-ons has changed, no hook has run, and Flux's fields have stayed", async () => {
+  expect(Object.keys(objectsBefore).sort()).toEqual([
+    ...["ConfigMap/extra", "ConfigMap/settings", "CustomResourceDefinition/orders.shop.test"],
+    ...["Deployment/gitops", "Deployment/web", "Job/greet", "Job/setup", "Namespace/shop"],
+    ...["Order/first", "Secret/gitops", "Secret/login", "Service/web"],
+  ]);
+  // A hook would have replaced one of these Jobs, or added the Job `migrate` or `uninstall`.
+  expect(await addonObjects()).toEqual(objectsBefore);
+  expect(await gitopsState(cluster)).toBe("3 v2");
+});
+
 it("the former kubeconfig is still the stack's, and reads what was written before", async () => {
   expect((await cluster.stackOutput<string>("kubeconfig")) === kubeconfig).toBe(true);
   const read = `file=$(mktemp -p /run); trap 'rm "$file"' EXIT; cat >"$file"
@@ -126,8 +216,9 @@ it("the former kubeconfig is still the stack's, and reads what was written befor
   expect(await cluster.outputOf("cp1", read, kubeconfig)).toBe("last-release");
 });
 
-it("kubeadm-ha drift finds no difference afterwards", () =>
-  expectNoDrift(cluster, ["lb", "cp1", "w1"]));
+it("kubeadm-ha drift finds no difference afterwards, in the same objects", async () => {
+  expect(await expectNoDrift()).toBe(compared);
+});
 
 it("the next preview has no changes", async () => {
   expect((await project.pulumi(["preview", "--expect-no-changes"])).changed).toEqual([]);

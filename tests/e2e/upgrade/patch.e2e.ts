@@ -1,11 +1,18 @@
+import { gitopsFile, gitopsState, playFlux } from "../support/applications/gitops";
 import { etcdctl } from "../support/cluster/etcd";
 import { disturbUp, logged } from "../support/faults/disturbedRun";
 import { etcdHosts } from "../support/suite/external";
+import { planOf } from "../support/suite/plan";
 import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { createCluster, cutPower, expectUpgraded, kubernetesVersion } from "../support/upgrade";
 
 const cluster = suite("specialExternal");
+
+const ordinary = (by: string): string =>
+  `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ordinary }, data: { by: ${by} } }`;
+const ordinaryIsBy = (): Promise<string> =>
+  cluster.kubectl("get configmap ordinary -o jsonpath={.data.by}");
 
 /** Three external etcd members, one load balancer, one control plane and a worker. @param etcd Default: the product's. */
 function withVersions(kubernetes: string, etcd?: string): Edit {
@@ -15,6 +22,10 @@ function withVersions(kubernetes: string, etcd?: string): Edit {
     config["kubeadm-ha:loadBalancer"].hosts?.splice(1);
     delete config["kubeadm-ha:loadBalancer"]["virtualIp"];
     config["kubeadm-ha:controlPlanes"].splice(1);
+    config["kubeadm-ha:addons"] = [
+      { name: "gitops", file: gitopsFile, bootstrap: true },
+      { name: "ordinary", manifest: ordinary("stack") },
+    ];
     if (etcd !== undefined) config["kubeadm-ha:etcd"]["version"] = etcd;
   };
 }
@@ -27,6 +38,14 @@ beforeAll(async () => {
 afterAll(() => cluster.removeHosts());
 
 describe("a patch release of Kubernetes, and the next minor version of an external etcd", () => {
+  it("are planned with all add-ons, of which a GitOps controller has changed two", async () => {
+    expect(await gitopsState(cluster)).toBe("1 v1");
+    await playFlux(cluster);
+    await playFlux(cluster, ordinary("flux"));
+    expect(await ordinaryIsBy()).toBe("flux");
+    expect(await planOf(cluster)).toMatch(/appl(y|ies) all add-ons again/);
+  });
+
   it("fail when the worker loses its power during its upgrade", async () => {
     const moment = logged(cluster, "w1", "update-worker: upgrading the kubelet");
     const { code } = await disturbUp(cluster, moment, () => cutPower(cluster, "w1"));
@@ -43,5 +62,10 @@ describe("a patch release of Kubernetes, and the next minor version of an extern
       );
     }
     expect((await cluster.pulumiUp(["--expect-no-changes"])).changed).toEqual([]);
+  });
+
+  it("have applied the ordinary add-on again, and left the bootstrap alone", async () => {
+    expect(await ordinaryIsBy()).toBe("stack");
+    expect(await gitopsState(cluster)).toBe("3 v2");
   });
 });
