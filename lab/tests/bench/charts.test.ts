@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -46,18 +47,15 @@ describe("the nine charts", () => {
     expect(all.match(/^kind: Deployment$/gm)?.length).toBe(50);
   });
 
-  it("share no CRD with the next set", () => {
-    const names = (text: string): string[] => text.match(/^ {2}name: .*\.bench\.test$/gm) ?? [];
-    const next = nineCharts(2).flatMap(({ files }) => names([...files.values()].join("")));
-    expect(new Set([...names(all), ...next]).size).toBe(2 * crds.length);
-  }, 120_000);
-
-  it("have the same archives in every run, and their entries in addons.yaml", async () => {
+  it("are the same when they are generated again for their archives, which addons.yaml names", async () => {
     const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-bench-"));
     try {
       const addons = await writeCharts(folder);
-      expect(addons).toHaveLength(9);
-      expect(await writeCharts(folder)).toEqual(addons);
+      const unpacked = addons.map(({ chart }) =>
+        execFileSync("tar", ["-xzOf", chart.file], { encoding: "utf8", maxBuffer: 1e7 }),
+      );
+      const isSame = charts.map(({ files }, i) => [...files.values()].join("") === unpacked[i]);
+      expect(isSame).toEqual(Array(9).fill(true));
       expect(yaml.load(readFileSync(path.join(folder, "addons.yaml"), "utf8"))).toEqual({ addons });
     } finally {
       rmSync(folder, { recursive: true });

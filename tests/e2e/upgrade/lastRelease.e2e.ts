@@ -158,7 +158,13 @@ beforeAll(async () => {
   objectsBefore = await addonObjects();
 });
 
-afterAll(() => [project, todaysClone].forEach((one) => one.remove()));
+afterAll(async () => {
+  for (const one of [project, todaysClone]) one.remove();
+  // The next scenario removes the add-ons, and must not see their pods end while it compares the cluster.
+  for (const namespace of ["default", "shop"]) {
+    await cluster.kubectl(`-n ${namespace} delete deployments,jobs --all --cascade=foreground`);
+  }
+});
 
 it("today's kubeadm-ha drift checks the hosts and the add-ons as the release has left them", async () => {
   compared = await expectNoDrift();
