@@ -67,6 +67,7 @@ function chartOf(shape: Shape, name: string): Chart {
   for (let i = 0; i < (shape.dashboards ?? 0); i++)
     add("templates", dashboard(dice, `dashboard-${i}`));
   if (shape.extra !== undefined) add("templates", shape.extra === "hook" ? hook : login);
-  const values = shape.extra === "secret" ? { password: `{{secret.${secretName}}}` } : {};
+  const values: Chart["values"] =
+    shape.extra === "secret" ? { password: `{{secret.${secretName}}}` } : {};
   return { name, files, values };
 }
