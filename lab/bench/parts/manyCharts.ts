@@ -6,7 +6,7 @@ import { once, ratio, restFigures, type RestFigures } from "../charts/figures";
 import { ChartRuns } from "../charts/runs";
 import type { PartResult } from "../report";
 import { openGreeters } from "../scale/greeters";
-import { noopEnvironment } from "../scale/noopPulumi";
+import { noopEnvironment, noopSsh } from "../scale/noopPulumi";
 import { imaginaryLab, portsFor, writeImaginaryStack } from "../scale/stack";
 import type { Shared } from "./shared";
 
@@ -18,7 +18,7 @@ const size = { controlPlanes: 1, workers: 1 } as const;
 export async function manyCharts(report: Progress, shared: Shared): Promise<PartResult> {
   // Earlier commits need gigabytes for nine charts already.
   if (shared.earlier !== undefined) return { measurements: [] };
-  const noop = await noopEnvironment(imaginaryLab);
+  const noop = { ...(await noopEnvironment(imaginaryLab)), ...(await noopSsh(imaginaryLab)) };
   const greeters = await openGreeters(portsFor(size.workers));
   const runs = new ChartRuns(report, imaginaryLab, noop);
   const write = async (addons: readonly ChartAddon[]): Promise<void> => {

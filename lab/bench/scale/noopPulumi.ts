@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { goBuild } from "../../build/go";
@@ -40,4 +40,13 @@ export async function noopEnvironment(lab: Lab): Promise<Record<string, string>>
   mkdirSync(path.dirname(link), { recursive: true });
   symlinkSync(program, link);
   return { PULUMI_HOME: home };
+}
+
+/** A search path whose `ssh` reads its input and connects nowhere. A run sends the add-ons' manifests with that program. */
+export async function noopSsh(lab: Lab): Promise<Record<string, string>> {
+  const { env } = await pulumiEnvironment();
+  const folder = path.join(lab.directory, "ssh-noop");
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(path.join(folder, "ssh"), "#!/bin/sh\ncat >/dev/null\n", { mode: 0o755 });
+  return { PATH: [folder, env["PATH"]].join(path.delimiter) };
 }
