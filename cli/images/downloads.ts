@@ -13,11 +13,11 @@ import {
 } from "../../config/facts/kubeadmImages";
 import { heldPoolsOf } from "../../config/facts/pools";
 import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
-import { isTree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
 import { addonsOf, hookEvents, hooksOf, objectsOf, type Addon } from "../../config/sources/addons";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { imagesIn } from "./imagesIn";
 
 /** An image or an archive. */
 export interface Download {
@@ -137,16 +137,6 @@ function imagesOfManifest(file: string): readonly string[] {
 function imagesOfAddon(addon: Addon): readonly string[] {
   const objects = [...objectsOf(addon), ...hookEvents.flatMap((event) => hooksOf(addon, event))];
   return imagesIn(objects.map(({ value }) => value));
-}
-
-function imagesIn(value: unknown): readonly string[] {
-  if (Array.isArray(value)) return value.flatMap(imagesIn);
-  if (!isTree(value)) return [];
-  const own = [value["initContainers"], value["containers"]].flat().filter(isTree);
-  return [
-    ...own.map((container) => container["image"]).filter((image) => typeof image === "string"),
-    ...Object.values(value).flatMap(imagesIn),
-  ];
 }
 
 function warningsOf({

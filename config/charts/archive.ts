@@ -17,7 +17,7 @@ import type { Helm } from "./helm";
 export interface Archive {
   /** Its copy in Helm's private folder. */
   readonly path: string;
-  /** The texts of its files, by their paths below the chart's folder. */
+  /** The texts of its files, by their paths below the chart's folder. A packed subchart is a folder, such as `charts/a-1.0.0.tgz/`. */
   readonly files: ReadonlyMap<string, string>;
 }
 
@@ -33,7 +33,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive
   const what = file ?? `${name ?? ""} ${version ?? ""}`;
   if (bytes === undefined) throw new ChartFault(whyUnreadable(what) ?? "cannot be read", "file");
   const path = helm.write("chart.tgz", bytes);
-  const files = filesIn(path);
+  const files = filesIn(helm, path);
   const found = versionIn(files);
   if (found === undefined) {
     const fix = "`helm pull` and `helm package` write one";
@@ -91,12 +91,13 @@ function digestOf(bytes: Buffer): string {
 }
 
 /** A damaged archive has no files. */
-function filesIn(file: string): ReadonlyMap<string, string> {
+function filesIn(helm: Helm, file: string): ReadonlyMap<string, string> {
   const chunks = new Map<string, Buffer[]>();
   try {
     list({
       ...{ file, sync: true as const, strict: true },
       onReadEntry: (entry) => {
+        if (entry.type === "Directory") return;
         const own: Buffer[] = [];
         chunks.set(entry.path.replace(/^[^/]*\//, ""), own);
         entry.on("data", (chunk: Buffer) => own.push(chunk));
@@ -105,7 +106,13 @@ function filesIn(file: string): ReadonlyMap<string, string> {
   } catch {
     return new Map();
   }
-  return new Map([...chunks].map(([path, own]) => [path, Buffer.concat(own).toString()]));
+  const entries = [...chunks].flatMap(([path, own]): [string, string][] => {
+    const bytes = Buffer.concat(own);
+    if (!/^(charts\/[^/]+\/)*charts\/[^/]+\.tgz$/.test(path)) return [[path, bytes.toString()]];
+    const inner = filesIn(helm, helm.write("subchart.tgz", bytes));
+    return [...inner].map(([name, text]) => [`${path}/${name}`, text]);
+  });
+  return new Map(entries);
 }
 
 function versionIn(files: Archive["files"]): string | undefined {

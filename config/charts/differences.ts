@@ -1,15 +1,18 @@
-// Explains why two renderings of a chart differ.
+// Compares two renderings of a chart.
 import { isDeepStrictEqual } from "node:util";
 
-import type { Archive } from "./archive";
-import { titleOf, type ChartDocument, type Rendering } from "./documents";
+import type { ManifestObject } from "../sources/manifest";
+import { isFromCrds, type ChartDocument, type Rendering } from "./documents";
 
-/** Helm's functions whose result differs each time. */
-const generators =
-  /\b(rand[A-Z]\w*|uuidv4|now|shuffle|htpasswd|bcrypt|encryptAES|gen(CA|PrivateKey|SelfSignedCert|SignedCert)\w*)\b/;
-
-/** The last parts of the values with which charts usually turn those functions off. */
-const usualNames = /pass|secret|key$|token|cert|^ca|^auto|generate|method|^type$|^create$/i;
+/** What one rendering does to an object of another. It quotes no value of a field. */
+export interface Change {
+  readonly verb: "add" | "change" | "leave out";
+  /** Such as `the Secret login`. */
+  readonly title: string;
+  readonly source: string;
+  /** The paths of the fields that differ. */
+  readonly fields: readonly string[];
+}
 
 /** The documents of a rendering that the other one does not have in the same place, by a comparison of their own. */
 export function differing(
@@ -26,32 +29,31 @@ export function differing(
   });
 }
 
-/**
- * The refusal of a chart whose renderings differ: the objects, their fields, and the values to set. It quotes no value of a field.
- *
- * @returns `undefined` if they are the same.
- */
-export function unsteadiness(
+/** How the objects of templates differ, whatever their order and their comments. @param parts default: all. */
+export function changesBetween(
   one: Rendering,
   other: Rendering,
-  { files }: Archive,
-): string | undefined {
-  const pairs = differing(one, other, ({ text }) => text);
-  if (pairs.length === 0) return undefined;
-  const places = pairs.map(([a, b]) => {
-    const fields =
-      b === undefined ? [] : fieldsThatDiffer(a.objects[0]?.value, b.objects[0]?.value);
-    return `${titleOf(a)} (${[a.source, ...firstOf(fields, 3)].join(", ")})`;
+  parts = Object.keys(one) as (keyof Rendering)[],
+): Change[] {
+  return parts.flatMap((part) => {
+    const [own, others] = [objectsIn(one[part]), objectsIn(other[part])];
+    return [...new Map([...others, ...own])].flatMap(([key, { kind, name, source }]): Change[] => {
+      const [a, b] = [own.get(key)?.value, others.get(key)?.value];
+      const place = { title: `the ${kind} ${name}`, source };
+      if (!a || !b) return [{ ...place, verb: a ? "leave out" : "add", fields: [] }];
+      const fields = fieldsThatDiffer(a, b);
+      return fields.length === 0 ? [] : [{ ...place, verb: "change", fields }];
+    });
   });
-  const values = [...new Set(pairs.flatMap(([{ source }]) => decidingValues(source, files)))];
-  const which =
-    values.length === 0
-      ? "`helm show values` lists the values"
-      : `look at ${firstOf(values, 8).join(", ")}`;
-  return `renders differently each time, so every run would change ${firstOf([...new Set(places)], 3).join(", ")}; set the values that the chart generates, a password or a key as "{{secret.NAME}}", or let the chart use an existing Secret: ${which}`;
 }
 
-function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
+/** Such as `the Secret login (templates/secret.yaml, data.password)`. */
+export function placeOf({ title, source, fields }: Omit<Change, "verb">): string {
+  return `${title} (${[source, ...firstOf(fields, 3)].join(", ")})`;
+}
+
+/** The paths at which two values differ. */
+export function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
   if (isDeepStrictEqual(a, b)) return [];
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return [path];
   const [own, others] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
@@ -60,27 +62,20 @@ function fieldsThatDiffer(a: unknown, b: unknown, path = ""): string[] {
   );
 }
 
-/** A guess: the values in a template's lines that generate something, and those of its other values that have a usual name. */
-function decidingValues(source: string, files: Archive["files"]): string[] {
-  const subcharts = [...source.matchAll(/(?:^|\/)charts\/([^/]+)/g)].map(
-    ([, name]) => `${name ?? ""}.`,
-  );
-  const lines = (files.get(source) ?? "").split("\n");
-  const valuesIn = (some: readonly string[]): string[] =>
-    [...some.join("\n").matchAll(/\.Values\.([\w.]+)/g)].map(([, name = ""]) => name);
-  return [
-    ...valuesIn(lines.filter((line) => generators.test(line))),
-    ...valuesIn(lines).filter((name) =>
-      name
-        .split(".")
-        .slice(-2)
-        .some((part) => usualNames.test(part)),
-    ),
-  ].map((name) => (name.startsWith("global.") ? name : subcharts.join("") + name));
-}
-
-function firstOf(all: readonly string[], count: number): string[] {
+/** The beginning of a list, and how many more it has. */
+export function firstOf(all: readonly string[], count: number): string[] {
   return all.length <= count
     ? [...all]
     : [...all.slice(0, count), `and ${all.length - count} more`];
+}
+
+function objectsIn(
+  documents: readonly ChartDocument[],
+): Map<string, ManifestObject & { readonly source: string }> {
+  return new Map(
+    documents
+      .filter((document) => !isFromCrds(document))
+      .flatMap(({ source, objects }) => objects.map((one) => ({ ...one, source })))
+      .map((one) => [[one.group, one.kind, one.namespace, one.name].join("/"), one]),
+  );
 }

@@ -3,14 +3,17 @@
 import { createHash } from "node:crypto";
 
 import { apisDefinedBy, hookEvents, type Addon } from "../sources/addons";
-import { secretNamesIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
+import { secretNamesIn, standIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
+import { valuesInYaml12 } from "../sources/manifest";
 import type { Archive } from "./archive";
+import { cautionsOf } from "./cautions";
 import type { ChartEntry } from "./chartsOf";
-import { differing, unsteadiness } from "./differences";
+import { differing } from "./differences";
 import { isFromCrds, titleOf, type ChartDocument, type Rendering } from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { template, type Capabilities, type TemplateCall } from "./template";
+import { awaitNextSecond, firstZone, secondZone, unsteadiness } from "./unsteadiness";
 
 /** A chart as an add-on. */
 export interface RenderedChart {
@@ -18,13 +21,9 @@ export interface RenderedChart {
   readonly applied: Addon;
   /** The same with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
+  /** Where Helm could give another result: warnings for the plan of the chart's change, each with its fix and without secrets. */
+  readonly cautions: readonly string[];
 }
-
-/** It is plain text in YAML, is valid base64, and has the length of a key for AES-256. */
-export const standIn = "SecretOfTheStackThatIsNotShown00";
-
-/** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
-const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
 
 const ownSecret =
   "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
@@ -64,10 +63,12 @@ export function renderChart(
     call = { ...call, apis: [...call.apis, ...ownApis] };
     shown = renderShown();
   }
-  awaitNextSecond();
-  const unsteady = unsteadiness(shown, renderShown(secondZone), archive);
+  const subject = { helm, entry, archive, call: { ...call, zone: firstZone } };
+  awaitNextSecond(subject);
+  const unsteady = unsteadiness(shown, renderShown(secondZone), subject);
   if (unsteady !== undefined) throw new ChartFault(unsteady, "values");
-  if (real === undefined) return { applied: addonOf(entry, shown), shown: addonOf(entry, shown) };
+  const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
+  if (real === undefined) return { applied: visible.shown, ...visible };
 
   const renderReal = (zone: string): Rendering => {
     const rendering = render({ values: real, skipsSchema: false, zone });
@@ -93,7 +94,7 @@ export function renderChart(
     throw new ChartFault(message, "values");
   }
   const used = names.flatMap((name) => secrets?.[name] ?? []);
-  return { applied: addonOf(entry, applied, used), shown: addonOf(entry, shown) };
+  return { applied: addonOf(entry, applied, used), ...visible };
 }
 
 function checked(rendering: Rendering): Rendering {
@@ -114,11 +115,6 @@ function identityOf({ objects }: ChartDocument): unknown {
   return objects.map(({ group, kind, namespace, name }) => [group, kind, namespace, name]);
 }
 
-/** Two renderings within one second would agree on a timestamp. */
-function awaitNextSecond(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
-}
-
 function addonOf(
   { addon, release, namespace }: ChartEntry,
   rendering: Rendering,
@@ -129,7 +125,7 @@ function addonOf(
   const events = hookEvents.filter((event) => rendering[event].length > 0);
   // Of the objects and not of their text, in which another release of Helm may have other white space.
   const contents = Object.values(rendering).map((documents) =>
-    documents.flatMap(({ objects }) => objects.map(({ value }) => value)),
+    documents.flatMap(({ text }) => valuesInYaml12(text)),
   );
   return {
     name: addon ?? release,

@@ -21,31 +21,63 @@ export interface TemplateCall extends Capabilities {
   readonly zone?: string;
 }
 
-/** Runs `helm template`. @returns the chart's documents, or Helm's error, which may quote the values. */
+/** One run of Helm. */
+export interface PrintCall extends TemplateCall {
+  /** Default: false. */
+  readonly isUpgrade?: boolean;
+  /** Whether it also prints the folders `crds/`. Default: false. */
+  readonly includesCrds?: boolean;
+  /** A text in place of that of the chart's `valuesFile`. */
+  readonly valuesFile?: string;
+}
+
+/** Renders a chart. @returns its documents, or Helm's error, which may quote the values. */
 export function template(
   helm: Helm,
-  { release, namespace, chart }: ChartEntry,
+  entry: ChartEntry,
   archive: Archive,
-  { kubernetes, apis, values, skipsSchema = false, zone }: TemplateCall,
+  call: TemplateCall,
 ): Rendering | string {
-  const { valuesFile, skipCrds = false, apiVersions = [] } = chart;
-  const file = helm.write("values.yaml", (valuesFile && readLocalFile(valuesFile)) ?? "");
-  const args = [
-    ...["template", release, archive.path, "--namespace", namespace, "--skip-tests"],
-    ...["--kube-version", kubernetes, "--values", file, "--values", "-"],
-    ...[...new Set([...apis, ...apiVersions])].map((api) => `--api-versions=${api}`),
-    ...(skipsSchema ? ["--skip-schema-validation"] : []),
-  ];
-  const run = (...more: string[]): HelmResult => helm.run([...args, ...more], asYaml(values), zone);
-  const installed = run(...(skipCrds ? [] : ["--include-crds"]));
+  const run = (more: Partial<PrintCall>): HelmResult =>
+    print(helm, entry, archive.path, { ...call, ...more });
+  const installed = run({ includesCrds: entry.chart.skipCrds !== true });
   if (installed.error !== undefined) return installed.error;
   // Some charts have their upgrade hooks only in an upgrade. Others refuse an upgrade in which `lookup` does not find their Secret.
-  const asks = [...archive.files.values()].some((text) => /\bIs(Upgrade|Install)\b/.test(text));
-  const upgraded = asks ? run("--is-upgrade") : installed;
+  // To look into packed subcharts, too, could change the revision of an installed release. The plan warns of such a hook instead.
+  const asks = [...archive.files].some(
+    ([path, text]) => !path.includes(".tgz/") && /\bIs(Upgrade|Install)\b/.test(text),
+  );
+  const upgraded = asks ? run({ isUpgrade: true }) : installed;
   return renderingOf(
     installed.stdout,
     (upgraded.error === undefined ? upgraded : installed).stdout,
   );
+}
+
+/** Runs `helm template`. @param path the chart's archive or folder. */
+export function print(helm: Helm, entry: ChartEntry, path: string, call: PrintCall): HelmResult {
+  const { release, namespace, chart } = entry;
+  const file = helm.write("values.yaml", call.valuesFile ?? valuesFileOf(entry));
+  const apis = new Set([...call.apis, ...(chart.apiVersions ?? [])]);
+  const args = [
+    ...["template", release, path, "--namespace", namespace, "--skip-tests"],
+    ...["--kube-version", call.kubernetes, "--values", file, "--values", "-"],
+    ...[...apis].map((api) => `--api-versions=${api}`),
+    ...(call.skipsSchema ? ["--skip-schema-validation"] : []),
+    ...(call.includesCrds ? ["--include-crds"] : []),
+    ...(call.isUpgrade ? ["--is-upgrade"] : []),
+  ];
+  return helm.run(args, asYaml(call.values), call.zone);
+}
+
+/** The text of a chart's `valuesFile`; empty if it has none. */
+export function valuesFileOf({ chart: { valuesFile } }: ChartEntry): string {
+  return (valuesFile && readLocalFile(valuesFile)) ?? "";
+}
+
+/** The outermost template that an error of Helm names, by its path below the chart's folder. */
+export function failedTemplateIn(error: string): string | undefined {
+  return /[^\s(/]+\/((?:charts\/[^/]+\/)*templates\/[^:]+):/.exec(error)?.[1];
 }
 
 /** JSON is YAML, once the characters are escaped that YAML forbids or takes for line breaks. */

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { chartsOf } from "../charts/chartsOf";
 import { placeholdersIn } from "../facts/staticPods";
 import { objectsOf, type Addon } from "../sources/addons";
-import type { ManifestObject } from "../sources/manifest";
+import { readManifest, type ManifestObject } from "../sources/manifest";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import type { Problem } from "./problem";
 import { takesMetricsApi } from "./rules/addons";
@@ -44,11 +44,19 @@ export function renderedChartProblems(
       }
       if (isDeepStrictEqual(first.object.value, object.value)) return [];
       const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
-      const fix = object.kind === "CustomResourceDefinition" ? " or with `skipCrds: true`" : "";
+      const skipping = [addon, addons[first.index]].find((one) => one && isInCrds(object, one));
+      const fix = skipping ? `, or set \`skipCrds: true\` in the chart of ${skipping.name}` : "";
       const message = `the ${object.kind} ${object.name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
       return [{ path, message }];
     }),
   );
   // The first object stands for all of a chart.
   return problems.filter((one, i) => problems.findIndex(({ path }) => path === one.path) === i);
+}
+
+/** `skipCrds` only leaves out the folders `crds/`, whose documents come before those of the templates. */
+function isInCrds({ kind, name }: ManifestObject, { manifest, release }: Addon): boolean {
+  const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
+  const { objects } = readManifest(release === undefined ? "" : crds);
+  return objects.some((one) => one.kind === kind && one.name === name);
 }

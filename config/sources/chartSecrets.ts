@@ -7,6 +7,9 @@ import { namedTextsIn } from "./namedTexts";
 /** The secret values of charts, by name. */
 export type ChartSecrets = Readonly<Record<string, string>>;
 
+/** What a chart gets in place of a secret. It is plain text in YAML, is valid base64, and has the length of a key for AES-256. */
+export const standIn = "SecretOfTheStackThatIsNotShown00";
+
 /** Reads the secret `chartSecrets`. Without it, or if it is invalid, there are no values. */
 export function parseChartSecrets(text: string | undefined): ChartSecrets {
   return namedTextsIn(text) ?? {};

@@ -1,6 +1,7 @@
-import { CORE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
+import { CORE_SCHEMA, loadAll, Type, YAMLException, type Schema } from "js-yaml";
 
 import { isTree, type Tree } from "../schema/fragments/tree";
+import { kubectlScalars } from "./kubectlScalars";
 
 /** An object of Kubernetes in a manifest. */
 export interface ManifestObject {
@@ -29,15 +30,57 @@ export interface Manifest {
 }
 
 /** As in kubectl, a date is a text, and `<<` merges. */
-const schema = CORE_SCHEMA.extend({
+const yaml12 = CORE_SCHEMA.extend({
   implicit: [
     new Type("tag:yaml.org,2002:merge", { kind: "scalar", resolve: (text) => text === "<<" }),
   ],
   explicit: [new Type("tag:yaml.org,2002:binary", { kind: "scalar" })],
 });
 
-/** Reads a manifest in YAML or JSON. Hosts get its text and not these objects, so that kubectl decides what a value such as `0644` means. */
+/** Large CRDs take seconds to parse, and a run reads each of them many times. The lines count from the document's first. */
+const knownDocuments = new Map<string, Manifest & { readonly isAmbiguous: boolean }>();
+
+/** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get its text, and not these objects. */
 export function readManifest(text: string): Manifest {
+  const objects: ManifestObject[] = [];
+  const faults: ManifestFault[] = [];
+  let before = 0;
+  for (const document of documentsOf(text)) {
+    const read = known(document);
+    for (const one of read.objects) objects.push({ ...one, line: before + one.line });
+    for (const one of read.faults) faults.push({ ...one, line: before + one.line });
+    for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) before += 1;
+  }
+  return { objects, faults };
+}
+
+/** A manifest's objects in YAML 1.2, for which `0400` is 400 and `yes` is a text. The revisions in clusters are digests of these values. */
+export function valuesInYaml12(text: string): Tree[] {
+  return documentsOf(text).flatMap((document) => {
+    const read = known(document);
+    return (read.isAmbiguous ? readDocument(document, yaml12) : read).objects.map(
+      ({ value }) => value,
+    );
+  });
+}
+
+/** kubectl also splits the text before it parses it. */
+function documentsOf(text: string): string[] {
+  return text.split(/(?<=\n)(?=---)/);
+}
+
+function known(document: string): Manifest & { readonly isAmbiguous: boolean } {
+  let read = knownDocuments.get(document);
+  if (read === undefined) {
+    let isAmbiguous = false;
+    const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
+    read = { ...readDocument(document, schema), isAmbiguous };
+    knownDocuments.set(document, read);
+  }
+  return read;
+}
+
+function readDocument(document: string, schema: Schema): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];
   const add = (value: unknown, line: number): void => {
@@ -51,31 +94,26 @@ export function readManifest(text: string): Manifest {
     if (typeof found === "string") faults.push({ line, message: found });
     else objects.push(found);
   };
-  let first = 1;
-  // kubectl also splits the text before it parses it.
-  for (const document of text.split(/(?<=\n)(?=---)/)) {
-    const lines = document.split("\n");
-    const line = first + lines.findIndex((one) => !/^(---)?\s*(#|$)/.test(one));
-    if (/^---[ \t]*[^\s#]/.test(document)) {
-      faults.push({ line: first, message: "only a comment may follow --- in its line" });
-    } else if (document.includes("\ufffd")) {
-      const at = first + lines.findIndex((one) => one.includes("\ufffd"));
-      faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
-    } else {
-      try {
-        // Like kubectl, this accepts a key that is there twice.
-        const values = loadAll(document, null, { schema, json: true });
-        // Aliases can form a circle, which this refuses.
-        JSON.stringify(values);
-        // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
-        if (values.length > 1 || lines.filter((one) => one.startsWith("apiVersion:")).length > 1) {
-          faults.push({ line, message: "separate objects by a line ---" });
-        } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
-      } catch (error) {
-        faults.push(syntaxFault(error, first, lines.length));
-      }
+  const lines = document.split("\n");
+  const line = 1 + lines.findIndex((one) => !/^(---)?\s*(#|$)/.test(one));
+  if (/^---[ \t]*[^\s#]/.test(document)) {
+    faults.push({ line: 1, message: "only a comment may follow --- in its line" });
+  } else if (document.includes("\ufffd")) {
+    const at = 1 + lines.findIndex((one) => one.includes("\ufffd"));
+    faults.push({ line: at, message: "has an unknown character; save the file as UTF-8" });
+  } else {
+    try {
+      // Like kubectl, this accepts a key that is there twice.
+      const values = loadAll(document, null, { schema, json: true });
+      // Aliases can form a circle, which this refuses.
+      JSON.stringify(values);
+      // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
+      if (values.length > 1 || lines.filter((one) => one.startsWith("apiVersion:")).length > 1) {
+        faults.push({ line, message: "separate objects by a line ---" });
+      } else if (values[0] !== null && values[0] !== undefined) add(values[0], line);
+    } catch (error) {
+      faults.push(syntaxFault(error, lines.length));
     }
-    first += lines.length - 1;
   }
   return { objects, faults };
 }
@@ -146,12 +184,12 @@ function matches(value: unknown, pattern: RegExp): value is string {
   return typeof value === "string" && pattern.test(value);
 }
 
-function syntaxFault(error: unknown, first: number, lines: number): ManifestFault {
+function syntaxFault(error: unknown, lines: number): ManifestFault {
   if (!(error instanceof YAMLException)) {
-    return { line: first, message: "is not valid YAML: its aliases have no end" };
+    return { line: 1, message: "is not valid YAML: its aliases have no end" };
   }
   // The rest of a reason names an alias or a tag, which may be a password that lacks its quotes.
   const reason = error.reason.replace(/\s*("|!<|: ).*/s, "");
-  const line = first + Math.min(error.mark.line, lines - 1);
+  const line = 1 + Math.min(error.mark.line, lines - 1);
   return { line, message: `is not valid YAML: ${reason}` };
 }

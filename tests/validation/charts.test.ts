@@ -1,13 +1,15 @@
 // Downloads and renders charts with the real Helm.
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { renderCharts, type ChartAccess } from "../../config/charts/renderCharts";
-import { standIn, type RenderedChart } from "../../config/charts/renderChart";
+import type { RenderedChart } from "../../config/charts/renderChart";
 import type { SpecInput } from "../../config/schema/spec";
 import { hookEvents, hooksOf, objectsOf } from "../../config/sources/addons";
+import { standIn } from "../../config/sources/chartSecrets";
 import { makeRegistryCertificates } from "../../lab/mirror/privateRegistry";
 import { Charts, shopChart } from "../support/charts";
 import { specOf } from "../support/spec";
@@ -106,7 +108,7 @@ it.each([
   [
     "generates a password",
     map("a", "{ key: {{ .Values.auth.password | default (randAlpha 20) }} }"),
-    /values: renders differently each time, .* the ConfigMap a \(templates\/a\.yaml, data\.key\); .*look at auth\.password$/,
+    /values: renders differently each time, .* the ConfigMap a \(templates\/a\.yaml, data\.key\); .*if you set auth\.password to "{{secret\.NAME}}"$/,
   ],
   ["writes the time", map("a", "{ at: '{{ now | unixEpoch }}' }"), /differently .*data\.at/],
   ["writes the day", map("a", `{ at: '{{ now | date "2" }}' }`), /differently .*data\.at/],
@@ -149,6 +151,25 @@ it("an object that another add-on has with other contents is refused", () => {
   expect(refusal(withTemplate(map("a")), { addons })).toContain(
     "addons[1].chart: the ConfigMap a is twice in first and shop",
   );
+});
+
+it.each([
+  ["crds/a.yaml", /with the chart's values, or set `skipCrds: true` in the chart of shop$/],
+  ["templates/b.yaml", /with the chart's values$/],
+])("`skipCrds` is only advised where it helps, for a second CRD in %s", (file, message) => {
+  const orders = path.join(shopChart, "crds/orders.yaml");
+  const other = `${readFileSync(orders, "utf8")}status: {}\n`;
+  const chart = withTemplate(map("a"), {}, { [file]: other });
+  expect(refusal(chart, { addons: [{ name: "first", file: orders }] })).toMatch(message);
+});
+
+it("a revision is the digest of the values in YAML 1.2, as earlier releases have recorded it", () => {
+  const chart = render(withTemplate(map("a", "{ mode: 0400, flag: yes }")));
+  expect(dataOf(chart)).toEqual({ mode: 256, flag: true });
+  const data = { mode: 400, flag: "yes" };
+  const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data };
+  const contents = JSON.stringify([[object], [], [], [], []]);
+  expect(chart.applied.release?.revision).toBe(createHash("sha256").update(contents).digest("hex"));
 });
 
 it("an archive must be a chart's, with the version and the digest of the stack file", () => {

@@ -102,3 +102,18 @@ it("has the images of metrics-server and of the add-ons", () => {
   ]);
   expect(warnings).toEqual([expect.stringContaining("an add-on creates pods")]);
 });
+
+it("has the images that custom resources and image volumes name, and no other field `image`", () => {
+  const objects = [
+    ["monitoring.coreos.com/v1", { image: "quay.io/a/b:1", thanos: { image: "thanos:2" } }],
+    ["postgresql.cnpg.io/v1", { imageName: "localhost:5000/pg:17", initImage: "a/init" }],
+    ["a.test/v1", { image: { registry: "r.test", repository: "c", tag: "3" } }],
+    ["b.test/v1", { image: "ubuntu", logoImage: "https://a.test/a.png", imagePullPolicy: "a/b" }],
+    ["apps/v1", { image: "no/image:1", volumes: [{ image: { reference: "data:4" } }] }],
+  ].map(([apiVersion, spec]) => ({ apiVersion, kind: "A", metadata: { name: "a" }, spec }));
+  const manifest = objects.map((one) => JSON.stringify(one)).join("\n---\n");
+  const { images } = downloadsOf({ ...spec, addons: [{ name: "shop", manifest }] });
+  expect(images.slice(downloadsOf(spec).images.length).map(({ source }) => source)).toEqual([
+    ...["quay.io/a/b:1", "thanos:2", "localhost:5000/pg:17", "a/init", "r.test/c:3", "data:4"],
+  ]);
+});

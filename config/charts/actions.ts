@@ -1,0 +1,35 @@
+// Finds the actions of Go's templates, the parts between `{{` and `}}`. A word in a comment or in plain text is in no action.
+
+/** A text in quotes. An escaped quote begins none, so an action can also be read inside of a quoted value of YAML. */
+const quoted = /\\.|"(?:\\.|[^"\\\n])*"|`[^`]*`/.source;
+const comment = /\{\{(?:-\s)?\/\*[^]*?\*\/(?:\s-)?\}\}/.source;
+const action = new RegExp(
+  `${comment}|(\\{\\{(?:-\\s)?)((?:${quoted}|[^\\\\"\`])*?)((?:\\s-)?\\}\\})`,
+  "g",
+);
+const token = new RegExp(`${quoted}|[\\w$.]+|[^]`, "g");
+
+/** The texts of a template's actions, without their braces. */
+export function actionsIn(template: string): string[] {
+  return [...template.matchAll(action)].flatMap(([, , text]) => text?.trim() ?? []);
+}
+
+/** An action's words, quoted texts and other characters. A word has its dots and its `$`, such as `$.Values.a`. */
+export function tokensOf(text: string): string[] {
+  return text.match(token) ?? [];
+}
+
+/** Whether an action of one of the templates has a word that matches. */
+export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
+  const isWord = (one: string): boolean => /^[\w$.]/.test(one) && word.test(one);
+  return [...templates].some(
+    (text) => word.test(text) && actionsIn(text).some((one) => tokensOf(one).some(isWord)),
+  );
+}
+
+/** A copy of a template with another text in each action. */
+export function withActions(template: string, rewrite: (text: string) => string): string {
+  return template.replace(action, (all, open?: string, text?: string, close?: string) =>
+    text === undefined ? all : [open, rewrite(text), close].join(""),
+  );
+}

@@ -1,0 +1,139 @@
+// Finds the calls of `lookup` that really run. In a copy of the chart, each call goes to a template of ours, the probe.
+import { isTree, valueAt } from "../schema/fragments/tree";
+import { namesNamespace } from "../sources/addons";
+import { tokensOf, withActions } from "./actions";
+import { ChartCopy, type Subject } from "./chartCopy";
+import { changesBetween, type Change } from "./differences";
+import type { Rendering } from "./documents";
+import { originOf, yamlIn } from "./subcharts";
+import { failedTemplateIn } from "./template";
+
+/** The first call of `lookup` that a template makes for something else than the chart's own Secrets and ConfigMaps. */
+export interface Lookup {
+  /** The template, as Helm names it. */
+  readonly source: string;
+  /** What it looks for, such as `the Secret shop/login`. */
+  readonly wanted: string;
+}
+
+/** What `lookup` does in a chart. */
+export interface Lookups {
+  readonly foreign: readonly Lookup[];
+  /** What changes if the chart finds its own Secrets and ConfigMaps with other contents. */
+  readonly kept: readonly Change[];
+  /** Why there may be more. */
+  readonly gap?: string;
+}
+
+const probe = "kubeadm-ha.lookup";
+
+/** Each of them costs a rendering. */
+const mostTemplates = 12;
+
+/**
+ * A helper may have no access to the chart's context, so the probe can only report by failing. Helm's error names the template, which
+ * then gets a silent probe, and the next rendering finds the next template.
+ *
+ * @param modes whether to render an upgrade, for each kind of rendering that can take other branches.
+ */
+export function lookupsOf(subject: Subject, shown: Rendering, modes: readonly boolean[]): Lookups {
+  const copy = new ChartCopy(subject, probed);
+  const own = ownObjects(shown, subject.entry.namespace);
+  const render = (isUpgrade: boolean, findsOwn: boolean): Rendering | string => {
+    copy.write(`templates/_${probe}.tpl`, probeText(own, findsOwn));
+    return copy.render(isUpgrade);
+  };
+  const foreign: Lookup[] = [];
+  const kept: Change[] = [];
+  for (const isUpgrade of modes) {
+    let plain = render(isUpgrade, false);
+    for (; typeof plain === "string"; plain = render(isUpgrade, false)) {
+      const lookup = lookupIn(plain);
+      if (lookup === undefined) return { foreign, kept, gap: plain };
+      if (foreign.length === mostTemplates) {
+        return { foreign, kept, gap: `the search ends after ${mostTemplates} templates` };
+      }
+      foreign.push(lookup);
+      silence(lookup.source, copy, subject);
+    }
+    const found = Object.keys(own).length === 0 ? plain : render(isUpgrade, true);
+    if (typeof found !== "string") {
+      kept.push(...changesBetween(plain, found));
+      continue;
+    }
+    // The template has parsed the other contents, or they have led it to another call.
+    const source = failedTemplateIn(found);
+    if (source === undefined) return { foreign, kept, gap: found };
+    foreign.push(lookupIn(found) ?? { source, wanted: "an object of the chart itself" });
+    return { foreign, kept, gap: `${source} ends the search` };
+  }
+  return { foreign, kept };
+}
+
+/** Turns `lookup A B C D` into `list A B C D | include PROBE | fromJson`. */
+function probed(action: string): string {
+  // Helm's error only names the outermost template if all calls on the way are `include`.
+  const [, name, context] = /^\s*template\s+("[^"]*")(.*)$/s.exec(action) ?? [];
+  const text = name === undefined ? action : `include ${name} (${context?.trim() || '""'})`;
+  const ending = ` | include \`${probe}\` | fromJson `;
+  const open: number[] = [];
+  let depth = 0;
+  const tokens = tokensOf(text).map((token) => {
+    const ends = (token === ")" || token === "|") && open.at(-1) === depth;
+    if (ends) open.pop();
+    depth += Number(token === "(") - Number(token === ")");
+    if (token !== "lookup") return ends ? ending + token : token;
+    open.push(depth);
+    return "list";
+  });
+  return tokens.join("") + ending.repeat(open.length);
+}
+
+function probeText(own: Readonly<Record<string, unknown>>, findsOwn: boolean): string {
+  const table = Buffer.from(JSON.stringify(own)).toString("base64");
+  return `{{ define "${probe}" }}
+    {{- $own := get (b64dec "${table}" | fromJson) (join "/" .) }}
+    {{- if not $own }}{{ fail (print "${probe} " (toJson . | b64enc)) }}{{ end }}
+    {{- ${findsOwn ? "$own" : "dict"} | toJson }}
+  {{- end }}`;
+}
+
+/** The chart's Secrets and ConfigMaps with other values, by the arguments with which `lookup` finds them. */
+function ownObjects({ objects }: Rendering, namespace: string): Record<string, unknown> {
+  const other = Buffer.from("other").toString("base64");
+  const entries = objects
+    .flatMap((document) => document.objects)
+    .filter(({ group, kind }) => group === "" && ["Secret", "ConfigMap"].includes(kind))
+    .map((one): [string, unknown] => {
+      const { data, stringData, ...rest } = one.value;
+      const keys = [data, stringData].filter(isTree).flatMap((values) => Object.keys(values));
+      return [
+        ["v1", one.kind, namesNamespace(one) ? one.namespace : namespace, one.name].join("/"),
+        { ...rest, data: Object.fromEntries(keys.map((key) => [key, other])) },
+      ];
+    });
+  return Object.fromEntries(entries);
+}
+
+function lookupIn(error: string): Lookup | undefined {
+  const source = failedTemplateIn(error);
+  const [, encoded] = new RegExp(`${probe} ([\\w+/=]+)`).exec(error) ?? [];
+  if (source === undefined || encoded === undefined) return undefined;
+  const [, kind, namespace, name] = JSON.parse(
+    Buffer.from(encoded, "base64").toString(),
+  ) as string[];
+  const wanted = name
+    ? `the ${kind} ${namespace ? `${namespace}/` : ""}${name}`
+    : `each ${kind}${namespace ? ` in ${namespace}` : ""}`;
+  return { source, wanted };
+}
+
+/** What a text of `tpl` defines only holds for that text and for what it includes. */
+function silence(source: string, copy: ChartCopy, { archive: { files } }: Subject): void {
+  const { file } = originOf(source, files);
+  const text = withActions(files.get(file) ?? "", probed);
+  const moved = (path: string): string => path.replace(/[^/]*$/, `_${probe}.$&`);
+  const name = `${String(valueAt(yamlIn(files.get("Chart.yaml")), "name"))}/${moved(source)}`;
+  copy.write(moved(file), text);
+  copy.write(file, `{{ tpl \`{{ define "${probe}" }}{}{{ end }}{{ include "${name}" . }}\` . }}`);
+}

@@ -1,0 +1,124 @@
+// Refuses a chart that renders differently each time, and finds the values that cure it by rendering the chart with them.
+import { isTree } from "../schema/fragments/tree";
+import { standIn } from "../sources/chartSecrets";
+import { usesWord } from "./actions";
+import { candidatesOf, type Setting } from "./candidates";
+import { templatesOf, type Subject } from "./chartCopy";
+import { differing, fieldsThatDiffer, firstOf, placeOf, type Change } from "./differences";
+import { titleOf, type Rendering } from "./documents";
+import { template } from "./template";
+
+/** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
+export const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
+
+/** Each trial renders the chart twice. */
+const mostTrials = 24;
+
+type Place = Omit<Change, "verb">;
+
+/** Two renderings within one second would agree on a timestamp. Only a chart that can read the clock needs the wait. */
+export function awaitNextSecond(subject: Subject): void {
+  const clock = /(?<![\w$.])(now|ago|date\w*|htmlDate\w*|durationRound)\b/;
+  if (!usesWord(templatesOf(subject), clock)) return;
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
+}
+
+/**
+ * The refusal of a chart whose renderings differ: the objects, their fields, and the values to set. It quotes no value of a field.
+ *
+ * @returns `undefined` if they are the same.
+ */
+export function unsteadiness(
+  one: Rendering,
+  other: Rendering,
+  subject: Subject,
+): string | undefined {
+  const places = placesBetween(one, other);
+  if (places.length === 0) return undefined;
+  return `renders differently each time, so every run would change ${listOf(places)}; ${adviceFor(places, subject)}`;
+}
+
+/** Keeps each guess that leaves fewer fields changing, until none is left. */
+function adviceFor(places: readonly Place[], subject: Subject): string {
+  const guess = candidatesOf(subject);
+  const guessesFor = (some: readonly Place[]): Setting[][] => guess(some.map((one) => one.source));
+  const tried = new Set<string>();
+  let [cure, left]: [Setting[], readonly Place[]] = [[], places];
+  let guesses = guessesFor(left);
+  while (left.length > 0 && tried.size < mostTrials) {
+    const isNew = ({ path }: Setting): boolean => !cure.some((one) => one.path === path);
+    const next = guesses
+      .map((set) => set.filter(isNew))
+      .find((set) => set.length > 0 && !tried.has(textOf(set)));
+    if (next === undefined) break;
+    tried.add(textOf(next));
+    const after = trial([...cure, ...next], subject);
+    if (after === undefined || countOf(after) >= countOf(left)) continue;
+    [cure, left, guesses] = [[...cure, ...next], after, guessesFor(after)];
+  }
+  if (left.length > 0) {
+    const helps = cure.length > 0 ? `set ${textOf(cure)}, which leaves ${listOf(left)}; ` : "";
+    return `${helps}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
+  }
+  const existing = guessesFor(places)
+    .filter((set) => set[0]?.kind === "name" && textOf(set) !== textOf(cure))
+    .slice(0, 2)
+    .find((set) => trial(set, subject)?.length === 0);
+  return `it renders the same each time if you set ${textOf(cure)}${existing ? `, or else ${textOf(existing)}` : ""}`;
+}
+
+/** @returns what still changes with these values, or `undefined` if the chart does not accept them. */
+function trial(settings: readonly Setting[], subject: Subject): Place[] | undefined {
+  const { helm, entry, archive, call } = subject;
+  const values = settings.reduce(
+    (all, { path, kind, value }) =>
+      withValue(all, path.split("."), { secret: standIn, name: "existing", choice: value }[kind]),
+    call.values,
+  );
+  const skipsSchema = call.skipsSchema === true || settings.some(({ kind }) => kind === "secret");
+  const render = (zone: string): Rendering | string =>
+    template(helm, entry, archive, { ...call, values, skipsSchema, zone });
+  const first = render(firstZone);
+  if (typeof first === "string" || first.objects.length === 0) return undefined;
+  const documents = Object.values(first).flat();
+  // A name must not depend on a secret.
+  if (documents.some((one) => one.faults.length > 0 || titleOf(one).includes(standIn))) {
+    return undefined;
+  }
+  awaitNextSecond(subject);
+  const second = render(secondZone);
+  return typeof second === "string" ? undefined : placesBetween(first, second);
+}
+
+function withValue(values: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  const tree = isTree(values) ? values : {};
+  return { ...tree, [key]: withValue(tree[key], rest, value) };
+}
+
+function placesBetween(one: Rendering, other: Rendering): Place[] {
+  return differing(one, other, ({ text }) => text).map(([a, b]) => ({
+    ...{ title: titleOf(a), source: a.source },
+    fields: b === undefined ? [] : fieldsThatDiffer(a.objects[0]?.value, b.objects[0]?.value),
+  }));
+}
+
+function countOf(places: readonly Place[]): number {
+  return places.reduce((sum, { fields }) => sum + Math.max(fields.length, 1), 0);
+}
+
+function listOf(places: readonly Place[]): string {
+  return firstOf([...new Set(places.map(placeOf))], 3).join(", ");
+}
+
+function textOf(settings: readonly Setting[]): string {
+  const texts = settings.map(({ path, kind, value }) => {
+    const to = {
+      secret: '"{{secret.NAME}}"',
+      name: "the name of an existing Secret",
+      choice: value,
+    };
+    return `${path} to ${String(to[kind])}`;
+  });
+  return texts.join(" and ");
+}

@@ -1,0 +1,37 @@
+// kubectl reads YAML 1.1 with the library go-yaml v2, whose resolve.go decides what a value without quotes means.
+import { Type } from "js-yaml";
+
+const yes = /^(y|Y|yes|Yes|YES|on|On|ON|true|True|TRUE)$/;
+const no = /^(n|N|no|No|NO|off|Off|OFF|false|False|FALSE)$/;
+
+/**
+ * kubectl's booleans and numbers, in place of those of YAML 1.2.
+ *
+ * @param onAmbiguous is called for each value that YAML 1.2 may read differently.
+ */
+export function kubectlScalars(onAmbiguous: () => void): Type[] {
+  const typeOf = (name: string, read: (text: string) => unknown): Type =>
+    new Type(`tag:yaml.org,2002:${name}`, {
+      kind: "scalar",
+      resolve: (text: string | null) => text !== null && read(text) !== undefined,
+      construct: (text: string) => {
+        if (String(read(text)) !== text) onAmbiguous();
+        return read(text);
+      },
+    });
+  return [typeOf("bool", booleanOf), typeOf("int", numberOf)];
+}
+
+function booleanOf(text: string): boolean | undefined {
+  return yes.test(text) || (no.test(text) ? false : undefined);
+}
+
+function numberOf(text: string): number | undefined {
+  if (!/^[-+.\d]/.test(text)) return undefined;
+  const digits = text.replaceAll("_", "").replace(/^[-+]/, "");
+  if (!/^(0x[\da-f]+|0o[0-7]+|0b[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i.test(digits))
+    return undefined;
+  const size = Number(digits.replace(/^0(?=[0-7]+$)/, "0o"));
+  if (!Number.isFinite(size)) return undefined;
+  return text.startsWith("-") ? 0 - size : size;
+}

@@ -1,0 +1,269 @@
+// The warnings and the hints for charts that depend on the cluster or generate values, with the real Helm.
+import { createHash } from "node:crypto";
+import { mkdirSync, mkdtempSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { create } from "tar";
+
+import { Helm } from "../../config/charts/helm";
+import { renderCharts } from "../../config/charts/renderCharts";
+import { Charts } from "../support/charts";
+import { specOf } from "../support/spec";
+import { stackFile } from "../support/stackFile";
+
+jest.setTimeout(120_000);
+const charts = new Charts();
+afterEach(() => jest.restoreAllMocks());
+
+type Files = Readonly<Record<string, string>>;
+
+function cautionsOf(chart: object): string {
+  const spec = specOf(stackFile({}, { addons: [{ name: "shop", namespace: "shop", chart }] }));
+  const access = { fileName: "the file", passwords: {}, secrets: { a: "sesame" } };
+  return renderCharts(spec, access).addons.get("shop")!.cautions.join("\n");
+}
+
+const object = (kind: string, name: string, data = "{}"): string =>
+  `---\napiVersion: v1\nkind: ${kind}\nmetadata:\n  name: ${name}\ndata: ${data}\n`;
+const map = (name: string, value = "a"): string => object("ConfigMap", name, `{ a: "${value}" }`);
+const secret = (name: string, value: string): string =>
+  object("Secret", name, `\n  password: {{ ${value} | b64enc | quote }}`);
+const cautions = (files: Files, values: object = {}): string =>
+  cautionsOf({ ...charts.packFiles({ "templates/plain.yaml": map("plain"), ...files }), values });
+const subchart = (name: string): string => `{ apiVersion: v2, name: ${name}, version: 1.0.0 }`;
+const withAlias =
+  "{ apiVersion: v2, name: test, version: 1.0.0, dependencies: [{ name: db, version: 1.0.0, alias: cache }] }";
+const login = '(lookup "v1" "Secret" "shop" "login")';
+
+function countRenderings(): () => number {
+  const run = jest.spyOn(Helm.prototype, "run");
+  return () => run.mock.calls.filter(([[command]]) => command === "template").length;
+}
+
+describe("lookup", () => {
+  it("names each object that a helper without the chart's context gives a password", () => {
+    const text = cautions(
+      {
+        "templates/_helpers.tpl": `{{- define "password" -}}
+          {{ lookup "v1" "Secret" .namespace (printf "%s" .name) | dig "data" "password" "" }}
+        {{- end }}`,
+        "templates/core.yaml": map(
+          "core",
+          '{{ template "password" (dict "namespace" "shop" "name" .Values.existing) }}',
+        ),
+        "templates/jobs.yaml": secret(
+          "jobs",
+          'include "password" (dict "namespace" "b" "name" "c")',
+        ),
+      },
+      { existing: "login" },
+    );
+    expect(text).toContain(
+      "templates/core.yaml looks for the Secret shop/login, so Helm could change the ConfigMap core.",
+    );
+    expect(text).toContain("looks for the Secret b/c, so Helm could change the Secret jobs.");
+    expect(text).toMatch(/^The chart of the add-on shop reads the cluster .*\n {2}fix: .*$/);
+    expect(text).not.toMatch(/plain|Not all/);
+  });
+
+  it("warns of an egress policy until its values have the address", () => {
+    const to =
+      '{{ if .Values.cidr }}{{ .Values.cidr }}{{ else }}{{ with lookup "v1" "Endpoints" "default" "kubernetes" }}{{ (first .subsets).ip }}{{ end }}{{ end }}';
+    const files = { "templates/policy.yaml": object("NetworkPolicy", "egress", `{ to: "${to}" }`) };
+    expect(cautions(files)).toContain(
+      "the Endpoints default/kubernetes, so Helm could change the NetworkPolicy egress.",
+    );
+    expect(cautions(files, { cidr: "10.0.0.1/32" })).toBe("");
+  });
+
+  it("names the kind of an object that only a lookup brings about", () => {
+    const text = `{{ if (lookup "v1" "Node" "" "").items }}\n${object("Service", "a")}{{ end }}`;
+    expect(cautions({ "templates/a.yaml": text })).toContain(
+      "templates/a.yaml looks for each Node, so Helm could add its Service.",
+    );
+  });
+
+  it("warns of the chart's own Secret only if its contents would win over the values", () => {
+    const own =
+      '{{ $own := (lookup "v1" "Secret" .Release.Namespace "own").data | default dict }}\n';
+    const using = (value: string): string =>
+      cautions({ "templates/a.yaml": own + secret("own", value) }, { password: "{{secret.a}}" });
+    const text = using("$own.password | default .Values.password");
+    expect(text).toContain("Helm would change the Secret own (templates/a.yaml, data.password).");
+    expect(text).not.toMatch(/sesame|c2VzYW1l/);
+    expect(using(".Values.password | default $own.password")).toBe("");
+    expect(using(`print .Values.password ${login}`)).toContain("the Secret shop/login");
+  });
+
+  it("is found in values that go through `tpl`, and in a branch for upgrades", () => {
+    const files = { "templates/a.yaml": map("a", "{{ tpl .Values.text . }}") };
+    const found = "shop/login, so Helm could change the ConfigMap a.";
+    expect(cautions(files, { text: `{{ ${login}.data }}` })).toContain(found);
+    const defaults = JSON.stringify({ text: `{{ ${login}.data }}` });
+    expect(cautions({ ...files, "values.yaml": defaults })).toContain(found);
+    const text = map("a", `{{ if .Release.IsUpgrade }}{{ ${login}.data }}{{ end }}`);
+    expect(cautions({ "templates/a.yaml": text })).toContain(found);
+  });
+
+  it("is found in a packed subchart with an alias", () => {
+    const cwd = mkdtempSync(path.join(charts.folder, "packed-"));
+    mkdirSync(path.join(cwd, "test/charts"), { recursive: true });
+    writeFileSync(path.join(cwd, "test/Chart.yaml"), withAlias);
+    const db = {
+      "Chart.yaml": subchart("db"),
+      "templates/a.yaml": map("a", `{{ ${login}.data }}`),
+    };
+    copyFileSync(charts.packFiles(db).file, path.join(cwd, "test/charts/db-1.0.0.tgz"));
+    const file = path.join(cwd, "test.tgz");
+    create({ cwd, file, gzip: true, sync: true }, ["test"]);
+    const digest = `sha256:${createHash("sha256").update(readFileSync(file)).digest("hex")}`;
+    expect(cautionsOf({ file, digest })).toContain(
+      "charts/cache/templates/a.yaml looks for the Secret shop/login, so Helm could change the ConfigMap a.\n",
+    );
+  });
+
+  it("says that it has not checked all of very many templates", () => {
+    const many = Array.from({ length: 13 }, (_, i): [string, string] => [
+      `templates/${i}.yaml`,
+      map(`a${i}`, `{{ ${login}.data }}`),
+    ]);
+    expect(cautions(Object.fromEntries(many))).toContain("the search ends after 12 templates");
+  });
+});
+
+describe("an upgrade", () => {
+  it("names the objects that it would add, change and leave out", () => {
+    const text = cautions({
+      "templates/nodes.yaml": `{{ if .Release.IsUpgrade }}\n${object("StatefulSet", "node")}{{ end }}`,
+      "templates/once.yaml": `{{ if .Release.IsInstall }}\n${object("Job", "once")}{{ end }}`,
+      "templates/a.yaml": map("settings", "{{ .Release.IsInstall }}"),
+    });
+    expect(text).toContain("add the StatefulSet node (templates/nodes.yaml)");
+    expect(text).toContain("leave out the Job once (templates/once.yaml)");
+    expect(text).toContain("change the ConfigMap settings (templates/a.yaml, data.a)");
+    expect(text).toMatch(/^[^\n]*\n {2}fix: [^\n]*$/);
+  });
+
+  it("names an object with the revision", () => {
+    expect(cautions({ "templates/a.yaml": map("a", "{{ $.Release.Revision }}") })).toMatch(
+      /Revision` 1\. In an upgrade, Helm would change the ConfigMap a \(/,
+    );
+  });
+
+  it("says so if it cannot be rendered", () => {
+    const text = '{{ if .Release.IsUpgrade }}{{ fail "give the old password" }}{{ end }}';
+    expect(cautions({ "templates/a.yaml": text })).toMatch(/cannot be rendered .*old password/);
+  });
+});
+
+it("words without an effect on objects give no warning", () => {
+  const all = `{{ ${login} }} {{ .Release.IsUpgrade }} {{ .Release.Revision }}`;
+  const hook = (event: string, value: string): string =>
+    map(event, value).replace("\ndata", `\n  annotations: { helm.sh/hook: ${event} }\ndata`);
+  const files = {
+    "templates/_helpers.tpl": `{{ define "unused" }}${all}{{ end }}`,
+    "templates/NOTES.txt": all,
+    "templates/a.yaml": `# {{ .Release.IsUpgrade }}\n${map("a", `{{ if .Values.never }}${all}{{ end }}`)}`,
+    "templates/hook.yaml": `{{ if .Release.IsUpgrade }}\n${hook("pre-upgrade", "a")}{{ end }}`,
+    "templates/tests/a.yaml": hook("test", all),
+  };
+  expect(cautions(files)).toBe("");
+});
+
+it("words outside of actions cost no rendering", () => {
+  const count = countRenderings();
+  const text = `# lookup .Release.Revision\n{{/* ${login} */}}\n${map("a", '{{ "a lookup b" }}')}`;
+  expect(cautions({ "templates/a.yaml": text })).toBe("");
+  expect(count()).toBe(2);
+});
+
+describe("the refusal of a generated value", () => {
+  const toSecret = 'to "{{secret.NAME}}"';
+  function adviceFor(files: Files, values?: object): string {
+    try {
+      cautions(files, values);
+    } catch (error) {
+      return (error as Error).message.replace(/^.*renders differently each time.*?; /s, "");
+    }
+    throw new Error("the chart is accepted");
+  }
+
+  it("names a password that only a condition reads, and the existing Secret", () => {
+    const files = {
+      "values.yaml":
+        "{ admin: { existingSecret: '', passwordKey: '' }, autoscaling: { enabled: true } }",
+      "templates/_helpers.tpl": `{{ define "new" }}{{ randAlphaNum 40 }}{{ end }}
+        {{ define "data" }}{{ .Values.admin.passwordKey }}{{ if .Values.adminPassword }}{{ .Values.adminPassword }}{{ else }}{{ include "new" . }}{{ end }}{{ end }}`,
+      "templates/secret.yaml": `{{ if not .Values.admin.existingSecret }}\n${secret("admin", 'include "data" .')}{{ end }}`,
+      "templates/web.yaml": map(
+        "web",
+        '{{ .Values.autoscaling.enabled }}{{ include (print .Template.BasePath "/secret.yaml") . | sha256sum }}',
+      ),
+    };
+    expect(adviceFor(files)).toBe(
+      `it renders the same each time if you set adminPassword ${toSecret}, or else admin.existingSecret to the name of an existing Secret`,
+    );
+    expect(cautions(files, { adminPassword: "{{secret.a}}" })).toBe("");
+  });
+
+  it("names a subchart's value, which a library gets in quotes, below the alias", () => {
+    const files = {
+      "Chart.yaml": withAlias,
+      "charts/db/Chart.yaml": subchart("db"),
+      "charts/db/values.yaml":
+        "{ global: { db: { password: '' } }, auth: { enabled: true, password: '' } }",
+      "charts/db/charts/common/Chart.yaml": subchart("common"),
+      "charts/db/charts/common/templates/_secrets.tpl": `{{ define "manage" }}{{ $found := "" }}
+        {{- range .paths }}{{ $at := $.context.Values }}{{ range splitList "." . }}{{ $at = index $at . }}{{ end }}{{ $found = or $found $at }}{{ end }}
+        {{- $found | default (randAlpha 10) }}{{ end }}`,
+      "charts/db/templates/a.yaml": `{{ if .Values.auth.enabled }}\n${secret("db", 'include "manage" (dict "paths" (list "global.db.password" "auth.password") "context" $)')}{{ end }}`,
+    };
+    expect(adviceFor(files)).toBe(
+      `it renders the same each time if you set cache.auth.password ${toSecret}`,
+    );
+  });
+
+  it("names all of several values, also two in one field", () => {
+    const generated = (name: string): string => `(${name} | default (randAlpha 16))`;
+    const files = {
+      "values.yaml": "{ core: { secret: '' }, jobs: { a: '', b: '' } }",
+      "templates/a.yaml": `{{ with .Values.core }}\n${secret("core", generated(".secret"))}{{ end }}`,
+      "templates/b.yaml": secret(
+        "jobs",
+        `print ${generated(".Values.jobs.a")} ${generated(".Values.jobs.b")}`,
+      ),
+    };
+    expect(adviceFor(files)).toBe(
+      `it renders the same each time if you set core.secret ${toSecret} and jobs.a ${toSecret} and jobs.b ${toSecret}`,
+    );
+  });
+
+  it("names the choice that turns a generated certificate off", () => {
+    const files = {
+      "values.yaml": "tls: { type: helm, days: 1 }",
+      "templates/a.yaml": `{{ if eq .Values.tls.type "helm" }}\n${secret("tls", '(genCA "a" (int .Values.tls.days)).Cert')}{{ end }}`,
+      "templates/b.yaml": `{{ if eq .Values.tls.type "cert-manager" }}\n${map("issuer")}{{ end }}`,
+    };
+    expect(adviceFor(files)).toBe(
+      "it renders the same each time if you set tls.type to cert-manager",
+    );
+  });
+
+  it("says what is left if the values only help in part", () => {
+    const files = {
+      "templates/a.yaml": secret("a", ".Values.password | default (randAlpha 16)"),
+      "templates/b.yaml": secret("b", "print .Values.token (now | unixEpoch)"),
+    };
+    expect(adviceFor(files)).toContain(
+      `set password ${toSecret}, which leaves the Secret b (templates/b.yaml, data.password); no value was found`,
+    );
+  });
+
+  it("gives up after a limited number of trials, and then names no value", () => {
+    const count = countRenderings();
+    const values = Array.from({ length: 40 }, (_, i) => `.Values.password${i}`).join(" ");
+    const files = { "templates/a.yaml": secret("a", `print ${values} (randAlpha 16)`) };
+    expect(adviceFor(files)).toMatch(/^no value was found that stops this/);
+    expect(count()).toBe(2 + 24 * 2);
+  });
+});
