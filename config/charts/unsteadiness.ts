@@ -11,7 +11,7 @@ import { template } from "./template";
 /** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
 export const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
 
-/** Each trial renders the chart twice. */
+/** Each trial renders the chart twice. After a success, three more look for alternatives. */
 const mostTrials = 24;
 
 type Place = Omit<Change, "verb">;
@@ -60,11 +60,13 @@ function adviceFor(places: readonly Place[], subject: Subject): string {
     const helps = cure.length > 0 ? `set ${textOf(cure)}, which leaves ${listOf(left)}; ` : "";
     return `${helps}no value was found that stops this: look for one in \`helm show values\`, such as a password or an existing Secret, or install the chart with Helm itself`;
   }
-  const existing = guessesFor(places)
-    .filter((set) => set[0]?.kind === "name" && textOf(set) !== textOf(cure))
-    .slice(0, 2)
-    .find((set) => trial(set, subject)?.length === 0);
-  return `it renders the same each time if you set ${textOf(cure)}${existing ? `, or else ${textOf(existing)}` : ""}`;
+  // An existing Secret, or another of the chart's ways to a certificate, may suit the user better.
+  const others = guessesFor(places)
+    .filter(([one]) => one?.kind === "name" || typeof one?.value === "string")
+    .filter((set) => !tried.has(textOf(set)))
+    .slice(0, 3)
+    .filter((set) => trial(set, subject)?.length === 0);
+  return `it renders the same each time if you set ${[cure, ...others].map(textOf).join(", or else ")}`;
 }
 
 /** @returns what still changes with these values, or `undefined` if the chart does not accept them. */
