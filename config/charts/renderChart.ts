@@ -3,20 +3,17 @@
 import { createHash } from "node:crypto";
 
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
-import { secretNamesIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
+import { secretNamesIn, standIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
+import { valuesInYaml12 } from "../sources/manifest";
 import type { Archive } from "./archive";
+import { cautionsOf } from "./cautions";
 import type { ChartEntry } from "./chartsOf";
-import { differing, unsteadiness } from "./differences";
-import {
-  isFromCrds,
-  skippedHooksOf,
-  titleOf,
-  type ChartDocument,
-  type Rendering,
-} from "./documents";
+import { differing } from "./differences";
+import { isFromCrds, skippedHooksOf, titleOf, type ChartDocument, type Rendering } from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { template, type Capabilities, type TemplateCall } from "./template";
+import { awaitNextSecond, firstZone, secondZone, unsteadiness } from "./unsteadiness";
 
 /** A chart as an add-on. */
 export interface RenderedChart {
@@ -24,13 +21,9 @@ export interface RenderedChart {
   readonly applied: Addon;
   /** The same with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
+  /** Where Helm could give another result: warnings for the plan of the chart's change, each with its fix and without secrets. */
+  readonly cautions: readonly string[];
 }
-
-/** It is plain text in YAML, is valid base64, and has the length of a key for AES-256. */
-export const standIn = "SecretOfTheStackThatIsNotShown00";
-
-/** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
-const [firstZone, secondZone] = ["Etc/GMT+12", "Etc/GMT-14"];
 
 const ownSecret =
   "put the value into a Secret in the `file` of an earlier add-on, and let the chart use that Secret";
@@ -70,13 +63,15 @@ export function renderChart(
     call = { ...call, apis: [...call.apis, ...ownApis] };
     shown = renderShown();
   }
-  awaitNextSecond();
+  const subject = { helm, entry, archive, call: { ...call, zone: firstZone } };
+  awaitNextSecond(subject);
   const again = renderShown(secondZone);
   const skipped = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(shown, again);
   shown = { ...shown, ...skipped };
-  const unsteady = unsteadiness(shown, { ...again, ...skipped }, archive);
+  const unsteady = unsteadiness(shown, { ...again, ...skipped }, subject);
   if (unsteady !== undefined) throw new ChartFault(unsteady, "values");
-  if (real === undefined) return { applied: addonOf(entry, shown), shown: addonOf(entry, shown) };
+  const visible = { shown: addonOf(entry, shown), cautions: cautionsOf(subject, shown) };
+  if (real === undefined) return { applied: visible.shown, ...visible };
 
   const renderReal = (zone: string): Rendering => {
     const rendering = render({ values: real, skipsSchema: false, zone });
@@ -103,7 +98,7 @@ export function renderChart(
     throw new ChartFault(message, "values");
   }
   const used = names.flatMap((name) => secrets?.[name] ?? []);
-  return { applied: addonOf(entry, applied, used), shown: addonOf(entry, shown) };
+  return { applied: addonOf(entry, applied, used), ...visible };
 }
 
 function checked(rendering: Rendering): Rendering {
@@ -124,11 +119,6 @@ function identityOf({ objects }: ChartDocument): unknown {
   return objects.map(({ group, kind, namespace, name }) => [group, kind, namespace, name]);
 }
 
-/** Two renderings within one second would agree on a timestamp. */
-function awaitNextSecond(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1001 - (Date.now() % 1000));
-}
-
 function addonOf(
   { addon, release, namespace, chart }: ChartEntry,
   rendering: Rendering,
@@ -139,7 +129,7 @@ function addonOf(
   const events = hookEvents.filter((event) => rendering[event].length > 0);
   // Of the objects and not of their text, in which another release of Helm may have other white space.
   const contents = (["objects", ...changeEvents] as const).map((part) =>
-    rendering[part].flatMap(({ objects }) => objects.map(({ value }) => value)),
+    rendering[part].flatMap(({ text }) => valuesInYaml12(text)),
   );
   return {
     name: addon ?? release,

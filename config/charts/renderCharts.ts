@@ -82,8 +82,9 @@ function renderAll(
         contents.push(chart?.contents ?? readContents(addon));
       });
     });
+    const addons = all.slice(1).map((one) => rendered.get(one.name)?.shown ?? one);
     const objects = contents.slice(1).map((one) => one.objects);
-    return problems.length > 0 ? problems : renderedChartProblems(spec, objects);
+    return problems.length > 0 ? problems : renderedChartProblems(spec, addons, objects);
   } finally {
     helm.remove();
   }

@@ -2,6 +2,8 @@ import { chartsOf } from "../charts/chartsOf";
 import { clusterScopedKinds, groupOf } from "../facts/kinds";
 import { placeholdersIn } from "../facts/staticPods";
 import type { ListedObject } from "../sources/addonContents";
+import type { Addon } from "../sources/addons";
+import { readManifest } from "../sources/manifest";
 import { readLocalFile, whyUnreadable } from "../sources/readLocalFile";
 import type { Problem } from "./problem";
 import type { Settings } from "./rules/rule";
@@ -22,10 +24,12 @@ export function chartFileProblems(settings: Partial<Settings>): Problem[] {
 /**
  * Checks the objects of charts against those of the other add-ons, as `addonProblems` does with those of files.
  *
- * @param objects those of each add-on of the settings.
+ * @param addons all add-ons of the settings.
+ * @param objects those of each add-on.
  */
 export function renderedChartProblems(
-  { metricsServer, addons }: Settings<"metricsServer" | "addons">,
+  { metricsServer }: Settings<"metricsServer">,
+  addons: readonly Addon[],
   objects: readonly (readonly ListedObject[])[],
 ): Problem[] {
   const seen = new Map<string, { readonly index: number; readonly digest: string }>();
@@ -34,18 +38,26 @@ export function renderedChartProblems(
       const key = [groupOf(version), kind, clusterScopedKinds.includes(kind) || namespace, name];
       const first = seen.get(key.join("/")) ?? { index, digest };
       seen.set(key.join("/"), first);
-      const path = `addons[${addon.chart === undefined ? first.index : index}].chart`;
-      if (addon.chart !== undefined && metricsServer && traits?.takesMetricsApi) {
+      const path = `addons[${addon.release === undefined ? first.index : index}].chart`;
+      if (addon.release !== undefined && metricsServer && traits?.takesMetricsApi) {
         const message = `this chart and metricsServer both provide the APIService ${name}; set metricsServer: false`;
         return [{ path, message }];
       }
       if (first.digest === digest) return [];
       const owners = [...new Set([addons[first.index]?.name, addon.name])].join(" and ");
-      const fix = kind === "CustomResourceDefinition" ? " or with `skipCrds: true`" : "";
+      const skipping = [addon, addons[first.index]].find((one) => one && isInCrds(kind, name, one));
+      const fix = skipping ? `, or set \`skipCrds: true\` in the chart of ${skipping.name}` : "";
       const message = `the ${kind} ${name} is twice in ${owners}, with different contents; turn one of them off with the chart's values${fix}`;
       return [{ path, message }];
     }),
   );
   // The first object stands for all of a chart.
   return problems.filter((one, i) => problems.findIndex(({ path }) => path === one.path) === i);
+}
+
+/** `skipCrds` only leaves out the folders `crds/`, whose documents come before those of the templates. */
+function isInCrds(kind: string, name: string, { manifest, release }: Addon): boolean {
+  const [crds = ""] = manifest.split(/^# Source: [^/\n]*\/(?:charts\/[^/\n]+\/)*templates\//m, 1);
+  const { objects } = readManifest(release === undefined ? "" : crds);
+  return objects.some((one) => one.kind === kind && one.name === name);
 }

@@ -79,7 +79,7 @@ export class ChartRuns {
     cache: string = path.join(this.folder, "cache"),
   ): Promise<Cost> {
     const helmFolder = (await ensure([helm], this.report)).get(helm.name);
-    const searchPath = (await pulumiEnvironment()).env["PATH"] ?? process.env["PATH"];
+    const searchPath = { ...process.env, ...(await pulumiEnvironment()).env, ...this.env }["PATH"];
     const env = {
       ...this.env,
       PATH: [helmFolder, searchPath].join(path.delimiter),
