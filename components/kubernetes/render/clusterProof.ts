@@ -10,6 +10,7 @@ const dnsAddressIndex = 10;
 export interface ClusterProofParameters {
   /** `host:port`. */
   readonly ENDPOINT: string;
+  /** Where kubeadm puts the DNS. If the cluster has its DNS elsewhere, the proof finds that Service. */
   readonly DNS_ADDRESS: string;
   readonly DNS_DOMAIN: string;
   /** `none` if the stack file has no pod network: then pods are not started. `enforcing` if it enforces NetworkPolicy. */

@@ -21,7 +21,7 @@ prove_ipv6() {
   if [[ -n $PROBE_SERVICE_IPV6 ]]; then
     unless_blocked ipv6Service "whether a Service answers by IPv6" "$BLOCKING|dns" prove_ipv6_service
   else
-    leave_out ipv6Service "whether a Service answers by IPv6, because no test Service for the pods of kube-dns could be created" \
+    leave_out ipv6Service "whether a Service answers by IPv6, because no test Service for the pods of the cluster's DNS could be created" \
       "try a Service of your own with \`ipFamilyPolicy: RequireDualStack\`"
   fi
 }

@@ -1,13 +1,23 @@
 # The proofs of the network: the test pods reach each other with full-size packets, DNS follows the API, and a new Service works.
 
-# create_probe_service: creates a second Service for the pods of the cluster's DNS, and sets PROBE_SERVICE and PROBE_SERVICE_ADDRESS. If the
-# user has brought another DNS, or admission refuses the Service, nothing is created, and the proofs ask the existing one. With dual stack
-# the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
+# dns_service: prints the Service of the cluster's DNS, if kube-system has one. kubeadm's is at DNS_ADDRESS; other installers choose
+# another address and name. The kubelets' clusterDNS does not tell, because it may be a cache on the node.
+dns_service() {
+  kube -n kube-system get services -o json | jq -c --arg address "$DNS_ADDRESS" '
+    [.items[] | select(any(.spec.ports[]?; .port == 53) and (.spec.clusterIP // "None") != "None")]
+    | first((.[] | select(.spec.clusterIP == $address)), (("kube-dns", "coredns") as $name | .[] | select(.metadata.name == $name)),
+      (.[] | select(.metadata.labels["k8s-app"] | IN("kube-dns", "coredns"))))'
+}
+
+# create_probe_service: sets DNS_ADDRESS to that of the cluster's DNS, creates a second Service for its pods, and sets PROBE_SERVICE and
+# PROBE_SERVICE_ADDRESS. If those pods are unknown, or admission refuses the Service, nothing is created, and the proofs ask the existing
+# one. With dual stack the new Service has both families, and PROBE_SERVICE_IPV6 is its second address.
 create_probe_service() {
   local dns created families='{}' second=''
   [[ -z ${DUAL_STACK:-} ]] || families='{"ipFamilyPolicy": "RequireDualStack"}' second=' {.spec.clusterIPs[1]}'
+  dns=$(dns_service 2>"$ANSWER") || write_fault "a new Service" || return 1
+  [[ -z $dns ]] || DNS_ADDRESS=$(jq -r .spec.clusterIP <<<"$dns")
   PROBE_SERVICE=kubernetes.default PROBE_SERVICE_ADDRESS=$DNS_ADDRESS PROBE_SERVICE_IPV6=''
-  dns=$(kube -n kube-system get service kube-dns --ignore-not-found -o json 2>"$ANSWER") || write_fault "a new Service" || return 1
   [[ $(jq '.spec.selector | length' <<<"$dns") -gt 0 ]] || return 0
   if created=$(jq --arg app "$PROBE" --argjson labels "$(probe_labels)" --argjson families "$families" '{apiVersion, kind,
     metadata: {generateName: "\($app)-", labels: $labels},

@@ -115,6 +115,23 @@ describe("new settings of a DaemonSet", () => {
     expect(reachedOthers(image)).toBe(false);
   });
 
+  it("are also tried in a cluster whose DNS is the Service coredns at another address", () => {
+    const spec = {
+      clusterIP: "127.0.0.3",
+      selector: { "k8s-app": "kube-dns" },
+      ports: [{ port: 53 }],
+    };
+    host.write(
+      "/cluster/services",
+      JSON.stringify({ items: [{ metadata: { name: "coredns" }, spec }] }),
+    );
+    host.stub("host", '[[ $6 == 127.0.0.10 ]] || echo "$5 has address 10.96.0.1"');
+    expect(install({}, network("useless")).stderr).toContain(
+      "a new Service cannot be reached from cp1",
+    );
+    expect(reachedOthers("useless")).toBe(false);
+  });
+
   it("are taken back by the next run if this one was killed", () => {
     host.killAfter("kubectl", " delete pod ");
     expect(install({}, network("broken")).code).toBe(137);

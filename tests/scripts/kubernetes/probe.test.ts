@@ -81,3 +81,26 @@ it("advises a restart of the pod network on a node whose pod cannot be reached",
     /fix: restart .*`kubectl -n kube-flannel delete pod -l app=flannel --field-selector spec.nodeName=cp1`; .* check the pod network/,
   );
 });
+
+it.each([
+  ["coredns", {}],
+  ["names", { "k8s-app": "kube-dns" }],
+])("asks the DNS at its own address, if that is the Service %s %j", (name, labels) => {
+  const service = (name: string, clusterIP: string, port: number, labels = {}): object => ({
+    metadata: { name, labels },
+    spec: { clusterIP, selector: { app: name }, ports: [{ port }] },
+  });
+  const items = [
+    service("metrics", dns, 443),
+    service("kube-dns", "None", 53),
+    service(name, "127.0.0.3", 53, labels),
+  ];
+  host.write("/cluster/services", JSON.stringify({ items }));
+  dnsFailsFor(`*${dns}`);
+  expect(probe()).toEqual(succeeded);
+  expect(host.calls("host").map((call) => call.split(" ").at(-1))).toEqual([
+    "127.0.0.3",
+    "127.0.0.3",
+    "127.0.0.11",
+  ]);
+});

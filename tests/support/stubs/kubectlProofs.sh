@@ -4,6 +4,7 @@
 #   /cluster/unscheduled     a line `NODE WHY` for each that it cannot place
 #   /cluster/faults/NAME     what does not work, with its error: write, controller, scheduler, kubelet-NODE, services-NODE
 #   /cluster/objects         DaemonSets and ConfigMaps, in JSON, a line each. /cluster/daemon: what the pod on this node has started with
+#   /cluster/services        the list of the Services in kube-system, in JSON. Default: kubeadm's kube-dns
 #   /cluster/not-created/DAEMONSET   why its controller cannot create a pod
 #   /cluster/policies/RESOURCE       the list of network policies of a kind, in JSON. /cluster/webhooks: that of the webhooks' configurations
 # A static pod with the argument --idle serves, and does nothing. A DaemonSet's pod crashes with `broken` in its objects, and breaks
@@ -73,7 +74,11 @@ answer_proof() {
       refuse_if "kubelet-${input%%/*}"
       refuse_if "server-${server##*/}"
       ;;
-    *' get service kube-dns '*) echo '{"spec":{"selector":{"k8s-app":"kube-dns"},"ports":[{"port":53},{"port":9153}]}}' ;;
+    'kube-system get services -o json')
+      load value /cluster/services '{"items":[{"metadata":{"name":"kube-dns"},
+        "spec":{"clusterIP":"127.0.0.10","selector":{"k8s-app":"kube-dns"},"ports":[{"port":53},{"port":9153}]}}]}'
+      echo "$value"
+      ;;
     *' create -o jsonpath='*) refuse_if write && cat >/cluster/probe-service && printf 'new.kube-system 127.0.0.11' ;;
     'kube-system apply -f -')
       refuse_if write
