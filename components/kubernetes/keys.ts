@@ -67,7 +67,8 @@ export function endKeyChange(
   const { replacement } = keys;
   const underWay = isUnderWay(replacement) ? replacement : undefined;
   // Pods read the cluster's CA when they start, and some never read their token again.
-  const outdated = underWay?.phase === "trust" ? "ca" : "sa";
+  const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
+  const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
   return runStep(
     `${name}-keys-changed`,
     "end-key-change",

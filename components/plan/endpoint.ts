@@ -77,7 +77,8 @@ export function endpointRefusals(situation: Situation): Objection[] {
   const { wanted } = situation;
   const was = leftEndpoint(situation);
   const former = formerEndpointText(wanted.spec);
-  if (was === undefined) return former === undefined ? movedLoadBalancers(situation) : [];
+  if (was === undefined)
+    return former === undefined ? [...movedLoadBalancers(situation), ...boundPods(situation)] : [];
   const [host, port] = partsOf(was);
   const unannounced = {
     problem: `endpoint is ${was} in the cluster, ${wanted.kubeadm.endpoint} in the stack file, which ${former ? `has ${former} as` : "has no"} formerLoadBalancer`,
@@ -89,6 +90,24 @@ export function endpointRefusals(situation: Situation): Objection[] {
     ...controlPlanesInMaintenance(situation),
     ...issuerAtEndpoint(situation, was),
   ];
+}
+
+/** What the step `leave-endpoint` has warned of when it last ran. */
+function lastFindings({ state }: Situation): string[] {
+  return [...state.printed("leave-endpoint").matchAll(/^warning \S+ \S+ (.+)\t/gm)].map(
+    ([, text = ""]) => text,
+  );
+}
+
+/** A pod network that loses the API starts no pod, and may not start again itself. */
+function boundPods(situation: Situation): Objection[] {
+  if (droppedEndpoint(situation) === undefined) return [];
+  return lastFindings(situation)
+    .filter((found) => found.includes("reach the API only at the former endpoint"))
+    .map((found) => ({
+      problem: `the former endpoint cannot be given up: when a run last looked, ${found}`,
+      fix: `put \`formerLoadBalancer\` back, give these pods ${situation.wanted.kubeadm.endpoint} and restart them, and look again with \`pulumi up --replace '**Command::*-leave-endpoint'\` (${page})`,
+    }));
 }
 
 /** The endpoint stays, and the hosts that serve it would stop before the others have taken over. */
@@ -145,7 +164,7 @@ function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[
 
 /** Names what of the user's own still points to the endpoint that the cluster leaves. */
 export function endpointWarnings(situation: Situation): Objection[] {
-  const { state, wanted } = situation;
+  const { wanted } = situation;
   const { endpoint } = wanted.kubeadm;
   const [left, dropped] = [leftEndpoint(situation), droppedEndpoint(situation)];
   const former = left ?? formerEndpointText(wanted.spec) ?? dropped;
@@ -159,14 +178,13 @@ export function endpointWarnings(situation: Situation): Objection[] {
     problem: `kubeconfigs of people and pipelines, Prometheus and other clients outside the cluster may still use ${former}`,
     fix: `give them ${endpoint} ${left ? "after" : "before"} this run, for example with \`kubectl config set-cluster ${wanted.spec.name} --server=https://${endpoint}\` (${page})`,
   };
-  const [, found] = /^warning \S+ \S+ (.+)\t/m.exec(state.printed("leave-endpoint")) ?? [];
-  const inCluster = {
+  const inCluster = lastFindings(situation).map((found) => ({
     problem: `when a run last looked, ${found}`,
     fix: "correct them before you remove `formerLoadBalancer`; to look again, keep that section and run `pulumi up --replace '**Command::*-leave-endpoint'`",
-  };
+  }));
   return [
     ...(files.length > 0 ? [inFiles] : []),
-    ...(found !== undefined && left === undefined ? [inCluster] : []),
+    ...(left === undefined ? inCluster : []),
     ...((left ?? dropped ?? endpoint) === endpoint ? [] : [outside]),
   ];
 }

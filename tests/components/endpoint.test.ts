@@ -177,6 +177,19 @@ describe("the plan", () => {
     );
   });
 
+  it("keeps the former endpoint while pods reach the API only there", async () => {
+    const found =
+      "the pods of these reach the API only at the former endpoint 192.168.1.11:6443: DaemonSet kube-system/calico-node";
+    const stdout = ["these still mention it: Secret ci/kubeconfig", found]
+      .map((text) => `warning cp1: leave-endpoint: ${text}\tfix\n`)
+      .join("");
+    const state = { ...during, "leave-endpoint": { ...during["leave-endpoint"], stdout } };
+    expect(problems((await planOf(state, moved)).refusals)).toEqual([
+      expect.stringContaining(found),
+    ]);
+    expect((await planOf(state, moving)).refusals).toEqual([]);
+  });
+
   it("needs no former load balancer for a cluster that has none", async () => {
     const alone = { ...single, loadBalancer: { kind: "none" }, controlPlanes: hosts("cp", 1, 20) };
     expect(await texts(await stateAfter(alone), moved)).toEqual(

@@ -1,6 +1,11 @@
 # What pod networks and kube-proxy have in the cluster and on a node. The arrays NETWORK_* describe all pod networks that kubeadm-ha knows.
 # They are appended to this file when it is installed (components/network/scriptVariables.ts).
 
+# Whether the spec of a pod belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all put their plugin or
+# its configuration on the host.
+# shellcheck disable=SC2034 # steps use it
+INSTALLS_CNI='def installs_cni: any(.volumes[]?.hostPath.path | values; test("^/(etc|opt)/cni(/|$)"));'
+
 # network_daemons: prints the installed DaemonSets that Services and the pod network need on each node, as NAMESPACE/NAME.
 network_daemons() {
   local daemon found

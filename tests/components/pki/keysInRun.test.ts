@@ -53,6 +53,12 @@ it("in the phase switch the kubelets follow all control planes, and renew their 
   expect(parameters(run, "cp1-certificates")["FILES"]).toMatch(/kubeadm-ha-2.*name: kubeadm-ha\\n/);
 });
 
+it("the way back from the phase switch restarts the pods that have tokens of the new key", async () => {
+  const switched = having(after(["trust", "switch"], { only: ["sa"] }));
+  const run = await plan(inPhase("trust", ["sa"]), { state: switched });
+  expect(parameters(run, "keys-changed")["PODS_DEPEND_ON"]).toBe("sa");
+});
+
 it("the phase drop deletes the old keys from the state, but not the one for Secrets", async () => {
   const run = await plan(inPhase("drop"), { state: having(after(["trust", "switch"])) });
   const names = run.resources.map(({ name }) => name);

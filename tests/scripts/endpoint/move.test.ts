@@ -185,6 +185,8 @@ describe("leave-endpoint", () => {
         *"get nodes"*) printf 'cp1 True\\nw1 True\\nw2 Unknown\\n' ;;
         *"daemonset kube-proxy -o json") cat /lists/daemonset ;;
         *"daemonset kube-proxy"*) echo daemonset/kube-proxy ;;
+        *"--raw /api/v1/configmaps"*) cat /lists/configmaps || echo '{"items":[]}' ;;
+        *"--raw /api/v1/pods"*) cat /lists/pods || echo '{"items":[]}' ;;
         *" -A "*) [[ ! -e /tmp/refused ]] || exit 1; [[ ! -f /lists/$5 ]] || cat "/lists/$5" ;;
       esac`,
     );
@@ -207,6 +209,78 @@ describe("leave-endpoint", () => {
     expect(leave().stdout.split("\t")[0]).toBe(
       `warning cp1: leave-endpoint: these still mention the former endpoint ${former}: the DNS record of api.example.com (192.168.1.11), Secret kube-system/ci, DaemonSet kube-system/cni`,
     );
+  });
+
+  describe("pods that call the API without its Service", () => {
+    const [before, after] = ["2026-01-01T00:00:00Z", "2026-01-03T00:00:00Z"];
+    const settings = (data: object): void =>
+      list("ConfigMap", {
+        api: {
+          data,
+          metadata: {
+            namespace: "kube-system",
+            name: "api",
+            managedFields: [{ time: "2026-01-02T00:00:00Z" }],
+          },
+        },
+      });
+    const server = (endpoint: string): Record<string, string | undefined> => {
+      const [KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT] = endpoint.split(":");
+      return { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT };
+    };
+    const isBound = (spec: object, creationTimestamp = after): boolean => {
+      const ownerReferences = [{ kind: "DaemonSet", name: "net" }];
+      const metadata = { namespace: "kube-system", creationTimestamp, ownerReferences };
+      list("Pod", { net: { metadata, spec: { nodeName: "w1", containers: [{}], ...spec } } });
+      const { code, stdout } = leave();
+      expect([code, stdout.includes("not checked")]).toEqual([0, false]);
+      return stdout.includes(
+        `reach the API only at the former endpoint ${former}: DaemonSet kube-system/net\t`,
+      );
+    };
+    const fromMap = { containers: [{ envFrom: [{ configMapRef: { name: "api" } }] }] };
+
+    it("are found by variables from a ConfigMap, until they have restarted with new ones", () => {
+      settings(server(former));
+      expect(isBound(fromMap)).toBe(true);
+      settings(server("api.example.com:8443"));
+      expect([isBound(fromMap, before), isBound(fromMap)]).toEqual([true, false]);
+      settings(server("localhost:6443"));
+      expect(isBound(fromMap, before)).toBe(false);
+    });
+
+    it("are found by their own variables, unless their node is down", () => {
+      const env = Object.entries(server(former)).map(([name, value]) => ({ name, value }));
+      expect(isBound({ initContainers: [{ env }] })).toBe(true);
+      expect(isBound({ containers: [{ env }], nodeName: "w2" })).toBe(false);
+    });
+
+    it("are found by single keys of a ConfigMap", () => {
+      settings(server(former));
+      const env = Object.keys(server(former)).map((key) => ({
+        name: key,
+        valueFrom: { configMapKeyRef: { name: "api", key } },
+      }));
+      expect(isBound({ containers: [{ env }] })).toBe(true);
+    });
+
+    it("are found by a kubeconfig or an argument, if they are of a pod network", () => {
+      const [cni, config] = [
+        { hostPath: { path: "/etc/cni/net.d" } },
+        { configMap: { name: "api" } },
+      ];
+      settings({ kubeconfig: kubeconfig(former) });
+      expect([isBound({ volumes: [cni, config] }), isBound({ volumes: [config] })]).toEqual([
+        true,
+        false,
+      ]);
+      expect(
+        isBound({ volumes: [cni], containers: [{ args: [`--master=https://${former}`] }] }),
+      ).toBe(true);
+      expect(isBound({ volumes: [cni], containers: [{ args: ["--peer=192.168.1.11"] }] })).toBe(
+        false,
+      );
+    });
   });
 
   it("says so if it could not look", () => {

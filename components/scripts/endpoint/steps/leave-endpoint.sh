@@ -1,12 +1,12 @@
 # Ends a move: waits until kube-proxy and the pod network have new pods, and warns of what else still points to the former endpoint. The
-# next plan repeats that warning.
+# next plan repeats these warnings, and refuses to give the former endpoint up while pods depend on it (components/plan/endpoint.ts).
 : "${HOST_NAME:?}" "${ENDPOINT:?}" "${FORMER_ENDPOINT:?}" "${FORMER_PATTERN?}" "${FORMER_ADDRESSES?}"
 
 main() {
-  local daemons daemon found
+  local daemons daemon found bound=''
   daemons=$(network_daemons)
   for daemon in $daemons; do wait_for_new_pods "$daemon"; done
-  if ! found=$(former_dns_record && mentioning_objects 2>>"$LOG"); then
+  if ! found=$(former_dns_record && mentioning_objects 2>>"$LOG") || ! bound=$(bound_workloads 2>>"$LOG"); then
     not_checked "what still mentions the former endpoint $FORMER_ENDPOINT: $(tail -n 1 "$LOG" | cut -c 1-300)" \
       "run \`pulumi up --replace '**Command::*-leave-endpoint'\`"
   elif [[ -n $found ]]; then
@@ -14,6 +14,35 @@ main() {
     warn "these still mention the former endpoint $FORMER_ENDPOINT: $found" \
       "point those that call the API to $ENDPOINT, and restart their pods (kubeadm-ha/docs/operate/endpoint.md)"
   fi
+  [[ -z $bound ]] || warn "the pods of these reach the API only at the former endpoint $FORMER_ENDPOINT: $(in_one_line "$bound" 20)" \
+    "give them $ENDPOINT where they are installed from, and restart them (kubeadm-ha/docs/endpoint.md)"
+}
+
+# bound_workloads: prints the owners of the pods that call the API at the former endpoint, as a pod network does that cannot use the Service
+# `kubernetes`. Such a pod has its own KUBERNETES_SERVICE_HOST, or is of a pod network and has the endpoint in its arguments or ConfigMaps. A
+# pod reads its variables only when it starts, so it also counts if it is older than the ConfigMap that has the new endpoint.
+# shellcheck disable=SC2016 # These variables are jq's.
+bound_workloads() {
+  local down mentions='def mentions: any(.. | strings | gsub("[\\[\\]]"; ""); test($pattern));' pattern="(?<![\\w.-])${FORMER_ENDPOINT//./\\.}(?!\\d)"
+  [[ -n $FORMER_PATTERN ]] || return 0
+  down=$(nodes_down) || return 1
+  {
+    pages_of /api/v1/configmaps? | jq -c --arg pattern "$pattern" "$mentions"' .items[] | {key: "\(.metadata.namespace)/\(.metadata.name)",
+      value: {data: (.data // {} | map_values(select(length < 256))), mentions: (.data | mentions), changed: ([.metadata.managedFields[]?.time] | max)}}' |
+      jq -sc from_entries &&
+      pages_of '/api/v1/pods?fieldSelector=status.phase%21%3DSucceeded%2Cstatus.phase%21%3DFailed&'
+  } | jq -nr --arg pattern "$pattern" --arg former "$FORMER_ENDPOINT" --arg present "$ENDPOINT" --arg down "$down" "$INSTALLS_CNI $mentions"'
+    input as $maps | inputs.items[] | .metadata as $meta | .spec
+    | select($meta.deletionTimestamp == null and (.nodeName | IN($down | splits("\\s+")) | not))
+    | def map_of($name): $maps["\($meta.namespace)/\($name)"] // empty;
+      def variable($name): [(map_of(.envFrom[]?.configMapRef.name) | {value: .data[$name], changed}),
+        (.env[]? | select(.name == $name) | {value}, (.valueFrom.configMapKeyRef as $from | map_of($from.name) | {value: .data[$from.key], changed}))
+        | select(.value)] | last;
+      def is_bound: [variable("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")] | "\(.[0].value):\(.[1].value // 443)" as $server
+        | $server == $former or ($server == $present and any(.[].changed; . > $meta.creationTimestamp));
+    select(any(.initContainers[]?, .containers[]; is_bound) or (installs_cni and (([.initContainers, .containers] | mentions)
+      or any(map_of(.. | objects | (.configMap, .configMapRef, .configMapKeyRef | objects).name); .mentions))))
+    | ($meta.ownerReferences[0] // {kind: "Pod", name: $meta.name}) | "\(.kind) \($meta.namespace)/\(.name)"' | sort -u
 }
 
 # wait_for_new_pods NAMESPACE/DAEMONSET: goes on as long as one pod after the other is replaced.

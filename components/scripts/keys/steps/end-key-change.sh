@@ -1,18 +1,58 @@
-# Ends a change of keys when all hosts have followed: it restarts the pods that kubeadm-ha has installed, if they depend on an old key, and
-# records the phase for `kubeadm-ha status`.
+# Ends a change of keys when all hosts have followed: it restarts the pod network and the pods that kubeadm-ha has installed, if they depend
+# on an old key, and records the phase for `kubeadm-ha status`. A pod network copies a token and the CA into its plugin's kubeconfig on each
+# host, and may keep them for hours or for good. No pod would start after the next phase, so this one does not end before its pods are new.
 : "${HOST_NAME:?}" "${KEYS_STAGE:?}" "${PHASE:?}" "${REPLACED?}" "${PODS_DEPEND_ON?}"
 
 main() {
+  local networks='' network before
+  if [[ $PODS_DEPEND_ON == sa && $PHASE == switch ]]; then warn_of_token_secrets; fi
+  [[ -z $PODS_DEPEND_ON ]] || networks=$(cni_daemons)
+  if ! is_recorded; then restart_and_record "$networks"; fi
+  [[ -n $networks ]] || return 0
+  before=$(pods_before)
+  for network in $networks; do require_new_pods "$network" "$before"; done
+}
+
+# cni_daemons: prints the DaemonSets of all pod networks, as NAMESPACE/NAME.
+cni_daemons() {
+  kube get daemonsets -A -o json | jq -r "$INSTALLS_CNI"' .items[]
+    | select(.spec.template.spec | installs_cni) | "\(.metadata.namespace)/\(.metadata.name)"'
+}
+
+# require_new_pods NAMESPACE/DAEMONSET TIME: waits as long as one pod after the other is replaced.
+require_new_pods() {
+  local left=1000000 old=''
+  while ((left > 0)); do
+    wait_until 180 "new pods of ${1#*/}" has_fewer_old_keys "$1" "$2" ||
+      die "the pod network $1 may still have an old key on these nodes, where no pod would start after the next phase: $(in_one_line "${old:-unknown}" 10)" \
+        "run \`kubeadm-ha restart-pods\`, or delete its pods there one after the other; then $RUN_AGAIN with the phase $PHASE"
+  done
+}
+
+# has_fewer_old_keys NAMESPACE/DAEMONSET TIME: sets the caller's `old` to the nodes with an older pod, and lowers its `left`. Nodes that
+# are down do not count.
+has_fewer_old_keys() {
+  local now
+  # shellcheck disable=SC2016 # These variables are jq's.
+  NAMESPACES=${1%/*} survey nodes pods && old=$(ask_survey '$cluster.ofApplication[$daemon][]?
+    | select(.tokenSince and .tokenSince < $before and .created < $before and (.ending | not) and $cluster.nodes[.node].ready).node' \
+    --arg daemon "${1%/*}/DaemonSet.apps/${1#*/}" --arg before "$2") || return 1
+  now=$(wc -w <<<"$old")
+  ((now < left)) && left=$now && return
+  sleep 2
+  return 1
+}
+
+# restart_and_record DAEMONSETS
+restart_and_record() {
   local before=''
-  if [[ $PODS_DEPEND_ON == sa ]]; then warn_of_token_secrets; fi
-  ! is_recorded || return 0
   if [[ $PHASE == switch && " $REPLACED " == *" ca "* ]]; then
     before=$(pods_before)
     warn_of_cut_off_pods "$before"
   fi
   if [[ -n $PODS_DEPEND_ON ]]; then
     before=$(date -u +%FT%TZ)
-    restart_own_pods
+    restart_workloads "$1"
   fi
   write_cluster_record keys "$(jq -nc --arg stage "$KEYS_STAGE" --arg phase "$PHASE" --arg keys "$REPLACED" --arg before "$before" \
     '{stage: $stage, phase: $phase, keys: ($keys | split(" "))} + if $before == "" then {} else {podsBefore: $before} end')"
@@ -33,11 +73,12 @@ warn_of_cut_off_pods() {
     "run \`kubeadm-ha restart-pods\`, which restarts them in turn"
 }
 
-# restart_own_pods: a rollout that does not end is left to the verification, which knows the nodes in maintenance.
-restart_own_pods() {
+# restart_workloads DAEMONSETS: restarts these, and what kubeadm-ha has installed. A rollout that does not end is left to require_new_pods
+# and to the verification, which knows the nodes in maintenance.
+restart_workloads() {
   local workloads workload
-  workloads=$(network_daemons | sed 's|/| daemonset/|')$'\n'$(own_deployments | sed 's/^/kube-system /')
-  note "restarting the cluster's own pods"
+  workloads=$({ network_daemons && echo "$1"; } | sort -u | sed 's|/| daemonset/|')$'\n'$(own_deployments | sed 's/^/kube-system /')
+  note "restarting the pod network and the cluster's own pods"
   while read -r -a workload; do
     ((${#workload[@]} == 2)) || continue
     run_logged kube -n "${workload[0]}" rollout restart "${workload[1]}"
