@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { StackState } from "../components/plan/state";
-import { hostEntriesOf, majorityOf } from "../config/facts/topology";
+import { hostEntriesOf, isAtEndpoint, majorityOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/sources/settingsRecord";
 import type { StackSettings } from "../config/sources/stackSettings";
 
@@ -19,7 +19,12 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
   const restores = now.restore !== undefined && now.restore !== before.restore;
   if (restores) return;
 
-  const members = before.machines.filter(({ hasEtcd }) => hasEtcd);
+  const { etcd } = settings.spec;
+  const isExisting = etcd.topology === "existing";
+  const members = before.machines.filter((one) =>
+    isExisting ? isAtEndpoint(one, etcd) : one.hasEtcd,
+  );
+  const size = isExisting ? etcd.endpoints.length : members.length;
   const replaced = members.filter((member) =>
     now.machines.some((machine) => machine.name === member.name && isReplaced(member, machine)),
   );
@@ -27,7 +32,7 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
     .filter(({ host }) => host.gone || host.maintenance)
     .map(({ host }) => host.name)
     .filter((host) => members.some((one) => one.name === host && !replaced.includes(one)));
-  const spare = Math.max(0, members.length - majorityOf(members.length) - absent.length);
+  const spare = Math.max(0, size - majorityOf(size) - absent.length);
   if (replaced.length <= spare) return;
 
   const outcome = pulumi.runtime.isDryRun()
@@ -41,8 +46,8 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
   const gently = spare > 0 ? `replace at most ${spare} in a run` : first;
   throw new pulumi.RunError(
     `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((one) => one.name).join(", ")}, ` +
-      `which are ${replaced.length} of etcd's ${members.length} members${without}; ${outcome}\n` +
+      `which are ${replaced.length} of etcd's ${size} members${without}; ${outcome}\n` +
       `  fix: ${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
-      "  if no machine is replaced, give each host a machineId; if they are lost already, set restore, with a new reason",
+      `  if no machine is replaced, give each host a machineId; if they are lost already, ${isExisting ? "restore your etcd, and leave them out of etcd.endpoints for this run" : "set restore, with a new reason"}`,
   );
 }

@@ -5,6 +5,7 @@ import { accessOf, Client } from "./client";
 import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
 import { limits, runDrill } from "./runDrill";
+import { guardExistingEtcd } from "../existingEtcd";
 import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";
@@ -49,6 +50,8 @@ async function run(fault: Fault, options: StackOptions & { readonly yes?: true }
       waitForHealth(stack, hosts, Date.now() + limits.health * 1000),
     );
     const planned = planFault(fault, spec, before);
+    const isolates = planned.parameters.ACTION === "isolate";
+    if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "fault");
     // The load balancer spreads connections that are kept: the failing API server probably has one of them.
     clients.push(
       new Client(access, "new-connections", false),
@@ -58,7 +61,10 @@ async function run(fault: Fault, options: StackOptions & { readonly yes?: true }
       hosts,
       clients,
       waitForHealth: (deadline) => waitForHealth(stack, hosts, deadline),
-      requireProof: () => requireProof(spec, hosts, print),
+      requireProof: async () => {
+        if (isolates) await guardExistingEtcd(spec, hosts, planned.host, "return");
+        await requireProof(spec, hosts, print);
+      },
       print,
     });
   } finally {

@@ -3,6 +3,7 @@ import { hostLines } from "../../components/steps/records";
 import type { HostSpec, Spec } from "../../config/schema/spec";
 import {
   etcdMembersOf,
+  etcdPlacementOf,
   hostEntriesOf,
   loadBalancerHostsOf,
   managedLoadBalancerOf,
@@ -63,13 +64,13 @@ export function parametersOf(
 
 /** Why the API is unavailable while a host restarts; undefined if it stays available. */
 export function outageOf(spec: Spec, { name }: MaintainedHost): string | undefined {
-  const members = etcdMembersOf(spec);
+  const etcd = etcdPlacementOf(spec);
   const balancers = availableLoadBalancersOf(spec);
   const controlPlanes = spec.controlPlanes.filter(isAvailable);
   if (controlPlanes.length === 1 && controlPlanes[0]?.name === name)
     return "no other control plane is in service";
-  if (members.length <= 2 && members.some((member) => member.name === name))
-    return `etcd has only ${members.length === 1 ? "this member" : "two members"}`;
+  if (etcd.size <= 2 && etcd.hosts.some((member) => member.name === name))
+    return `etcd has only ${etcd.size === 1 ? "this member" : "two members"}`;
   if (balancers.length === 1 && balancers[0] === name) return "it is the only load balancer";
   return undefined;
 }

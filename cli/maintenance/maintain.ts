@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { existingEtcdParameters } from "../../components/etcd/existingEtcd";
 import { loadBalancerVerification } from "../../components/loadBalancer/render/parameters";
 import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { Spec } from "../../config/schema/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";
+import { guardExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { withProgress } from "../progress";
 import type { StackHosts } from "../stackHosts";
@@ -139,6 +141,7 @@ export async function maintain(
       print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
     }
     await verifyLoadBalancers(host);
+    await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
       await turns.begin(name, "drain");
@@ -148,6 +151,7 @@ export async function maintain(
     try {
       const beginning = hosts.run(name, "begin-maintenance", {
         ...parametersOf(spec, host),
+        ...existingEtcdParameters(spec),
         PACKAGES: plan.updates > 0 ? packages : "no",
         REBOOT: options.always ? "yes" : "no",
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
@@ -204,6 +208,7 @@ export async function maintain(
       }
       await sleep(wait.pause);
     }
+    await guardExistingEtcd(spec, hosts, name, "return");
     await verifyLoadBalancers(host);
   }
 

@@ -5,6 +5,7 @@ import { workersIn } from "../../config/facts/pools";
 import { nodesOf } from "../../config/facts/topology";
 import { podSecurityExemptions } from "../../config/profile/withProfile";
 import { runStep } from "../engine/command";
+import { existingEtcdParameters } from "../etcd/existingEtcd";
 import type { Host, HostWithSecrets } from "../hosts/host";
 import { memberLines, poolLines } from "../steps/records";
 import { afterParameter, beforeParameter, rulesOf, rulesParameter } from "../turns/rules";
@@ -60,6 +61,7 @@ export function checkMembers(
       ...(exempt && { EXEMPT_NAMESPACES: exempt.join(" ") }),
       ...(what === "pod-security" && { ONLY_POD_SECURITY: "yes" as const }),
       ETCD_TOPOLOGY: etcd.topology,
+      ...existingEtcdParameters(cluster.spec),
       ...accessParameters(cluster.pki.keys),
       ...(intermediate && { INTERMEDIATE_ETCD: intermediate.release }),
       ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),

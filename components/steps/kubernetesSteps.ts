@@ -107,29 +107,30 @@ export interface KubernetesSteps {
     /** The setting `addonsMayDelete`, an entry a line. */
     MAY_DELETE: string;
   };
-  "check-members": AccessParameters & {
-    HOST_NAME: string;
-    CLUSTER_ID: string;
-    SETTINGS: string;
-    /** The wanted nodes, by `memberLines`. */
-    MEMBERS: string;
-    KUBERNETES_VERSION: string;
-    /** kubeadm's ClusterConfiguration, as far as it names images. */
-    KUBEADM_CONFIG: string;
-    /** Names of checks that do not refuse an upgrade, separated by spaces. */
-    IGNORED_CHECKS: string;
-    /** This and the next two: see `networkCheckParameters`. */
-    NETWORK_PLUGIN: CniSpec["plugin"];
-    OTHER_NETWORKS: string;
-    CILIUM_SETTINGS: string;
-    /** Those to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
-    EXEMPT_NAMESPACES?: string;
-    /** Given at the end of a restore: the step only warns of pods that could not be created again. */
-    ONLY_POD_SECURITY?: "yes";
-    ETCD_TOPOLOGY: EtcdTopology;
-    /** Given if `intermediate-etcd` follows with this release. */
-    INTERMEDIATE_ETCD?: string;
-  };
+  "check-members": AccessParameters &
+    ExistingEtcdParameters & {
+      HOST_NAME: string;
+      CLUSTER_ID: string;
+      SETTINGS: string;
+      /** The wanted nodes, by `memberLines`. */
+      MEMBERS: string;
+      KUBERNETES_VERSION: string;
+      /** kubeadm's ClusterConfiguration, as far as it names images. */
+      KUBEADM_CONFIG: string;
+      /** Names of checks that do not refuse an upgrade, separated by spaces. */
+      IGNORED_CHECKS: string;
+      /** This and the next two: see `networkCheckParameters`. */
+      NETWORK_PLUGIN: CniSpec["plugin"];
+      OTHER_NETWORKS: string;
+      CILIUM_SETTINGS: string;
+      /** Those to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
+      EXEMPT_NAMESPACES?: string;
+      /** Given at the end of a restore: the step only warns of pods that could not be created again. */
+      ONLY_POD_SECURITY?: "yes";
+      ETCD_TOPOLOGY: EtcdTopology;
+      /** Given if `intermediate-etcd` follows with this release. */
+      INTERMEDIATE_ETCD?: string;
+    };
   "intermediate-etcd": {
     HOST_NAME: string;
     ADDRESS: string;

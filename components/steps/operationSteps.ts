@@ -115,6 +115,16 @@ export interface OperationSteps {
   };
   "list-etcd-members": EtcdHostsParameters;
   "defragment-etcd": EtcdHostsParameters;
+  "guard-existing-etcd": {
+    HOST_NAME: string;
+    ACTION: "restart" | "fault" | "return";
+    /** The host that leaves service or returns. */
+    GUARDED_NAME: string;
+    GUARDED_ADDRESS: string;
+    /** See `existingEtcdParameters`. */
+    ETCD_ENDPOINTS: string;
+    ETCD_PREFIX: string;
+  };
   drift: { HOST_NAME: string; CLUSTER_ID: string };
   "lock-cluster": {
     HOST_NAME: string;
@@ -148,6 +158,9 @@ export interface OperationSteps {
     DRAIN_SECONDS: string;
     /** The load balancer's. */
     PORT: string;
+    /** See `existingEtcdParameters`. */
+    ETCD_ENDPOINTS?: string;
+    ETCD_PREFIX?: string;
   };
   "verify-host": MaintenanceParameters;
   "end-maintenance": { HOST_NAME: string; ROLE: Role };

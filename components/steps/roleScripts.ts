@@ -87,6 +87,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "former-etcd": etcdHosts,
   "etcd-programs": controlPlanes,
   "existing-etcd": controlPlanes,
+  "existing-members": controlPlanes,
   "teardown-etcd": etcdHosts,
 
   // kubernetes/
@@ -227,6 +228,7 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "certificates-reissued": etcdMembers,
   "list-etcd-members": etcdMembers,
   "defragment-etcd": etcdMembers,
+  "guard-existing-etcd": controlPlanes,
 
   // kubernetes/steps/
   "certificates-control-plane": controlPlanes,

@@ -6,7 +6,7 @@ import { valueAt } from "../schema/fragments/tree";
 import type { HostSpec, Spec } from "../schema/spec";
 import {
   dedicatedLoadBalancersOf,
-  etcdMembersOf,
+  etcdPlacementOf,
   hostsOf,
   majorityOf,
   nodesOf,
@@ -32,9 +32,9 @@ function zoneAdvice(spec: Spec): readonly string[] {
   const zones = zonesOf(hostsOf(spec));
   if (zones.length < 2) return [];
 
-  const members = etcdMembersOf(spec);
+  const etcd = etcdPlacementOf(spec);
   return [
-    ...concentrated("etcd members", members, majorityOf(members.length), "three"),
+    ...concentrated("etcd members", etcd.hosts, majorityOf(etcd.size), "three", etcd.size),
     // With stacked etcd, control planes are etcd's members.
     ...(spec.etcd.topology !== "stacked"
       ? concentrated("control planes", spec.controlPlanes, 1, "two")
@@ -49,11 +49,12 @@ function concentrated(
   hosts: readonly HostSpec[],
   needed: number,
   enough: string,
+  all: number = hosts.length,
 ): readonly string[] {
   return zonesOf(hosts).flatMap((zone) => {
     const lost = hosts.filter((host) => host.zone === zone).map(({ name }) => name);
-    if (hosts.length - lost.length >= needed) return [];
-    return `If zone ${zone} fails, the Kubernetes API stops: ${lost.length} of ${hosts.length} ${role} are there (${lost.join(", ")}).\n  fix: distribute the ${role} over at least ${enough} zones`;
+    if (all - lost.length >= needed) return [];
+    return `If zone ${zone} fails, the Kubernetes API stops: ${lost.length} of ${all} ${role} are there (${lost.join(", ")}).\n  fix: distribute the ${role} over at least ${enough} zones`;
   });
 }
 

@@ -89,9 +89,39 @@ export function etcdHostsOf({ etcd }: Pick<Spec, "etcd">): readonly HostSpec[] {
   return etcd.topology === "external" ? etcd.hosts : [];
 }
 
-/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. An existing etcd has none in the stack. */
+/** The hosts with an etcd member: the dedicated ones, or the control planes with stacked etcd. The stack manages no member of an existing etcd. */
 export function etcdMembersOf(spec: Pick<Spec, "etcd" | "controlPlanes">): readonly HostSpec[] {
   return spec.etcd.topology === "stacked" ? spec.controlPlanes : etcdHostsOf(spec);
+}
+
+/** Where etcd runs, whoever manages it. */
+export interface EtcdPlacement {
+  /** The hosts of the stack that have a member. */
+  readonly hosts: readonly HostSpec[];
+  /** How many members there are, also outside of the stack. */
+  readonly size: number;
+}
+
+/**
+ * Where the stack file shows etcd's members. Each endpoint of an existing etcd counts as a member, which is on the node with that address
+ * or name. Steps ask etcd itself, and so find the others, too (`components/scripts/etcd/existing-members.sh`).
+ */
+export function etcdPlacementOf(
+  spec: Pick<Spec, "etcd" | "controlPlanes" | "workers">,
+): EtcdPlacement {
+  const { etcd } = spec;
+  if (etcd.topology !== "existing")
+    return { hosts: etcdMembersOf(spec), size: etcdMembersOf(spec).length };
+  const hosts = [...spec.controlPlanes, ...spec.workers].filter((node) => isAtEndpoint(node, etcd));
+  return { hosts, size: etcd.endpoints.length };
+}
+
+/** Whether an endpoint of an existing etcd has a host's address or name. */
+export function isAtEndpoint(
+  { name, address }: Pick<HostSpec, "name" | "address">,
+  { endpoints }: ExistingEtcdSpec,
+): boolean {
+  return endpoints.some((url) => [name, address].some((one) => url.startsWith(`https://${one}:`)));
 }
 
 /** Whether hosts of a role are nodes of Kubernetes. */

@@ -1,7 +1,11 @@
 import { planFault } from "../../cli/drill/faults";
+import { maintainedHostsOf, outageOf } from "../../cli/maintenance/hosts";
+import { maintain } from "../../cli/maintenance/maintain";
 import { alertsOf } from "../../cli/monitoring/alerts";
 import { dashboard } from "../../cli/monitoring/dashboard";
 import { scrapeJobs } from "../../cli/monitoring/jobs";
+import { NodeTurns } from "../../cli/turns/nodeTurns";
+import { FakeHosts } from "../support/fakeHosts";
 import { ObservedCluster } from "../support/observedCluster";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
@@ -57,4 +61,43 @@ it("monitoring needs no metric of its members or backups", () => {
   expect(JSON.stringify([alerts, dashboard(spec), scrapeJobs(spec)])).not.toMatch(
     /etcd_|kube-etcd|newest_backup/,
   );
+});
+
+describe("maintenance", () => {
+  let fleet: FakeHosts;
+  beforeEach(() => (fleet = new FakeHosts()));
+  const print = (): void => undefined;
+  const round = (...names: string[]): Promise<void> => {
+    const turns = new NodeTurns(spec, fleet, "kubeadm-ha maintenance", {}, print);
+    const options = { names, packages: false, always: true };
+    return maintain(spec, options, fleet, turns, print, { limit: 1000, pause: 0 });
+  };
+
+  it("asks etcd through a control plane before each host leaves, and before it returns", async () => {
+    await round("w1", "cp2");
+    expect(fleet.calls.filter((call) => /guard|(begin|end)-maintenance/.test(call))).toEqual([
+      ...["cp1 guard-existing-etcd", "w1 begin-maintenance"],
+      ...["cp1 guard-existing-etcd", "w1 end-maintenance"],
+      ...["cp2 guard-existing-etcd", "cp2 begin-maintenance"],
+      ...["cp2 guard-existing-etcd", "cp2 end-maintenance"],
+    ]);
+  });
+
+  it("drains no host that etcd needs", async () => {
+    fleet.broken.set("cp1 guard-existing-etcd", "no majority");
+    await expect(round("cp1", "cp2")).rejects.toThrow("no majority");
+    expect([fleet.rebooted, fleet.inTurn.size]).toEqual([[], 0]);
+  });
+
+  it("announces the pause of an etcd whose only member is on a node", () => {
+    const alone = specOf({
+      ...file,
+      etcd: { topology: "existing", endpoints: ["https://192.168.1.22:2379"] },
+    });
+    const planes = maintainedHostsOf(alone).filter(({ role }) => role === "control-plane");
+    expect(planes.map((host) => outageOf(alone, host))).toEqual([
+      undefined,
+      "etcd has only this member",
+    ]);
+  });
 });

@@ -123,3 +123,16 @@ it.each(["gone", "maintenance"])("a member with %s: true is not among the rest",
   expect(await of({}, without("w1", "cp2"))).toBeUndefined();
   expect(await of({ controlPlanes: 5 }, without("cp3", "cp2"))).toBeUndefined();
 });
+
+it("counts the members of an existing etcd that run on the machines", async () => {
+  const etcd = {
+    topology: "existing",
+    endpoints: ["192.168.1.21", "cp2", "etcd.example.com"].map((host) => `https://${host}:2379`),
+  };
+  const stack = (...replaced: string[]) => {
+    const stacked = settings({}, ids(...replaced));
+    return { ...stacked, spec: { ...stacked.spec, etcd } };
+  };
+  expect(await refusal(stack(), stack("cp1", "cp3"))).toBeUndefined();
+  expect(await refusal(stack(), stack("cp1", "cp2"))).toContain("2 of etcd's 3 members");
+});

@@ -1,5 +1,5 @@
 import { isOfFormerLoadBalancer } from "../../facts/formerLoadBalancer";
-import { etcdHostsOf, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
+import { etcdHostsOf, isAtEndpoint, loadBalancerHostsOf, majorityOf } from "../../facts/topology";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
@@ -9,6 +9,20 @@ export function goneInMaintenanceProblems({ hosts }: Settings<"hosts">): Problem
     const message = "cannot be used with gone: true; remove one of them";
     return gone && maintenance ? [{ path: `${path}.maintenance`, message }] : [];
   });
+}
+
+/** Without the nodes in maintenance, an existing etcd that runs on nodes still has a majority of its endpoints. */
+function existingEtcdProblems({ hosts, etcd }: Settings<"hosts" | "etcd">): Problem[] {
+  if (etcd.topology !== "existing") return [];
+  const away = hosts
+    .filter(({ role, host }) => role !== "load-balancer" && isAtEndpoint(host, etcd))
+    .filter(({ host }) => host.gone || host.maintenance);
+  const first = away.find(({ host }) => host.maintenance);
+  const { length } = etcd.endpoints;
+  if (first === undefined || length - away.length >= majorityOf(length)) return [];
+  const names = away.map(({ host }) => host.name).join(", ");
+  const message = `without ${names}, only ${length - away.length} of the ${length} members in etcd.endpoints would be available, but etcd needs a majority; end the maintenance of a host first, or move its member`;
+  return [{ path: `${first.path}.maintenance`, message }];
 }
 
 /** Without the hosts in maintenance there is still a load balancer, a control plane, and a majority of etcd members. */
@@ -31,7 +45,7 @@ export function maintenanceProblems(
     },
     { role: "etcd", path: "etcd.hosts", count: etcdHostsOf(settings).length, needs: majorityOf },
   ];
-  return lists.flatMap(({ role, path, count, needs }) => {
+  const problems = lists.flatMap(({ role, path, count, needs }) => {
     const entries = hosts
       .filter((entry) => entry.role === role && !isOfFormerLoadBalancer(entry))
       .map(({ host }) => host);
@@ -45,4 +59,5 @@ export function maintenanceProblems(
     const message = `only ${count - away} of ${count} hosts would be available, but ${why}; end the maintenance of another host first`;
     return [{ path, message }];
   });
+  return [...problems, ...existingEtcdProblems(settings)];
 }

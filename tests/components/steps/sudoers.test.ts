@@ -26,7 +26,7 @@ const pki = {
 const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
-  ...(["observe", "drift", "begin-drill"] as const),
+  ...(["observe", "drift", "begin-drill", "guard-existing-etcd"] as const),
   ...(["issue-kubeconfig", "list-etcd-members", "defragment-etcd"] as const),
 ] as const;
 

@@ -26,6 +26,16 @@ describe("zones", () => {
     ]);
   });
 
+  it("warns of it also if the etcd on the control planes is the user's", () => {
+    const etcd = {
+      topology: "existing" as const,
+      endpoints: [21, 22, 23].map((i) => `https://192.168.1.${i}:2379`),
+    };
+    expect(advice({}, { etcd, controlPlanes: controlPlanes("a", "b", "a") })).toEqual([
+      expect.stringContaining("2 of 3 etcd members are there (cp1, cp3)"),
+    ]);
+  });
+
   it("warns of a zone that has all load balancers", () => {
     const loadBalancer = {
       kind: "haproxy" as const,

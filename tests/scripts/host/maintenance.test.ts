@@ -144,6 +144,20 @@ describe("a control plane", () => {
     expect(plan()).toEqual(nothing);
   });
 
+  it("with a member of an existing etcd only reboots while the others are a majority", () => {
+    const existing = {
+      MEMBERS: "",
+      ETCD_ENDPOINTS: `https://${addresses.cp2}:2379`,
+      ETCD_PREFIX: "/registry/",
+    };
+    machine.stub("getent");
+    etcd.stop(addresses.cp3);
+    expect(begin(existing).stderr).toContain("without cp1 only 1 would be healthy");
+    expect([isCordoned(), machine.calls("systemd-run")]).toEqual([false, []]);
+    etcd.start(addresses.cp3);
+    expect([begin(existing).stdout, etcd.changes()]).toEqual(["rebooting\n", []]);
+  });
+
   it("is not touched if the API does not say which other control planes there are", () => {
     cluster.isDown("the server rejected our request");
     expect(begin().code).toBe(1);

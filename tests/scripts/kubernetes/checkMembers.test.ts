@@ -402,3 +402,31 @@ describe("dual stack", () => {
     );
   });
 });
+
+describe("an existing etcd on the control planes", () => {
+  const existing = {
+    ETCD_TOPOLOGY: "existing",
+    ETCD_ENDPOINTS: `https://${address(1)}:2379`,
+    ETCD_PREFIX: "/registry/",
+  };
+  beforeEach(() => {
+    machine.stub("getent");
+    machine.stub("ip");
+  });
+
+  it("keeps its majority when nodes leave", () => {
+    expectRefused(
+      check(cp(1) + w(1), existing),
+      "your etcd has 3 voting members and needs 2; without cp2 cp3 only 1",
+    );
+    etcd.stop(address(2));
+    expectRefused(
+      check(cp(1) + cp(2) + w(1), existing),
+      "your etcd has 3 voting members and needs 2; without cp3 only 1",
+    );
+  });
+
+  it("lets one of three leave, and keeps its member", () => {
+    expect([check(cp(1) + cp(2) + w(1), existing), etcd.changes()]).toEqual([checked, []]);
+  });
+});

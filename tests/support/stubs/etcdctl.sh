@@ -5,7 +5,7 @@
 #   /etcd/leader     the leader's id                  /etcd/sick/ADDRESS      `endpoint health` fails there, with this text
 #   /etcd/alarms     `alarm list`                     /etcd/late              changes of members are made, but time out
 #   /etcd/revision   its revision. Default: 7         /etcd/damaged           snapshots have a wrong checksum
-#   /etcd/size       of its database, in bytes
+#   /etcd/size       of its database, in bytes       /etcd/restricted        this user may not list the members
 # and how many times something happens:
 #   /etcd/leaderless   a write times out              /etcd/unlisted   `member list` times out
 #   /etcd/busy         a new member is refused        /etcd/behind     a learner is not in sync
@@ -76,6 +76,7 @@ require_majority
 case "$*" in
   'endpoint health') [[ ! -e /etcd/sick/$address ]] || fail "unhealthy cluster: $(<"/etcd/sick/$address")" ;;
   'member list')
+    [[ ! -e /etcd/restricted ]] || fail "etcdserver: permission denied"
     ! countdown /etcd/unlisted || fail "context deadline exceeded"
     if [[ -e /etcd/learning ]] && ! countdown /etcd/learning; then sed -i 's/true$/false/' /etcd/members; fi
     show /etcd/members
@@ -111,6 +112,7 @@ case "$*" in
     [[ $(</etcd/leader) == "${own%%, *}" ]] || fail "no leader endpoint found"
     echo "$2" >/etcd/leader
     ;;
+  'get '*' --prefix --keys-only --limit=1') ;;
   'get '*' --keys-only') [[ ! -e /etcd/keys/$2 ]] || echo "$2" ;;
   'get '*' --print-value-only') show "/etcd/keys/$2" ;;
   'snapshot save '*)

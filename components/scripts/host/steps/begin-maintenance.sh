@@ -5,7 +5,7 @@
 # MEMBERS has a line for each host with an etcd member: name address; it is empty if this host has none. VIRTUAL_IP is empty if no other
 # load balancer can take it over.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${ROLE:?}" "${PACKAGES:?}" "${REBOOT:?}" "${DRAIN_SECONDS:?}" "${MEMBERS?}" "${VIRTUAL_IP?}"
-: "${PORT:?}"
+: "${PORT:?}" "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 CALLER='kubeadm-ha maintenance'
@@ -46,6 +46,7 @@ release_host() {
   if [[ $ROLE == control-plane ]]; then
     others=$(other_control_planes)
     [[ -z $others ]] || require_api_server "$others"
+    [[ -z $ETCD_ENDPOINTS ]] || require_existing_majority "$HOST_NAME" "$ADDRESS" yes
   fi
   # With one or two members, etcd has no majority without this host in any case.
   (($(awk NF <<<"$MEMBERS" | wc -l) > 2)) || return 0

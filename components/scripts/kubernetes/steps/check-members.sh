@@ -3,6 +3,7 @@
 : "${HOST_NAME:?}" "${CLUSTER_ID:?}" "${SETTINGS:?}" "${MEMBERS:?}" "${ETCD_TOPOLOGY:?}"
 : "${KUBERNETES_VERSION:?}" "${KUBEADM_CONFIG:?}" "${IGNORED_CHECKS?}" "${NETWORK_PLUGIN:?}" "${OTHER_NETWORKS?}" "${CILIUM_SETTINGS?}"
 : "${EXEMPT_NAMESPACES:=}" "${ONLY_POD_SECURITY:=}" "${CREDENTIALS:=}" "${ACCESS_RBAC:=}" "${INTERMEDIATE_ETCD:=}"
+: "${ETCD_ENDPOINTS:=}" "${ETCD_PREFIX:=}"
 
 main() {
   if [[ -n $ONLY_POD_SECURITY ]]; then
@@ -34,6 +35,8 @@ main() {
     [[ -n $replaced ]] || local IN_TURN=yes
     # shellcheck disable=SC2046 # a list of addresses
     check_stacked_etcd $(addresses_of_leaving "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")")
+  elif [[ -n $ETCD_ENDPOINTS ]]; then
+    check_existing_etcd "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")"
   fi
   [[ -z $replaced$superseded ]] || check_volumes "$replaced"$'\n'"$superseded" "$replaced"$'\n'"$superseded"
   for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
@@ -49,6 +52,15 @@ main() {
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1
+}
+
+# check_existing_etcd RECORDED NAMES: the user's etcd may have members on the nodes that leave. Their teardown ends those that are pods, and
+# the machines may be deleted afterwards.
+check_existing_etcd() {
+  local leaving
+  leaving=$(among member name "$2" <<<"$1")
+  [[ -n $leaving ]] || return 0
+  require_existing_majority "$(pick member name <<<"$leaving" | paste -sd ' ')" "$(pick member address <<<"$leaving" | paste -sd ' ')" no
 }
 
 # Each line of the settings is `key=value`; all of them were decided when the cluster was initialized.

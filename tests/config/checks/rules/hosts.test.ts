@@ -114,6 +114,19 @@ describe("machines in maintenance", () => {
     ]);
   });
 
+  it("leave a majority of an existing etcd that runs on them", () => {
+    const existing = {
+      topology: "existing" as const,
+      endpoints: [21, 22, 23].map((i) => `https://192.168.1.${i}:2379`),
+    };
+    expect(problemsWith({}, { etcd: existing, ...controlPlanes(0) })).toEqual([]);
+    expect(problemsWith({}, { etcd: existing, ...controlPlanes(0, 2) })).toEqual([
+      expect.stringContaining(
+        "controlPlanes[0].maintenance: without cp1, cp3, only 1 of the 3 members",
+      ),
+    ]);
+  });
+
   it("leave a majority of the members of external etcd, and one control plane", () => {
     expect(problemsWith({}, { ...etcd(1), ...controlPlanes(0, 1) })).toEqual([]);
     expect(problemsWith({}, { ...etcd(0, 1), ...controlPlanes(0, 1, 2) })).toEqual([

@@ -1,0 +1,76 @@
+# Guards the majority of an existing etcd whose members run on the stack's hosts, as kubespray's do. Like existing-etcd.sh, it only reads.
+# etcd itself says where its members are: ETCD_ENDPOINTS may name only some of them, or a load balancer.
+
+# existing_voters: prints a line `NAME CLIENT-URL PEER-HOST` for each voter, and fails if etcd does not serve. A member may advertise a
+# local client URL. If etcd does not show its members to the API servers' user, each endpoint counts as one.
+existing_voters() {
+  local HEALTHY_MEMBER list name peer client
+  find_existing_member || return 1
+  if ! list=$(etcd_members 2>>"$LOG"); then
+    [[ $(last_etcd_error) =~ "permission denied"|"user name is empty" ]] || return 1
+    for client in $ETCD_ENDPOINTS; do echo "$(host_of "$client") $client $(host_of "$client")"; done
+    return
+  fi
+  while read -r name peer client; do
+    peer=$(host_of "https://${peer#*://}") client=${client%%,*}
+    [[ $client != *://@(127.*|localhost|0.0.0.0):* ]] || client=https://$peer:${client##*:}
+    echo "$name $client $peer"
+  done < <(pick etcd 'name peer client' learner=false <<<"$list")
+}
+
+# is_among ADDRESSES HOST...: succeeds if one of these names or addresses leads to a host with one of the ADDRESSES. If this host is among
+# them, its other addresses count, too: etcd may have a network of its own.
+is_among() {
+  local host address own=no
+  for address in $1; do
+    if has_address "$address"; then own=yes; fi
+  done
+  for host in "${@:2}"; do
+    for address in "$host" $(getent ahostsv4 "$host" | cut -d ' ' -f 1 || true); do
+      [[ " $1 " != *" $address "* ]] || return 0
+      if [[ $own == yes ]] && { [[ $address == 127.* ]] || has_address "$address" 2>/dev/null; }; then return 0; fi
+    done
+  done
+  return 1
+}
+
+# count_existing_voters ADDRESSES: sets VOTERS and NEEDED, and THERE to the client URLs of the voters on these hosts. If there are any, LEFT
+# is how many others serve, and SILENT names the rest. Without an answer of etcd it fails, and VOTERS is 0.
+count_existing_voters() {
+  local voters name client peer others=()
+  VOTERS=0 NEEDED=1 LEFT=0 THERE='' SILENT=''
+  voters=$(existing_voters) || return 1
+  while read -r name client peer; do
+    VOTERS=$((VOTERS + 1))
+    if is_among "$1" "$peer" "$(host_of "$client")"; then THERE+="$client "; else others+=("$name $client"); fi
+  done <<<"$voters"
+  NEEDED=$((VOTERS / 2 + 1))
+  [[ -n $THERE ]] || return 0
+  for name in "${others[@]}"; do
+    if first_key_at "${name#* }" >/dev/null; then LEFT=$((LEFT + 1)); else SILENT+="${SILENT:+, }${name% *} (${name#* })"; fi
+  done
+}
+
+# existing_etcd_spares ADDRESSES PAUSE: succeeds if a majority serves without these hosts. With PAUSE=yes, one or two members pass if all
+# others serve: they cannot restart without a pause of etcd.
+existing_etcd_spares() {
+  count_existing_voters "$1" || return 1
+  [[ -z $THERE ]] || ((LEFT >= NEEDED)) || [[ $2 == yes && $VOTERS -le 2 && -z $SILENT ]]
+}
+
+# require_existing_majority NAMES ADDRESSES PAUSE: ends the step unless existing_etcd_spares succeeds in time.
+require_existing_majority() {
+  local advice="first move your etcd's members to other hosts, or add members there"
+  wait_until 120 "the members of your etcd" existing_etcd_spares "$2" "$3" && return
+  ((VOTERS > 0)) || die "your etcd does not answer at $ETCD_ENDPOINTS, so it may not be able to do without $1" \
+    "see that a majority of its members runs, then $RUN_AGAIN"
+  [[ -z $SILENT ]] || advice="see that these members serve, and that $HOST_NAME reaches them: $SILENT"
+  die "your etcd has $VOTERS voting members and needs $NEEDED; without $1 only $LEFT would be healthy" "$advice; then $RUN_AGAIN"
+}
+
+# existing_members_serve ADDRESS: succeeds if each voter on that host answers a read, for which it must have caught up.
+existing_members_serve() {
+  local client
+  count_existing_voters "$1" || return 1
+  for client in $THERE; do first_key_at "$client" >/dev/null || return 1; done
+}

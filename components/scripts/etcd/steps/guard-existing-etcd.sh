@@ -1,0 +1,21 @@
+# Asks an existing etcd about the host GUARDED_NAME, which need not be this one: only control planes can log in to etcd. ACTION is one of these:
+# - `restart`: fails unless etcd keeps its majority while that host restarts. One or two members may pause.
+# - `fault`: fails unless etcd keeps its majority without that host.
+# - `return`: waits until the member on that host serves again.
+# Each succeeds at once if that host has no member.
+: "${HOST_NAME:?}" "${ACTION:?}" "${GUARDED_NAME:?}" "${GUARDED_ADDRESS:?}" "${ETCD_ENDPOINTS:?}" "${ETCD_PREFIX:?}"
+
+RUN_AGAIN="run this command again"
+
+main() {
+  case $ACTION in
+    restart) require_existing_majority "$GUARDED_NAME" "$GUARDED_ADDRESS" yes ;;
+    fault) require_existing_majority "$GUARDED_NAME" "$GUARDED_ADDRESS" no ;;
+    return)
+      # A member with gigabytes of data needs minutes to start.
+      wait_until 300 "the etcd member on $GUARDED_NAME" existing_members_serve "$GUARDED_ADDRESS" ||
+        die "your etcd does not serve again at ${THERE:-$ETCD_ENDPOINTS }after $GUARDED_NAME was out of service" \
+          "start its member on $GUARDED_NAME, where \`journalctl -u etcd\` may say why it fails; then $RUN_AGAIN"
+      ;;
+  esac
+}
