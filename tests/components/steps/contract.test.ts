@@ -22,7 +22,13 @@ const clusterProof = ["cluster-proof", "network-proof"];
 const partsOf: Readonly<Record<string, readonly string[]>> = {
   "prepare-node": ["kubelet", ...ofContainerd, "node-packages", "images", "adopted-node"],
   join: ["join-control-plane"],
-  "check-members": ["check-upgrade", "check-network", "check-pod-security", "etcd-upgrade"],
+  "check-members": [
+    "existing-etcd",
+    "check-upgrade",
+    "check-network",
+    "check-pod-security",
+    "etcd-upgrade",
+  ],
   "check-etcd-members": ["etcd-upgrade"],
   "intermediate-etcd": ["static-pods", "images"],
   "prepare-etcd": ["etcd-release"],
@@ -56,13 +62,14 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   preflight: ["peers", "preflight-warnings", "preflight-servers", "preflight-ipv6"],
   "configure-load-balancer": ["virtual-ip"],
   "verify-load-balancer": ["virtual-ip"],
-  "begin-maintenance": ["drain"],
+  "begin-maintenance": ["existing-etcd", "drain"],
   "read-layout": ["layout"],
   "drain-node": ["drain", "turn"],
   "return-node": ["turn"],
   "try-drop-ins": ["containerd-version"],
   "describe-host": ["log-files"],
   "hand-over": ["hand-over-files", "hand-over-records"],
+  "guard-existing-etcd": ["existing-etcd"],
 };
 
 /** A step's whole contract: the preparation of every host begins with prepare-base.sh. */
