@@ -15,7 +15,7 @@ main() {
       "point those that call the API to $ENDPOINT, and restart their pods (kubeadm-ha/docs/operate/endpoint.md)"
   fi
   [[ -z $bound ]] || warn "the pods of these reach the API only at the former endpoint $FORMER_ENDPOINT: $(in_one_line "$bound" 20)" \
-    "give them $ENDPOINT where they are installed from, and restart them (kubeadm-ha/docs/endpoint.md)"
+    "give them $ENDPOINT where they are installed from, and restart them (kubeadm-ha/docs/operate/endpoint.md)"
 }
 
 # bound_workloads: prints the owners of the pods that call the API at the former endpoint, as a pod network does that cannot use the Service
