@@ -96,7 +96,8 @@ export interface HighlyAvailableClusterArgs {
   readonly addons?: readonly AddonArgs[];
   /**
    * Namespaces, CustomResourceDefinitions, custom resources and volumes that are deleted, with all their data, when no
-   * add-on has them any more. Others of these kinds stay, and a warning names them.
+   * add-on has them any more. That also holds for one with `helm.sh/resource-policy: keep`. Others of these kinds stay,
+   * and a warning names them.
    */
   readonly addonsMayDelete?: readonly string[];
   /** Where packages, images and release archives come from, if not from upstream. */
@@ -1128,6 +1129,11 @@ export interface ChartArgs {
   readonly apiVersions?: readonly string[];
   /** Leave out the chart's folder `crds/`, for example because another add-on has these CRDs. Default: false. */
   readonly skipCrds?: boolean;
+  /**
+   * Run the chart's `pre-delete` and `post-delete` hooks when its add-on is removed. They can delete data. Set it in a
+   * run before the one that removes the add-on. Default: false.
+   */
+  readonly uninstallHooks?: boolean;
 }
 
 /** `network.cni` with `plugin: none`. */
@@ -1158,6 +1164,11 @@ export interface AddonArgs {
   readonly manifest?: string;
   /** A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/charts.md. */
   readonly chart?: ChartArgs;
+  /**
+   * Only install it if the cluster does not have it, and then leave it to a program such as Flux or Argo CD: no run
+   * changes or prunes its objects, and `kubeadm-ha drift` ignores them. Default: false.
+   */
+  readonly bootstrap?: boolean;
   /**
    * Wait until its workloads are ready before the next add-on is applied, and fail the run if they do not get ready.
    * Default: false.

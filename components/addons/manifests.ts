@@ -67,7 +67,11 @@ export function applyManifests(
     show("MetricsServer", "metrics-server", previewOf(readContents({ name: "", manifest })));
   }
   for (const addon of config.addons) {
-    show("Addon", `addon-${addon.name}`, previewOf(contentsOf(addon, config.charts), addon.namespace));
+    show(
+      "Addon",
+      `addon-${addon.name}`,
+      previewOf(contentsOf(addon, config.charts), addon.namespace),
+    );
   }
   return applied;
 }

@@ -9,7 +9,13 @@ import type { Archive } from "./archive";
 import { cautionsOf } from "./cautions";
 import type { ChartEntry } from "./chartsOf";
 import { differing } from "./differences";
-import { isFromCrds, skippedHooksOf, titleOf, type ChartDocument, type Rendering } from "./documents";
+import {
+  isFromCrds,
+  skippedHooksOf,
+  titleOf,
+  type ChartDocument,
+  type Rendering,
+} from "./documents";
 import { ChartFault } from "./fault";
 import type { Helm } from "./helm";
 import { template, type Capabilities, type TemplateCall } from "./template";

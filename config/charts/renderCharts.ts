@@ -50,9 +50,7 @@ export function renderCharts(spec: Spec, access: ChartAccess): RenderedCharts {
   if (problems.length > 0) {
     throw new InvalidStackFile(problemsText(access.fileName, problems), problems);
   }
-  const addons = [...rendered].filter(
-    (one): one is [string, KnownChart] => one[0] !== undefined,
-  );
+  const addons = [...rendered].filter((one): one is [string, KnownChart] => one[0] !== undefined);
   return { network: rendered.get(undefined), addons: new Map(addons) };
 }
 

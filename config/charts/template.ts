@@ -51,7 +51,7 @@ export function template(
   return renderingOf(
     installed.stdout,
     (upgraded.error === undefined ? upgraded : installed).stdout,
-    chart.uninstallHooks,
+    entry.chart.uninstallHooks,
   );
 }
 

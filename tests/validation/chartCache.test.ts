@@ -35,7 +35,10 @@ function render({ secret = "sesame", chart = {}, addon = {}, settings = {} } = {
 
 it("an unchanged chart is not rendered again, and its file shows nobody a secret", () => {
   const first = render();
-  expect(first).toMatchObject({ hasRendered: true, applied: { manifest: expect.stringContaining("sesame") } });
+  expect(first).toMatchObject({
+    hasRendered: true,
+    applied: { manifest: expect.stringContaining("sesame") },
+  });
   expect(render({ addon: { wait: true } })).toEqual({ ...first, hasRendered: false });
   const [file = ""] = files();
   expect([folder, file].map((one) => fs.statSync(one).mode & 0o077)).toEqual([0, 0]);

@@ -63,9 +63,7 @@ const endJobs = `
   }`;
 
 /** @returns also the objects that the run has applied, in their order. */
-async function run(
-  act: () => Promise<Outcome>,
-): Promise<Outcome & { readonly applied: string[] }> {
+async function run(act: () => Promise<Outcome>): Promise<Outcome & { readonly applied: string[] }> {
   const before = api.log().length;
   const outcome = await act();
   const lines = api
@@ -187,7 +185,9 @@ it("the pod network's chart gets its namespace, its hooks and its record", async
   };
   const all = ["setup", "settings", "kubeadm-ha-release-network"];
   for (const applied of [all, ["settings"]]) {
-    expect(await run(() => api.bash(`${endJobs}\ninstall_pod_network`, "addons", parameters))).toEqual({
+    expect(
+      await run(() => api.bash(`${endJobs}\ninstall_pod_network`, "addons", parameters)),
+    ).toEqual({
       ...succeeded,
       applied,
     });

@@ -30,7 +30,9 @@ export function deliveryOf(
       digest: wanted[index]?.digest,
       isDue: due.some(({ name }) => name === addon.name),
       // The new owner also gets the objects that only the add-on's former manifest has.
-      formerObjects: before ? [before.objects, ...Object.values(before.release?.hooks ?? {})].flat() : [],
+      formerObjects: before
+        ? [before.objects, ...Object.values(before.release?.hooks ?? {})].flat()
+        : [],
       packed: gzipSync(manifest).toString("base64"),
     };
   });

@@ -92,6 +92,8 @@ interface RemovedChart {
 /** If there are Jobs or Pods, the other hooks are mostly their accounts and roles, and are left out. */
 function titlesOf(hooks: readonly ListedObject[]): string {
   const running = hooks.filter(([, kind]) => kind === "Job" || kind === "Pod");
-  const titles = (running.length > 0 ? running : hooks).map(([, kind, , name]) => `${kind}/${name}`);
+  const titles = (running.length > 0 ? running : hooks).map(
+    ([, kind, , name]) => `${kind}/${name}`,
+  );
   return listed([...new Set(titles)], 3);
 }

@@ -223,6 +223,7 @@ it("the objects that leave an add-on are named, with what happens to their data"
     "create ConfigMap/shop/new",
     "change ConfigMap/shop/login; a changed workload restarts its pods",
     "keep what has left the add-ons and may hold data: PersistentVolumeClaim/shop/data",
+    "apply the whole add-on shop again; fields that others have changed are set back",
   ]);
 });
 
