@@ -27,9 +27,19 @@ export function usesWord(templates: Iterable<string>, word: RegExp): boolean {
   );
 }
 
-/** A copy of a template with another text in each action. */
+/** A copy of a template with another text in each action, except in those that only write into a comment of YAML. */
 export function withActions(template: string, rewrite: (text: string) => string): string {
-  return template.replace(action, (all, open?: string, text?: string, close?: string) =>
-    text === undefined ? all : [open, rewrite(text), close].join(""),
-  );
+  const replaced = (
+    all: string,
+    open: string,
+    text: string | undefined,
+    close: string,
+    at: number,
+  ): string => {
+    if (text === undefined) return all;
+    const isInComment = /^\s*#/.test(template.slice(template.lastIndexOf("\n", at) + 1, at));
+    const onlyWrites = !/^\s*(if|else|with|range|template)\b|=|\b(set|n?indent)\b/.test(text);
+    return isInComment && onlyWrites ? all : open + rewrite(text) + close;
+  };
+  return template.replace(action, replaced);
 }

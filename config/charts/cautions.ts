@@ -1,6 +1,6 @@
 // Warns where Helm, which knows the cluster and the release's history, could render a chart differently.
 import { tokensOf, usesWord } from "./actions";
-import { ChartCopy, templatesOf, type Subject } from "./chartCopy";
+import { ChartCopy, templatesOf, withRunningHooks, type Subject } from "./chartCopy";
 import { changesBetween, firstOf, placeOf, type Change } from "./differences";
 import { renderingOf, titleOf, type Rendering } from "./documents";
 import { lookupsOf, type Lookup } from "./lookups";
@@ -90,10 +90,14 @@ function lookupCautions(subject: Subject, shown: Rendering, modes: readonly bool
   ];
 }
 
-function placesOf({ source, wanted }: Lookup, { archive }: Subject, shown: Rendering): string[] {
+function placesOf(
+  { source, wanted }: Lookup,
+  { archive, entry }: Subject,
+  shown: Rendering,
+): string[] {
   const { file } = originOf(source, archive.files);
   // A subchart can be there under several aliases.
-  const titles = Object.values(shown)
+  const titles = Object.values(withRunningHooks(shown, entry))
     .flat()
     .filter((one) => one.source.endsWith(source.replace(/^(charts\/[^/]+\/)*/, "")))
     .filter((one) => originOf(one.source, archive.files).file === file)
@@ -101,7 +105,12 @@ function placesOf({ source, wanted }: Lookup, { archive }: Subject, shown: Rende
   const looks = `${source} looks for ${wanted}, so Helm could`;
   if (titles.length > 0) return [`${looks} change ${firstOf([...new Set(titles)], 8).join(", ")}.`];
   const text = archive.files.get(file) ?? "";
-  if (/helm\.sh\/hook"?: *["']?test/.test(text)) return [];
+  const [, events = "install"] = /helm\.sh\/hook"?: (.*)/.exec(text) ?? [];
+  const running = entry.chart.uninstallHooks
+    ? /install|upgrade|delete|\{\{/
+    : /install|upgrade|\{\{/;
+  // A file with several documents may also have an object that is no hook.
+  if (!running.test(events) && (text.match(/^kind:/gm) ?? []).length <= 1) return [];
   const kinds = new Set([...text.matchAll(/^kind: *(\w+)/gm)].map(([, kind]) => kind));
   return [
     `${looks} ${kinds.size > 0 ? `add its ${[...kinds].join(" and ")}` : "add an object or fail"}.`,

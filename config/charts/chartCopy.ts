@@ -25,6 +25,11 @@ export function templatesOf({ entry, archive, call }: Subject): string[] {
   return [...files.map(([, text]) => text), valuesFileOf(entry), JSON.stringify(call.values ?? {})];
 }
 
+/** A rendering without the uninstall hooks, unless they will run. */
+export function withRunningHooks(rendering: Rendering, { chart }: ChartEntry): Rendering {
+  return chart.uninstallHooks ? rendering : { ...rendering, "pre-delete": [], "post-delete": [] };
+}
+
 /** A chart's files in Helm's private folder. */
 export class ChartCopy {
   private readonly folder: string;
@@ -56,7 +61,9 @@ export class ChartCopy {
       values: this.rewritten(call.values),
       valuesFile: withActions(valuesFileOf(entry), this.rewrite),
     });
-    return error ?? renderingOf(stdout, stdout);
+    return (
+      error ?? withRunningHooks(renderingOf(stdout, stdout, entry.chart.uninstallHooks), entry)
+    );
   }
 
   private rewritten(value: unknown): unknown {

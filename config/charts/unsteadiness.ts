@@ -3,9 +3,9 @@ import { isTree } from "../schema/fragments/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
 import { candidatesOf, type Setting } from "./candidates";
-import { templatesOf, type Subject } from "./chartCopy";
+import { templatesOf, withRunningHooks, type Subject } from "./chartCopy";
 import { differing, fieldsThatDiffer, firstOf, placeOf, type Change } from "./differences";
-import { skippedHooksOf, titleOf, type Rendering } from "./documents";
+import { titleOf, type Rendering } from "./documents";
 import { template } from "./template";
 
 /** Their dates always differ, so a chart that writes only the day or the hour is found, too. */
@@ -90,8 +90,7 @@ function trial(settings: readonly Setting[], subject: Subject): Place[] | undefi
   awaitNextSecond(subject);
   const second = render(secondZone);
   if (typeof second === "string") return undefined;
-  const skipped = entry.chart.uninstallHooks === true ? {} : skippedHooksOf(first, second);
-  return placesBetween({ ...first, ...skipped }, { ...second, ...skipped });
+  return placesBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
 }
 
 function withValue(values: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {

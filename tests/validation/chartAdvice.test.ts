@@ -163,9 +163,10 @@ it("words without an effect on objects give no warning", () => {
   const files = {
     "templates/_helpers.tpl": `{{ define "unused" }}${all}{{ end }}`,
     "templates/NOTES.txt": all,
-    "templates/a.yaml": `# {{ .Release.IsUpgrade }}\n${map("a", `{{ if .Values.never }}${all}{{ end }}`)}`,
+    "templates/a.yaml": `# ${all}\n${map("a", `{{ if .Values.never }}${all}{{ end }}`)}`,
     "templates/hook.yaml": `{{ if .Release.IsUpgrade }}\n${hook("pre-upgrade", "a")}{{ end }}`,
     "templates/tests/a.yaml": hook("test", all),
+    "templates/skipped.yaml": hook("pre-delete", all),
   };
   expect(cautions(files)).toBe("");
 });
