@@ -29,7 +29,8 @@ apply_fields() {
   local objects said named others object status=0
   objects=$(cat)
   remove_former_keys "$1" "$objects" || return 1
-  if { said=$(apply_on_server "$1" "$objects" 2>&1 >&3) || status=1; } 3>&1; [[ $status == 1 && $said =~ $REFUSED_ON_SERVER ]]; then
+  { said=$(apply_on_server "$1" "$objects" 2>&1 >&3) || status=1; } 3>&1
+  if [[ $status == 1 && $said =~ $REFUSED_ON_SERVER ]]; then
     # The client copies an object into an annotation, which is no place for a Secret's values.
     named=$(jq -c --rawfile said <(printf %s "$said") 'select(.kind != "Secret")
       | .metadata.name as $name | select($said | contains("\"\($name)\" is invalid") or contains("/\($name); "))' <<<"$objects")
