@@ -1,4 +1,4 @@
-// Decides which add-ons a run applies, for the run and for the plan.
+// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan.
 import type { Spec } from "../../config/schema/spec";
 import { restoreId } from "../etcd/restoreId";
 import type { StackState } from "../plan/state";
@@ -23,6 +23,20 @@ export function dueAddons(
   const isDue = ({ digest }: AddonSummary): boolean =>
     allBecause !== undefined || !known.some((one) => one.digest === digest);
   return { addons: wanted.filter((one) => !one.bootstrap && isDue(one)), allBecause };
+}
+
+/** The charts that are uninstalled. One that becomes a bootstrap is not, and neither is one that moves to another namespace. */
+export function removedReleases(
+  former: readonly AddonSummary[],
+  wanted: readonly AddonSummary[],
+): AddonSummary[] {
+  const isAmong = (all: readonly AddonSummary[], { release, namespace }: AddonSummary): boolean =>
+    all.some((one) => one.release?.name === release?.name && one.namespace === namespace);
+  const stays = (gone: AddonSummary): boolean =>
+    isAmong(wanted, gone) ||
+    wanted.some((one) => one.bootstrap && one.name === gone.name) ||
+    wanted.some((one) => one.release?.name === gone.release?.name && !isAmong(former, one));
+  return former.filter((one) => one.release !== undefined && !one.bootstrap && !stays(one));
 }
 
 function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {

@@ -41,6 +41,7 @@ export function applyManifests(
       former: appliedAddons(state).summaries,
       due: isNew ? wanted : addons,
       isMetricsDue: isNew || allBecause !== undefined,
+      formerMetrics: state.applied("apply-manifests")?.["METRICS_SERVER"] ?? "",
     });
   };
   const applied = runStep(

@@ -41,7 +41,8 @@ export function summariesOf({ addons, charts }: WantedAddons): AddonSummary[] {
     const { name, namespace, bootstrap, wait, release } = addon;
     const { objects, hooks } = contentsOf(addon, charts);
     // Uninstall hooks that are asked for go into the release's record.
-    const stored = release?.uninstallHooks && uninstallEvents.map((event) => hooks[event]);
+    const ofRemoval = uninstallEvents.map((event) => hooks[event]);
+    const stored = release?.uninstallHooks && [ofRemoval, addon.timeoutSeconds];
     const content = [namespace, wait, release?.name, release?.revision, stored];
     return {
       name,

@@ -119,7 +119,8 @@ function repetition({ kept, wanted, isAlone }: Situation, { repeated }: Unfinish
     ? servicesOf(kept, wanted.spec).filter(({ service }) => /proxy|network/.test(service))
     : [];
   const restarts = hosts.length > 0 ? "; what that run has changed restarts again" : "";
-  const text = `undo what the last run, which did not finish, may have left on ${listed([...hosts, ...others])}${restarts}`;
+  const pruned = repeated.has(addonsPart) ? "; objects that only its add-ons had are pruned" : "";
+  const text = `undo what the last run, which did not finish, may have left on ${listed([...hosts, ...others])}${restarts}${pruned}`;
   return [
     action("repeat", text, hosts, {
       mayRestart: [...servicesOf(entries, wanted.spec), ...again],

@@ -26,7 +26,13 @@ export function applyAddons(
 ): Promise<Outcome> {
   const [wanted, former] = [summariesOf({ addons }), summariesOf({ addons: earlier ?? [] })];
   const due = wanted.filter(({ digest }) => !former.some((one) => one.digest === digest));
-  const DELIVERY = deliveryOf(addons, { wanted, former, due, isMetricsDue: earlier === undefined });
+  const DELIVERY = deliveryOf(addons, {
+    formerMetrics: "",
+    wanted,
+    former,
+    due,
+    isMetricsDue: earlier === undefined,
+  });
   const program = `cat >"$DELIVERY_FILE" <<<"$DELIVERY"\n${before}\nrun_step apply-manifests`;
   return api.bash(program, "apply-manifests", {
     DELIVERY,

@@ -58,20 +58,32 @@ it("only a changed add-on is applied, also after an earlier release and under an
   expect([await stored(), await valueOf("gitops")]).toEqual(["", ""]);
 });
 
-it("setting the file back undoes what a failed run has changed, and nothing else", async () => {
-  const former = ["done", "broken", "unreached"].map((name) => addon(name, map(name)));
+it("setting the file back undoes what a failed run has changed or pruned, and nothing else", async () => {
+  const former = ["done", "broken", "replaced", "same"].map((name) => addon(name, map(name)));
   await applyAddons(api, former);
-  await playFlux(map("unreached", "flux"));
+  await playFlux(map("same", "flux"));
   const changed = [
     addon("done", map("done", "2")),
+    addon("successor", map("replaced", "2")),
     addon("broken", map("broken", "2"), map("Invalid_Name")),
-    addon("unreached", map("unreached", "2")),
+    addon("same", map("same")),
   ];
   expect((await applyAddons(api, changed, { former })).stderr).toContain("add-on broken");
   const values = () => Promise.all(former.map(({ name }) => valueOf(name)));
-  expect(await values()).toEqual(["2", "2", "flux"]);
+  expect(await values()).toEqual(["2", "2", "2", "flux"]);
   expect(await applyAddons(api, former, { former })).toEqual(succeeded);
-  expect(await values()).toEqual(["1", "1", "flux"]);
+  expect(await values()).toEqual(["1", "1", "1", "flux"]);
+});
+
+it("an unchanged add-on only renews its patch when metrics-server is applied", async () => {
+  const former = [addon("patch", map("metrics", "patched"), map("beside"))];
+  const before = "prove_metrics() { :; }";
+  await applyAddons(api, former, { metrics: yamlDocuments([map("metrics")]), before });
+  await playFlux(map("beside", "flux"));
+  const metrics = yamlDocuments([map("metrics", "2"), map("more")]);
+  expect(await applyAddons(api, former, { former, metrics, before })).toEqual(succeeded);
+  const values = await Promise.all(["metrics", "more", "beside"].map(valueOf));
+  expect(values).toEqual(["patched", "1", "flux"]);
 });
 
 it("a manifest that no Secret can hold is stored in parts, and nothing is left of them", async () => {
@@ -130,6 +142,7 @@ describe("a bootstrap", () => {
   it("that was an ordinary add-on keeps all objects, also those of its former manifest", async () => {
     const former = [addon("flux", deployment("flux"), map("flux"), map("older"))];
     await applyAddons(api, former);
+    expect((await applyAddons(api, [addon("flux", map("Invalid_Name"))], { former })).code).toBe(1);
     const handed = [bootstrap("flux", map("flux", "2"))];
     expect(await applyAddons(api, handed, { former })).toEqual(succeeded);
     expect(await applyAddons(api, [], { former: handed })).toEqual(succeeded);

@@ -10,6 +10,7 @@ import { ApiServer } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { Charts } from "../support/charts";
 import { succeeded, type Outcome } from "../support/sandbox";
+import { applyAddons } from "../support/sentAddons";
 import { scriptText } from "../support/stepContracts";
 
 jest.setTimeout(600_000);
@@ -21,16 +22,12 @@ const api = new ApiServer();
 
 beforeAll(() => api.start(programsOf(releases[0]!.version), join(folderOf(etcd), "etcd")));
 afterAll(() => api.stop());
-beforeEach(() => api.bash("write_cluster_record objects.addons ''"));
-
-/** What the step `apply-manifests` does with one add-on, or with none. */
-const program = `
-  objects=$(addon_objects it "$ADDON" .manifest)
-  wanted=$objects$'\\n'$(release_objects it "$ADDON")
-  prune_objects addons "$wanted" '^ValidatingWebhookConfiguration '
-  record_objects addons "$wanted"
-  install_with addons it "$ADDON" "$objects" apply_manifest addons it "$objects"
-  prune_objects addons "$wanted"`;
+/** The add-ons of the last run that has succeeded. */
+let former: Addon[] = [];
+beforeEach(async () => {
+  former = [];
+  await api.bash("write_cluster_record objects.addons ''");
+});
 
 /** @returns also what the run has done to which objects, in its order. */
 async function apply(
@@ -38,7 +35,9 @@ async function apply(
   MAY_DELETE = "",
 ): Promise<Outcome & { readonly did: string[] }> {
   const before = api.log().length;
-  const outcome = await api.bash(program, "", { ADDON: JSON.stringify(addon ?? {}), MAY_DELETE });
+  const addons = addon ? [addon] : [];
+  const outcome = await applyAddons(api, addons, { former, mayDelete: MAY_DELETE.split("\n") });
+  if (outcome.code === 0) former = addons;
   const lines = api
     .log()
     .slice(before)
@@ -235,6 +234,12 @@ describe("uninstall hooks", () => {
     expect(await apply()).toEqual({ ...succeeded, did: removal });
   });
 
+  it("do not run if only a run that has failed has asked for them", async () => {
+    await apply(chart("unplanned", objects, hooks));
+    await applyAddons(api, [chart("unplanned", objects, hooks, asked), manifest(map("Bad_Name"))]);
+    expect(await apply()).toEqual({ ...succeeded, did: removal });
+  });
+
   it("that fail stop the removal, hide secret values, and name the way to go on", async () => {
     const broken = { ...map("a"), metadata: { name: "a", labels: { password: "open sesame" } } };
     await apply(
@@ -283,6 +288,12 @@ it.each([
     expect(await apply()).toEqual({ ...succeeded, did: [] });
     expect(await existing(namespace)).toBe(all);
     expect((await helm("list -q")).stdout).toBe("shop\n");
+  } else {
+    // So does whoever sets the file back because a later add-on has failed.
+    const failing = await applyAddons(api, [chart(namespace, objects), manifest(map("Bad_Name"))]);
+    expect(failing.stderr).toContain("add-on plain");
+    expect(await apply()).toEqual({ ...succeeded, did: [] });
+    expect(await existing(namespace)).toBe(all);
   }
 
   const addon = chart(namespace, objects, {

@@ -1,6 +1,8 @@
+import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 
 import type { Addon } from "../../../config/sources/addons";
+import { removedReleases } from "../due";
 import type { AddonSummary } from "../summaries";
 
 /** What decides about the add-ons of a run. */
@@ -13,6 +15,8 @@ export interface DeliveryFacts {
   readonly due: readonly AddonSummary[];
   /** Whether metrics-server is applied in any case. */
   readonly isMetricsDue: boolean;
+  /** The manifest of metrics-server in the last run. */
+  readonly formerMetrics: string;
 }
 
 /**
@@ -21,7 +25,7 @@ export interface DeliveryFacts {
  */
 export function deliveryOf(
   addons: readonly Addon[],
-  { wanted, former, due, isMetricsDue }: DeliveryFacts,
+  { wanted, former, due, isMetricsDue, formerMetrics }: DeliveryFacts,
 ): string {
   const lines = addons.map(({ manifest, ...addon }, index) => {
     const before = addon.bootstrap && former.find(({ name }) => name === addon.name);
@@ -36,5 +40,11 @@ export function deliveryOf(
       packed: gzipSync(manifest).toString("base64"),
     };
   });
-  return [{ isMetricsDue }, ...lines].map((line) => JSON.stringify(line)).join("\n");
+  const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
+    release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
+  );
+  const formerMetricsMark = createHash("sha256").update(formerMetrics).digest("hex");
+  return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
+    .map((line) => JSON.stringify(line))
+    .join("\n");
 }

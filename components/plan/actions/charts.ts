@@ -2,7 +2,8 @@
 import type { KnownChart } from "../../../config/charts/renderCharts";
 import type { ListedObject } from "../../../config/sources/addonContents";
 import { uninstallEvents, type Addon } from "../../../config/sources/addons";
-import { appliedAddons, summariesOf, type AddonSummary } from "../../addons/summaries";
+import { removedReleases } from "../../addons/due";
+import { appliedAddons, summariesOf } from "../../addons/summaries";
 import { action, type Action, type Objection } from "../plan";
 import type { Situation } from "../situation";
 import { listed } from "../words";
@@ -63,23 +64,19 @@ function changedCharts({ state, wanted: { addons, charts } }: Situation): Change
     );
     if (before === undefined) return [{ name, chart, change: "install" }];
     const isLeftAlone = addons.some((one) => one.bootstrap && one.release === release);
-    const isSame = before.release?.revision === release?.revision;
+    // The state does not know what the cluster has of a former bootstrap.
+    const isSame = !before.bootstrap && before.release?.revision === release?.revision;
     return isSame || isLeftAlone ? [] : [{ name, chart, change: "upgrade" }];
   });
 }
 
-/** The charts with uninstall hooks that have left the stack file. A release that moves to another namespace has not. */
+/** The removed charts that have uninstall hooks. */
 function removedCharts({ state, wanted }: Situation): RemovedChart[] {
-  const staying = summariesOf(wanted);
-  const stays = (former: AddonSummary): boolean =>
-    former.bootstrap === true ||
-    staying.some((one) => one.bootstrap && one.name === former.name) ||
-    staying.some((one) => one.release?.name === former.release?.name);
-  return appliedAddons(state).summaries.flatMap((former) => {
-    const { name, release } = former;
+  const removed = removedReleases(appliedAddons(state).summaries, summariesOf(wanted));
+  return removed.flatMap(({ name, release }) => {
     const hooks = uninstallEvents.flatMap((event) => release?.hooks[event] ?? []);
-    if (hooks.length === 0 || stays(former)) return [];
-    return { name, titles: titlesOf(hooks), runs: release?.uninstallHooks === true };
+    const runs = release?.uninstallHooks === true;
+    return hooks.length === 0 ? [] : { name, titles: titlesOf(hooks), runs };
   });
 }
 

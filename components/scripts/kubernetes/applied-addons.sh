@@ -1,6 +1,6 @@
 # What the cluster keeps of the applied add-ons, in Secrets of kube-system, so that every control plane has it and a restore takes it back
-# with the objects. A mark says which content of an add-on was applied last, and is `pending` while a run applies the add-on. The manifests
-# are for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
+# with the objects. A mark says which content of an add-on was applied last, and is `stale` while a run may change its objects. The
+# manifests are for `kubeadm-ha drift`. They are PACKED by gzip and base64, and may have secrets.
 
 DELIVERY_FILE=/run/kubeadm-ha/addons
 MARKS_SECRET=kubeadm-ha-addons

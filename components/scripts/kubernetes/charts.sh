@@ -62,7 +62,8 @@ release_change() {
 }
 
 # install_with OWNER WHAT ADDON OBJECTS COMMAND...: runs the command, which applies the objects, and waits for them if the add-on asks for
-# that. The hooks of a chart that is new or has changed run before and after it.
+# that. The hooks of a chart that is new or has changed run before and after it. A caller that ends takeovers later names its own
+# function in AFTER_TAKEOVER.
 install_with() {
   local HAS_SECRETS LIMIT change event waits record helms=''
   HAS_SECRETS=$(has_secrets "$3")
@@ -79,8 +80,11 @@ install_with() {
   "${@:5}"
   [[ $waits != true ]] || wait_for_workloads "$2" "$4" "$LIMIT"
   [[ -z $event ]] || run_hooks "$1" "$2" "$3" "post-$event"
-  [[ $change != takeover ]] || end_takeover "${@:1:4}" "$helms"
-  [[ -z $change ]] || apply_manifest "$1" "the record of $2" "$record"
+  if [[ $change == takeover ]]; then
+    "${AFTER_TAKEOVER:-end_takeover}" "${@:1:4}" "$helms"
+  elif [[ -n $change ]]; then
+    apply_manifest "$1" "the record of $2" "$record"
+  fi
 }
 
 # prepare_release OWNER WHAT ADDON OBJECTS: the first hooks may need the chart's CRDs and namespaces.

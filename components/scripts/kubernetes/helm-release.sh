@@ -47,7 +47,8 @@ take_fields() {
 # end_takeover OWNER WHAT ADDON OBJECTS HELMS-OBJECTS: Helm finds its releases by a label. With another one, no `helm uninstall` deletes
 # the objects and no `helm upgrade` sets them back, while the Secrets still have the release's values and history.
 end_takeover() {
-  local hooks namespace name
+  local hooks namespace name HAS_SECRETS
+  HAS_SECRETS=$(has_secrets "$3")
   hooks=$(release_objects "$2" "$3") || exit
   namespace=$(jq -r .namespace <<<"$3") name=$(jq -r .release.name <<<"$3")
   record_objects "$1" "$5"
@@ -57,6 +58,7 @@ end_takeover() {
   run_logged kube -n "$namespace" label secrets -l "owner=helm,name=$name" --overwrite owner=kubeadm-ha
   warn "$2 has taken over Helm's release $name, which Helm no longer lists" \
     "its history stays; to delete that, run \`kubectl -n $namespace delete secrets -l owner=kubeadm-ha,name=$name\`"
+  apply_manifest "$1" "the record of $2" "$(release_record "$3")"
 }
 
 # edit_objects OWNER WHAT ADDON OBJECTS JQ-FILTER: replaces those in the cluster for which the filter prints an object. A controller may

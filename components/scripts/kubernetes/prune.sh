@@ -22,7 +22,7 @@ prune_objects() {
   WANTED=$(object_lines "$2")
   recorded=$(recorded_objects "$OWNER")
   leaving=$(without_lines "$WANTED" <<<"$recorded" | tac)
-  begin_uninstalls "$OWNER" "$leaving" "$WANTED"
+  run_uninstall_hooks "$OWNER" "$leaving" pre-delete
   leaving=$(grep -E "${3:-.}" <<<"$leaving") || return 0
   records=$(records_among <<<"$leaving")
   DEPENDENTS=$(data_with_owners)

@@ -19,25 +19,12 @@ records_among() {
   grep "^Secret - [^ ]* $RECORD_PREFIX" || true
 }
 
-# begin_uninstalls OWNER LEAVING WANTED: runs the pre-delete hooks of the releases among the leaving entries. A chart that moves to another
-# namespace is not removed, and its hooks could delete what it still needs. That only shows until it is installed there, so they are
-# forgotten now.
-begin_uninstalls() {
-  local namespace name other found
-  while read -r _ _ namespace name; do
-    for other in $(pick object namespace kind=Secret name="$name" <<<"$3"); do
-      found=$(find_object "Secret - $other $name" </dev/null) || exit
-      [[ -n $found ]] || forget_hooks "$namespace" "$name" '"pre-delete": null, "post-delete": null' </dev/null
-    done
-  done < <(records_among <<<"$2")
-  run_uninstall_hooks "$1" "$2" pre-delete
-}
-
-# run_uninstall_hooks OWNER LEAVING EVENT: hooks that have succeeded leave the record, because a later run may find the objects gone that
-# they need.
+# run_uninstall_hooks OWNER LEAVING EVENT: only runs those that the plan has named, for which UNINSTALLS has a line with the namespace and
+# the release. Hooks that have succeeded leave the record, because a later run may find the objects gone that they need.
 run_uninstall_hooks() {
   local namespace name addon HAS_SECRETS LIMIT again=$RUN_AGAIN RUN_AGAIN
   while read -r _ _ namespace name; do
+    grep -qxF "$namespace ${name#"$RECORD_PREFIX"}" <<<"${UNINSTALLS:-}" || continue
     RUN_AGAIN="$again. To go on without the uninstall hooks, first run \`kubectl -n $namespace delete secret $name\`"
     addon=$(kube -n "$namespace" get secret "$name" --ignore-not-found -o "jsonpath={.data.$3}" | base64 -d | gzip -dcf) ||
       die "the Secret $name in the namespace $namespace cannot be read" "$RUN_AGAIN"
@@ -45,13 +32,13 @@ run_uninstall_hooks() {
     HAS_SECRETS=$(has_secrets "$addon")
     LIMIT=$(time_limit "$addon")
     run_hooks "$1" "the release ${name#"$RECORD_PREFIX"}" "$addon" "$3" </dev/null
-    forget_hooks "$namespace" "$name" "\"$3\": null" </dev/null
+    forget_hooks "$namespace" "$name" "$3" </dev/null
   done < <(records_among <<<"$2")
 }
 
-# forget_hooks NAMESPACE RECORD KEYS: a hook may have deleted the record, too.
+# forget_hooks NAMESPACE RECORD EVENT: a hook may have deleted the record, too.
 forget_hooks() {
   local found
   found=$(find_object "Secret - $1 $2") || exit
-  [[ -z $found ]] || run_logged kube -n "$1" patch secret "$2" --type merge -p "{\"data\": {$3}}"
+  [[ -z $found ]] || run_logged kube -n "$1" patch secret "$2" --type merge -p "{\"data\": {\"$3\": null}}"
 }

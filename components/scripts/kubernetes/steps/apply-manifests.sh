@@ -10,17 +10,18 @@ METRICS_MARK=metrics.server
 STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
 
 main() {
-  local metrics='' metrics_mark name all wanted='' owned='' handed=''
-  local -a names=() ordinary=() due=()
+  local metrics='' metrics_mark name all wanted='' owned='' handed='' UNINSTALLS former_metrics
+  local -a names=() ordinary=() due=() takeovers=()
   local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
   read_delivery
   read_marks
-  metrics_mark=$(sha256sum <<<"$METRICS_SERVER" | cut -d ' ' -f 1)
+  metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
   [[ -z $METRICS_SERVER ]] || ! is_due "$METRICS_MARK" "$metrics_mark" || metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit
   for name in "${names[@]}"; do sort_addon "$name"; done
   all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
   [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
 
+  mark_as_stale
   hand_over_objects "$handed" "$owned"
   # The webhook of an add-on that was removed because it is broken could refuse all that follows.
   prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
@@ -28,16 +29,16 @@ main() {
   record_objects addons "$owned"
   HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
   for name in "${due[@]}"; do
-    # A webhook that refuses these writes may need this add-on, or a later one.
-    mark "$name" pending || true
-    install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" \
+    ! is_bootstrap "$name" || mark "$name" installing || true
+    AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" \
       apply_manifest addons "the add-on $name" "${objects[$name]}"
-    finish_addon "$name" || true
+    ! is_bootstrap "$name" || mark "$name" stale || true
   done
   prune_objects addons "$wanted"
   HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
   # An add-on may have brought the pod network.
   [[ -z $metrics ]] || prove_metrics
+  end_takeovers
   complete_record "$metrics_mark"
 }
 
@@ -58,6 +59,8 @@ read_delivery() {
   ((${#lines[@]} > 0)) && [[ $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
     die "the manifests of this run have not arrived on the host; no add-on was changed" "$RUN_AGAIN"
   asked[$METRICS_MARK]=$(jq .isMetricsDue <<<"${lines[0]}")
+  UNINSTALLS=$(jq -r '.uninstalls[]' <<<"${lines[0]}")
+  former_metrics=$(jq -r .formerMetricsMark <<<"${lines[0]}")
 }
 
 read_marks() {
@@ -66,8 +69,7 @@ read_marks() {
   while read -r name value; do
     [[ -z $name ]] || marks[$name]=$value
   done <<<"$lines"
-  # Only the cluster can tell whether it has this manifest, which has a certificate.
-  : "${marks[$METRICS_MARK]:=none}"
+  : "${marks[$METRICS_MARK]:=$former_metrics}"
 }
 
 # is_due NAME MARK: succeeds if the run asks for it, or if a run that has failed has left something else in the cluster.
@@ -78,20 +80,24 @@ is_due() {
 # sort_addon NAME: adds its objects to those that are `wanted`, and to those that are `owned` or `handed` to another owner. If it has to be
 # applied, its name goes to `due`, and its whole objects to `objects`.
 sort_addon() {
-  local what="the add-on $1" own
+  local what="the add-on $1" own only=cat
   own=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
   wanted+=$own
   if is_bootstrap "$1"; then
     handed+=$own
-    [[ ${marks[$1]:-} == pending ]] || is_missing "$what" "${stubs[$1]}" || return 0
+    [[ ${marks[$1]:-} == installing ]] || is_missing "$what" "${stubs[$1]}" || return 0
   else
     owned+=$own
     ordinary+=("$1")
-    is_due "$1" "${digests[$1]}" || patches_metrics_server "${stubs[$1]}" || return 0
+    if ! is_due "$1" "${digests[$1]}"; then
+      # Applying metrics-server undoes what an add-on has set in its objects.
+      [[ -n $(of_metrics_server <<<"${stubs[$1]}") ]] || return 0
+      only=of_metrics_server
+    fi
   fi
   due+=("$1")
   own=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
-  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$own")
+  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$own" | "$only")
 }
 
 is_bootstrap() {
@@ -109,10 +115,32 @@ is_missing() {
   [[ -z $found ]]
 }
 
-# patches_metrics_server OBJECTS: succeeds if this run applies metrics-server, and so undoes what these objects have set in it.
-patches_metrics_server() {
-  local names='"\(.kind) \(.metadata.name)"'
-  [[ -n $metrics ]] && grep -qxFf <(jq -r "$names" <<<"$metrics") <(jq -r "$names" <<<"$1")
+# of_metrics_server < OBJECTS: prints those that this run also applies for metrics-server.
+of_metrics_server() {
+  jq -c --slurpfile own <(printf %s "$metrics") 'select([.kind, .metadata.name] | IN($own[] | [.kind, .metadata.name]))'
+}
+
+# mark_as_stale: after a failure, the next run then applies all that this run may have changed or pruned, also for the former stack file.
+# A webhook that refuses the marks may need one of the add-ons, so only the last write of a run must succeed.
+mark_as_stale() {
+  local name
+  for name in "${!marks[@]}"; do [[ " $METRICS_MARK ${names[*]} " == *" $name "* ]] || marks[$name]=stale; done
+  for name in "${due[@]}"; do is_bootstrap "$name" || marks[$name]=stale; done
+  if [[ -z $metrics && -n $METRICS_SERVER ]]; then mark "$METRICS_MARK" "$metrics_mark"; else mark "$METRICS_MARK" stale; fi || true
+}
+
+# postpone_takeover takes the arguments of end_takeover. Helm keeps its release until all add-ons have succeeded, so that setting the stack
+# file back after a failure deletes none of its objects.
+postpone_takeover() {
+  takeovers+=("$@")
+}
+
+end_takeovers() {
+  local at
+  ((${#takeovers[@]} > 0)) || return 0
+  for ((at = 0; at < ${#takeovers[@]}; at += 5)); do end_takeover "${takeovers[@]:at:5}"; done
+  hand_over_objects "$handed" "$owned"
+  prune_objects addons "$wanted"
 }
 
 # hand_over_objects OBJECTS OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them.
@@ -125,20 +153,15 @@ hand_over_objects() {
   [[ $rest == "$recorded" ]] || write_cluster_record objects.addons "$rest"
 }
 
-# mark NAME [MARK]: without a mark it removes the add-on's.
+# mark NAME MARK: writes the caller's other `marks`, too.
 mark() {
   local name
-  marks[$1]=${2:-}
+  marks[$1]=$2
   for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
 }
 
-# finish_addon NAME: the cluster keeps nothing of a bootstrap.
-finish_addon() {
-  if is_bootstrap "$1"; then mark "$1"; else store_manifest "$1" "${packed[$1]}" && mark "$1" "${digests[$1]}"; fi
-}
-
-# complete_record METRICS-MARK: forgets the add-ons that have left, and writes what the cluster still lacks. That includes an unchanged
-# add-on that was renamed, or that an earlier release has applied.
+# complete_record METRICS-MARK: forgets the bootstraps and the add-ons that have left, and stores the manifests that the cluster lacks.
+# These include that of an unchanged add-on that was renamed, or that an earlier release has applied.
 complete_record() {
   local name
   for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
@@ -167,7 +190,6 @@ create_namespaces() {
 
 # install_metrics_server OBJECTS: without objects it removes it.
 install_metrics_server() {
-  [[ ${marks[$METRICS_MARK]} == none ]] || mark "$METRICS_MARK" none || true
   record_objects metrics-server "$1"
   apply_manifest metrics-server metrics-server "$1"
   prune_objects metrics-server "$1"
