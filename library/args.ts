@@ -114,8 +114,7 @@ export interface HighlyAvailableClusterArgs {
   /** The text of the SSH private key, without a passphrase. Alternatives: `ssh.privateKeyFile` or `ssh.agent`. */
   readonly sshPrivateKey?: Input<string>;
   /**
-   * The password and the keys of the backup repository, as lines `NAME=value`: see
-   * kubeadm-ha/docs/repair/disaster-recovery.md.
+   * The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/operate/backups.md.
    */
   readonly backupCredentials?: Input<string>;
   /**

@@ -5,7 +5,9 @@ import { checkout } from "../../lab/lab";
 import { scenarios } from "../runner/scenarios";
 import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 
-/** The commands of docs/repair/disaster-recovery.md, and the scenario that runs each of them. */
+const pages = ["operate/backups.md", "repair/disaster-recovery.md", "repair/lost-state.md"];
+
+/** The commands of these pages, and the scenario that runs each of them. */
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^npx kubeadm-ha backup (list )?--stack prod$/, "stacked/lostControlPlanes"],
   [/^npx kubeadm-ha backup rehearse --stack prod$/, "guards/secondRestore"],
@@ -20,8 +22,10 @@ const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
 /** Commands that only prepare those. */
 const untested = [/^export RESTIC_REPOSITORY=/, /^restic snapshots --tag stack$/];
 
-it("a scenario runs every command of docs/repair/disaster-recovery.md", () => {
-  const text = readFileSync(path.join(checkout, "docs/repair/disaster-recovery.md"), "utf8");
+it("a scenario runs every command of the pages about backups and recovery", () => {
+  const text = pages
+    .map((page) => readFileSync(path.join(checkout, "docs", page), "utf8"))
+    .join("\n");
   const commands = shellBlocks(text).flatMap((block) => block.commands);
   const known = [...tested.map(([command]) => command), ...untested];
   expect(commands.filter((command) => !known.some((one) => one.test(command)))).toEqual([]);

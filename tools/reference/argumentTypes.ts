@@ -70,7 +70,7 @@ const secrets: readonly Property[] = [
     key: "backupCredentials",
     type: lateText,
     description:
-      "The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/repair/disaster-recovery.md.",
+      "The password and the keys of the backup repository, as lines `NAME=value`: see kubeadm-ha/docs/operate/backups.md.",
   },
   {
     key: "secretFiles",

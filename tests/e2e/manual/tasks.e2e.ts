@@ -168,7 +168,7 @@ it("maintenance.md goes through the hosts, and leaves nothing waiting", async ()
   expect(await reader.healthy(after)).not.toContain("this waits for");
 });
 
-describe("disaster-recovery.md", () => {
+describe("backups.md, disaster-recovery.md and lost-state.md", () => {
   it("makes a backup, and tests it", async () => {
     await write(stacked, "deleted-by-mistake");
     const printed = await reader.run(tasks.makeBackup().backup);

@@ -73,10 +73,10 @@ export const tasks = {
     commands: { plan: /kubeadm-ha plan/ },
     texts: { gentle: /^restart none/ },
   }),
-  makeBackup: task("repair/disaster-recovery.md", "Make a backup", {
+  makeBackup: task("operate/backups.md", "Make a backup", {
     commands: { backup: /kubeadm-ha backup/ },
   }),
-  testBackup: task("repair/disaster-recovery.md", "Test a backup", {
+  testBackup: task("operate/backups.md", "Test a backup", {
     commands: { rehearse: /kubeadm-ha backup/ },
     texts: { restorable: /can be restored/ },
   }),
@@ -87,7 +87,7 @@ export const tasks = {
   finishRestore: task("repair/disaster-recovery.md", "Finish the restore", {
     texts: { status, formerData: /^\/var\/lib\/kubeadm-ha\/[\w-]+$/ },
   }),
-  importState: task("repair/disaster-recovery.md", "Pulumi's state is lost", {
+  importState: task("repair/lost-state.md", "Pulumi's state is lost", {
     commands: { create: /^pulumi stack init /, import: /^pulumi stack import /, up },
     // They need a backup repository.
     notRun: [/^export RESTIC_/, /^restic /],
