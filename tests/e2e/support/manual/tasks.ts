@@ -55,7 +55,7 @@ export const tasks = {
       nodes: /^kubectl /,
     },
   }),
-  conventions: task("start/getting-started.md", "The examples in this manual", {
+  conventions: task("reference/project.md", "The examples in this manual", {
     commands: { inventory: /^pulumi stack output / },
     texts: { select: /^pulumi stack select / },
   }),

@@ -18,8 +18,8 @@ export function commandsBelow(page: string, heading: string): readonly string[] 
 
 /** The commands for a clone's stack that exists: from `pulumi preview` to the first use of kubectl. @throws if there are none. */
 export function cloneCommands(): readonly string[] {
-  const page = "docs/start/getting-started.md";
-  const all = commandsBelow(page, "In a clone");
+  const page = "docs/start/clone.md";
+  const all = commandsBelow(page, "Creating a cluster from a clone");
   const first = all.indexOf("pulumi preview");
   const last = all.findIndex((command, i) => i > first && command.startsWith("kubectl "));
   if (first < 0 || last < 0)
