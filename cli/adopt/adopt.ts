@@ -111,7 +111,7 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
       `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written\n` +
-        "  fix: give that stack up first (kubeadm-ha/docs/operate/deleting.md). Then choose another name with --stack; or to use the same stack, keep a copy of its file, remove the section `config` from it, and run this command again",
+        "  fix: give that stack up first (kubeadm-ha/docs/operate/releasing.md). Then choose another name with --stack; or to use the same stack, keep a copy of its file, remove the section `config` from it, and run this command again",
     );
   }
   if (!hasHost || (await ownerOf(logins.first)) === undefined) return undefined;

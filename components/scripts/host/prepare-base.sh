@@ -29,7 +29,7 @@ refuse_another_owner() {
   ! has_changed_since_adopt || die "its settings have changed since \`kubeadm-ha adopt\` read them" "$(advice_for_changed_host)"
   owner=$(owner)
   [[ $owner != released-* ]] || die "this host was released to plain kubeadm" \
-    "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/deleting.md)"
+    "give up its stack, and take the cluster over again with \`kubeadm-ha adopt\` (kubeadm-ha/docs/operate/releasing.md)"
   [[ -z $owner || $owner == "$CLUSTER_ID $HOST_NAME $ROLE" ]] || die "this machine already has an owner: $owner" \
     "remove that entry in one \`pulumi up\`, add this one in the next"
 }

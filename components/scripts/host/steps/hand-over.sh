@@ -93,7 +93,7 @@ refusing_runner() {
 [[ -t 0 ]] || cat >/dev/null
 case \$1 in teardown | remove-monitoring) exit 0 ;; esac
 echo "$HOST_NAME: \$1: this host was released to plain kubeadm; nothing was changed" >&2
-echo "  fix: manage the cluster with kubeadm, and give up this stack (kubeadm-ha/docs/operate/deleting.md)" >&2
+echo "  fix: manage the cluster with kubeadm, and give up this stack (kubeadm-ha/docs/operate/releasing.md)" >&2
 exit 1
 RUNNER
 }
