@@ -3,12 +3,14 @@ import { argumentInterfaces } from "./interfaces";
 import { stackFileJsonSchema } from "./jsonSchema";
 import { configurationMarkdown } from "./markdown";
 import { packageSchema } from "./packageSchema";
+import { testedMarkdown } from "./tested";
 
 /** The generated documents: their texts by path below the project's folder. */
 export function documents(): ReadonlyMap<string, string> {
   return new Map([
     ["docs/reference/commands.md", commandsMarkdown()],
     ["docs/reference/configuration.md", configurationMarkdown()],
+    ["docs/reference/tested.md", testedMarkdown()],
     ["docs/stack-file.schema.json", `${JSON.stringify(stackFileJsonSchema(), null, 2)}\n`],
     ["library/args.ts", argumentInterfaces()],
     ["library/plugin/schema.json", `${JSON.stringify(packageSchema(), null, 2)}\n`],

@@ -1,0 +1,75 @@
+import { groups, type Group } from "../../tests/runner/scenarios";
+import { subjects, type Subject } from "./testedSubjects";
+
+/** What the table calls those optional builds of the lab whose names do not speak for themselves. */
+const extraNames: Readonly<Record<string, string>> = {
+  cilium: "Cilium",
+  "cloudnative-pg": "CloudNativePG",
+  debian13: "Debian 13",
+  "flannel-chart": "flannel's chart",
+  "local-path": "local-path-provisioner",
+  metallb: "MetalLB",
+  "ubuntu-like": "the imitation of Ubuntu",
+};
+
+/**
+ * The text of docs/reference/tested.md.
+ *
+ * @throws if a subject names a group that the list of scenarios does not have.
+ */
+export function testedMarkdown(): string {
+  return `# What is tested
+
+<!-- Written by \`npm run docs:update\` from tests/e2e/scenarios.json and tools/reference/testedSubjects.ts. -->
+
+**No real server has run kubeadm-ha.** "Tested" means that a test runs it in [the lab](../develop/lab.md), which differs from your site:
+
+- The lab's hosts are mostly containers on one machine, so they share its kernel.
+- The lab builds its own packages and images. [One of its systems](../develop/lab.md#systems) imitates Ubuntu 24.04, but no Ubuntu package has run.
+- Pulumi's \`command\` plugin, which makes the SSH connections of a run, and its language host for Node.js are [the lab's own programs](../../lab/toolchain/README.md).
+
+CI runs [only some of the scenarios](../../CONTRIBUTING.md#testing) for each commit. kubeadm-ha also accepts what the last column lists as untested. So
+[try it on spare machines](../start/trial.md) first, with your own system and settings.
+
+Unless a row says otherwise, the scenarios use Debian 12, flannel, HAProxy, and the version of Kubernetes that \`init\` proposes.
+
+<!-- prettier-ignore -->
+| subject | tested | some scenarios with | untested |
+| --- | --- | --- | --- |
+${subjects.map(row).join("\n")}
+`;
+}
+
+function row(subject: Subject): string {
+  const own = groupsOf(subject);
+  const tested = [...own.map(({ about }) => about), subject.tested ?? []].flat();
+  return `| ${[subject.subject, tested.join("<br>"), variants(own), subject.untested].join(" | ")} |`;
+}
+
+function groupsOf({ groups: names = [] }: Subject): readonly Group[] {
+  if (names === "others") {
+    const named = subjects.flatMap((one) => one.groups ?? []);
+    return groups.filter(({ name }) => !named.includes(name));
+  }
+  return names.map((name) => {
+    const group = groups.find((one) => one.name === name);
+    if (group !== undefined) return group;
+    throw new Error(
+      `tests/e2e/scenarios.json has no group ${name}\n  fix: correct tools/reference/testedSubjects.ts`,
+    );
+  });
+}
+
+/** The other versions of Kubernetes, and the optional programs and systems, that the scenarios of these groups need. */
+function variants(own: readonly Group[]): string {
+  const scenarios = own.flatMap((group) => group.scenarios);
+  const versions = scenarios.flatMap(({ kubernetes = [], only }) =>
+    [...kubernetes, only ?? []].flat(),
+  );
+  const minors = [...new Set(versions.map((version) => version.replace(/\.\d+$/, "")))].sort();
+  const extras = new Set(scenarios.flatMap(({ extras = [] }) => extras));
+  return [
+    ...(minors.length === 0 ? [] : [`Kubernetes ${minors.join(", ")}`]),
+    ...[...extras].map((extra) => extraNames[extra] ?? extra),
+  ].join("; ");
+}
