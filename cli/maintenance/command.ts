@@ -24,7 +24,7 @@ const caller = "kubeadm-ha maintenance";
 export function createCommand(): Command {
   const command = stackCommand("maintenance", {
     summary: "update and reboot the hosts, one at a time",
-    description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy and its applications are as Ready as before. It stops before a drain that would leave an application with several replicas without a Ready one. In the end, test pods prove that the cluster works. Hosts with \`maintenance: true\` are left out.
+    description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy and its applications are as Ready as before. It stops before a drain that would leave an application with several replicas without a Ready one. In the end, the smoke test checks that the cluster works. Hosts with \`maintenance: true\` are left out.
 
 If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
     examples: [

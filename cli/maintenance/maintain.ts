@@ -88,7 +88,7 @@ export async function maintain(
   await requireProof(spec, hosts, print).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     throw new Failure(
-      `${error.message}\nthe maintenance of the hosts is done; \`kubeadm-ha status --probe\` repeats this proof`,
+      `${error.message}\nthe maintenance of the hosts is done; \`kubeadm-ha status --probe\` repeats this smoke test`,
     );
   });
 

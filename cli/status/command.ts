@@ -32,7 +32,7 @@ export function createCommand(): Command {
     description: "Shows the state of the cluster, and what is wrong. It changes nothing.",
     examples: [
       ["status --stack prod", "look at a cluster"],
-      ["status --wait 10m --probe", "wait until it is healthy, and prove that it works"],
+      ["status --wait 10m --probe", "wait until it is healthy, and run the smoke test"],
       ["status --json", "for scripts"],
     ],
     exitStatus:
@@ -46,7 +46,7 @@ export function createCommand(): Command {
     .option("--metrics", "print its problems and waiting updates as metrics for Prometheus")
     .option(
       "--probe",
-      "also prove that it works, with test pods on all nodes, which are deleted again",
+      "also run the smoke test, with test pods on all nodes, which are deleted again",
     )
     .option("--wait <time>", "wait until the cluster is healthy, for example 90s or 10m")
     .action(run);

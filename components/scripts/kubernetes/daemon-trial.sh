@@ -22,7 +22,7 @@ try_on_this_node() {
       give_up_daemons "$1" "$2" "$former" "$file"
     fi
     [[ $worked == yes ]] || not_checked "whether pods reach each other with the new settings of $1, because they did not before the change" \
-      "see the verification at the end of this run"
+      "see the smoke test at the end of this run"
     [[ $worked == no ]] || warn_of_prevented
     remove_probes
   fi
