@@ -54,8 +54,9 @@ export const subjects: readonly Subject[] = [
   {
     subject: "External etcd",
     groups: ["externalJourney", "externalOutages", "externalMembers"],
-    tested: "etcd 3.7.3, and upgrades from 3.5.35 and 3.6.16",
-    untested: "more than five members; the renewal of expired certificates while etcd runs",
+    tested: "etcd 3.7.3, and upgrades from 3.5 and 3.6; an adopted 3.5.35 with Kubernetes 1.30",
+    untested:
+      "Kubernetes 1.31 to 1.35; more than five members; the renewal of expired certificates while etcd runs",
   },
   {
     subject: "[Backups](../operate/backups.md) and restores",
