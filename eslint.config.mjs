@@ -69,8 +69,11 @@ export default tseslint.config(
     },
   },
   layer(["index.ts", "{cli,components,library,tools}/**/*.ts"], forbidden.commands),
-  // The terminal image is recorded on the lab's cluster.
-  { files: ["tools/terminal/*.ts"], rules: { "no-restricted-imports": "off" } },
+  // The terminal image is recorded on the lab's cluster, and the table of what is tested is written from the list of scenarios.
+  {
+    files: ["tools/terminal/*.ts", "tools/reference/tested.ts"],
+    rules: { "no-restricted-imports": "off" },
+  },
   layer(["components/engine/**/*.ts"]),
   layer(["components/{*/render,network,steps,text}/**/*.ts"], forbidden.pulumi),
   layer(["components/plan/**/!(announce|runRecords).ts"], forbidden.pulumi),
