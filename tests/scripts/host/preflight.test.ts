@@ -149,14 +149,14 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/deleting.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
     ]);
   });
 
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/disaster-recovery.md)",
+      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/lost-state.md)",
     ]);
   });
 
