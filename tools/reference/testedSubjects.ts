@@ -112,9 +112,9 @@ export const subjects: readonly Subject[] = [
   {
     subject: "[Helm charts](../configure/charts.md)",
     groups: ["charts"],
-    tested: "Helm 4.2.0",
+    tested: "Helm 4.2.0; the takeover of a release that Helm has installed",
     untested:
-      "a restore, an upgrade of Kubernetes or dual stack with a chart; the example with cert-manager",
+      "a restore, an upgrade of Kubernetes or dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
     subject: "[Hardening](../configure/hardening.md)",
