@@ -304,7 +304,7 @@ describe("downloaded manifests", () => {
     const jobs = [hook("uninstall", "pre-delete"), hook("both", "post-install,pre-delete")];
     await applyAddons(api, [{ name: "a", manifest: yamlDocuments(jobs) }]);
     expect(await existing("job/uninstall")).not.toBe("");
-    expect(await apply({ a: jobs, onlyHooks: [hook("test", "test")] })).toEqual(succeeded);
+    expect(await apply({ a: jobs, hooks: [hook("test", "test")] })).toEqual(succeeded);
     expect(await existing("job uninstall both test")).toBe("job.batch/both");
   });
 
