@@ -34,7 +34,7 @@ export const actionKinds = [
   "change",
 ] as const;
 
-/** What a person should approve before a pipeline does it (docs/operate/plan.md#what-needs-an-approval). */
+/** What a person should approve before a pipeline does it (docs/reference/json.md#what-needs-an-approval). */
 export const approvalReasons = ["erases", "restores", "interrupts"] as const;
 
 /** One of {@link approvalReasons}. */
