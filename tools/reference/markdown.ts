@@ -29,7 +29,7 @@ Six more keys are secrets, which Pulumi adds to the file encrypted:
   \`pulumi config set --secret --path 'registryPasswords["harbor.example.com"]'\`
 - \`chartSecrets\`: [secret values of Helm charts](../configure/charts.md#secret-values).
   \`pulumi config set --secret --path 'chartSecrets["NAME"]'\`
-- \`pki\`: [your own CAs and service account key](../operate/certificates.md#your-own-keys).
+- \`pki\`: [your own CAs and service account key](../configure/own-keys.md).
   \`pulumi config set --secret --path 'pki["ca.key"]' < FILE\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
