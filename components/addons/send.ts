@@ -1,5 +1,5 @@
 // Brings the add-ons' manifests to a host. They are no resource's input, because the state would then have two encrypted copies of
-// them, and Pulumi writes the whole state after each step (docs/design.md#add-ons).
+// them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
 import { execFile } from "node:child_process";
 
 import type * as pulumi from "@pulumi/pulumi";

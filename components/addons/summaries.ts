@@ -1,4 +1,4 @@
-// What the state has of the add-ons: enough for a plan, and none of their text (docs/design.md#add-ons).
+// What the state has of the add-ons: enough for a plan, and none of their text (docs/develop/design.md#add-ons).
 // The commands read it too, so this file must not load Pulumi's library.
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {
