@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { renderCharts, type ChartAccess } from "../../config/charts/renderCharts";
@@ -264,6 +264,7 @@ it("a chart comes from a repository with a CA and a login, and then from the cac
     const changed = publish("second");
     expect(dataOf(render(chart, more, wrong))).toEqual({ a: "first" });
     const cache = charts.env.KUBEADM_HA_CHART_CACHE;
+    rmSync(path.join(cache, "rendered"), { recursive: true });
     copyFileSync(path.join(cwd, "test-1.0.0.tgz"), path.join(cache, readdirSync(cache)[0] ?? ""));
     expect(refusal(chart, more, right)).toMatch(
       new RegExp(`has another digest.*${changed}.*changed under its version`),
