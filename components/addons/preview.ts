@@ -6,6 +6,8 @@ export function previewOf(
   { shown }: AddonContents,
   namespace?: string,
 ): Readonly<Record<string, string>> {
-  const texts = Object.entries(shown).map(([part, objects]) => [part, yamlDocuments(objects)]);
+  const texts = Object.entries(shown).map(
+    ([part, objects]) => [part, yamlDocuments(objects)] as const,
+  );
   return { ...Object.fromEntries(texts), ...(namespace !== undefined && { namespace }) };
 }

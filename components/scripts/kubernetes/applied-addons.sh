@@ -59,7 +59,7 @@ until_written() {
   until "$@"; do
     said=$(<"$ANSWER")
     [[ $said != *"database space exceeded"* ]] || die "the record of the add-ons cannot be written" "$ETCD_IS_FULL"
-    [[ $said =~ $NOT_YET ]] && ((SECONDS - begin < APPLY_SECONDS)) ||
+    [[ $said =~ $NOT_YET && $((SECONDS - begin)) -lt $APPLY_SECONDS ]] ||
       die "the add-ons were applied, but their record cannot be written: ${said%%;*}" \
         "see that no webhook or policy refuses Secrets in kube-system, then $RUN_AGAIN"
     sleep 2

@@ -56,9 +56,10 @@ read_delivery() {
     stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
     handed+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
   done
-  ((${#lines[@]} > 0)) && [[ $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
+  [[ -n ${lines[0]:-} && $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
     die "the manifests of this run have not arrived on the host; no add-on was changed" "$RUN_AGAIN"
   asked[$METRICS_MARK]=$(jq .isMetricsDue <<<"${lines[0]}")
+  # shellcheck disable=SC2034 # uninstall.sh reads it
   UNINSTALLS=$(jq -r '.uninstalls[]' <<<"${lines[0]}")
   former_metrics=$(jq -r .formerMetricsMark <<<"${lines[0]}")
 }
@@ -183,7 +184,8 @@ create_namespaces() {
     'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
   if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
   existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
-  for name in $(for name in "${due[@]}"; do jq -r '.namespace | values' <<<"${addons[$name]}"; done | sort -u | without_lines "$existing"); do
+  for name in $(jq -r '[.[] | select(.name | IN($ARGS.positional[])).namespace | values] | unique[]' --args "${due[@]}" <<<"$ADDONS" |
+    without_lines "$existing"); do
     attempt kube create namespace "$name"
   done
 }
