@@ -193,10 +193,11 @@ const others: readonly SpecInput[] = [
     network: { cni: { plugin: "chart", namespace: "network", chart: { file: "cni.tgz" } } },
     addons: [
       {
-        ...{ name: "shop", wait: true, timeoutSeconds: 60 },
+        ...{ name: "shop", bootstrap: true, wait: true, timeoutSeconds: 60 },
         chart: {
           ...{ repository: "oci://a.b/c", name: "shop", version: "1.2.3", release: "shop" },
           ...{ digest: `sha256:${"0".repeat(64)}`, apiVersions: ["a.b/v1"], skipCrds: true },
+          uninstallHooks: true,
           valuesFile: "values.yaml",
         },
       },
