@@ -149,7 +149,7 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine for a new cluster",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine",
     ]);
   });
 

@@ -148,7 +148,7 @@ check_owner() {
   fi
   read -r cluster name role <<<"$(owner)"
   if [[ $cluster == released-* ]]; then
-    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine for a new cluster"
+    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/lost-state.md)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
