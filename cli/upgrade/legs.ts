@@ -78,6 +78,9 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
   const [first] = specs;
   if (first === undefined) return [];
   const tag = valueAt(first.kubernetes.cluster, "etcd.local.imageTag");
+  // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+  const repository = valueAt(first.kubernetes.cluster, "etcd.local.imageRepository");
+  const hasOtherTags = String(tag).startsWith("v") && repository !== undefined;
   const versionWhere = (applies: (spec: Spec) => boolean): string | undefined =>
     specs.find(applies)?.kubernetes.version;
   const cgroups = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
@@ -92,7 +95,7 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
         `the pool ${pool} keeps its kubelets at ${kubeletVersion} of its kubeletVersion; without that setting, they follow Kubernetes`,
     ),
     typeof tag === "string" &&
-      `etcd keeps the tag ${tag} of ${tagSetting}; without that setting, etcd follows Kubernetes`,
+      `etcd keeps the tag ${tag} of ${tagSetting}; without that setting${hasOtherTags ? " and imageRepository" : ""}, etcd follows Kubernetes`,
     first.etcd.topology === "external" &&
       first.etcd.version !== undefined &&
       `etcd keeps ${first.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,

@@ -59,10 +59,11 @@ export function sandboxImageOf(version: string, cluster: Tree): string {
   return kubeadmImages(version, cluster, false).at(-1) ?? "";
 }
 
-/** The image of another release of etcd, in the same repository as the cluster's. */
+/** The image of another release of etcd, in the same repository as the cluster's. etcd's own repositories have tags like v3.6.8, and Kubernetes' like 3.6.8-0. */
 export function etcdImageOf(release: string, version: string, cluster: Tree): string {
   const image = kubeadmImages(version, cluster, true).at(-1) ?? "";
-  return image.replace(/\/etcd:[^/]*$/, `/etcd:${release}-0`);
+  const tag = image.includes("/etcd:v") ? `v${release}` : `${release}-0`;
+  return image.replace(/\/etcd:[^/]*$/, `/etcd:${tag}`);
 }
 
 /**

@@ -58,9 +58,11 @@ export function imageSettings(
     .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
     .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
   if (imageTag !== usualTag) {
+    // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+    const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
     report(
       "note",
-      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${usualTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag`,
+      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${usualTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${hasOtherTags ? ", and imageRepository beside it" : ""}`,
     );
   }
   const local = {

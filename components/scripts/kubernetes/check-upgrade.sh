@@ -70,6 +70,11 @@ etcd_release() {
   kubeadm_images | etcd_release_in
 }
 
+# etcd_tag_of RELEASE: prints its tag in the repository of the wanted image, as etcdImageOf does (config/facts/kubeadmImages.ts).
+etcd_tag_of() {
+  if [[ $(kubeadm_images) == */etcd:v* ]]; then echo "v$1"; else echo "$1-0"; fi
+}
+
 # etcd_release_in < TEXT: prints the release in the tag of etcd's image.
 etcd_release_in() {
   sed -nE 's|.*/etcd:v?([0-9]+\.[0-9]+\.[0-9]+).*|\1|p' | sed -n 1p
@@ -180,10 +185,10 @@ etcd_release_problem() {
   minor=$(minor_of "$wanted")
   lowest=$(lowest_etcd_before "$minor")
   if (($(minor_of "$running") > minor)); then
-    problem "etcd has $running, and cannot go back to $wanted: set kubernetes.cluster: { etcd: { local: { imageTag: $running-0 } } }"
+    problem "etcd has $running, and cannot go back to $wanted: set kubernetes.cluster: { etcd: { local: { imageTag: $(etcd_tag_of "$running") } } }"
   elif (($(minor_of "$running") < minor)) && older "$(release_before_upgrade "$running")" "$lowest"; then
     problem "etcd has $running, and upgrades to 3.$minor are safe from $lowest on: with the old Kubernetes version,\
- run \`pulumi up\` once with kubernetes.cluster: { etcd: { local: { imageTag: $lowest-0 } } }"
+ run \`pulumi up\` once with kubernetes.cluster: { etcd: { local: { imageTag: $(etcd_tag_of "$lowest") } } }"
   fi
 }
 

@@ -198,6 +198,11 @@ describe("another release of etcd alone", () => {
     expect(stderr).toContain(`etcd cannot get this release:\n    ${message}`);
   });
 
+  it("is advised with a tag like the present one, as quay.io/coreos has them", () => {
+    running("1.37.2", "3.5.31");
+    expect(withTag("v3.6.5").stderr).toContain("imageTag: v3.5.32 }");
+  });
+
   it("is accepted where that is safe, also while a member is down", () => {
     running("1.37.2", "3.5.32");
     etcd.stop(addressOf("cp3"));
