@@ -241,7 +241,9 @@ function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Remark[] {
   const isVital = (leaf: Leaf): boolean =>
     ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
     /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(pathOf(leaf));
-  const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf));
+  // containerd logs at this level if its file names none.
+  const isImplied = (leaf: Leaf): boolean => isAt(leaf, "debug.level") && leaf.value === "info";
+  const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf) && !isImplied(leaf));
   return [
     ...naming(lost.filter(isVital).map(pathOf), (list) =>
       obstacle(`containerd would lose ${list}, and with that its running containers`, intoDropIn),

@@ -1,5 +1,6 @@
 import type { Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
+import { kubeadmApi } from "../../../config/facts/versions";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import type { FoundCluster } from "../foundCluster";
@@ -12,7 +13,10 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   const deployment = await cluster.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns");
   if (deployment === undefined) return describeAbsent("dns", cluster);
   const image = textAt(listAt(deployment, "spec.template.spec.containers")[0], "image");
-  const dns = settingsFor(image, cluster);
+  // kubeadm's Service has this name. kubespray's is `coredns`.
+  const isKubeadms =
+    (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
+  const dns = settingsFor(image, isKubeadms, cluster);
   const isSet = dns !== undefined && Object.keys(dns).length > 0;
   const replaced = loss(
     `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
@@ -20,7 +24,9 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   );
   const pinned = note(
     `CoreDNS keeps ${image}, also through upgrades`,
-    "remove kubernetes.cluster.dns.imageTag to let it follow kubeadm",
+    isKubeadms
+      ? "remove kubernetes.cluster.dns.imageTag to let it follow kubeadm"
+      : "kubeadm has not installed it, and replaces it if its image differs from that setting; from Kubernetes 1.31 on, set kubernetes.cluster.dns.disabled: true",
   );
   return {
     settings: isSet ? { kubernetes: { cluster: { dns } } } : {},
@@ -34,13 +40,19 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
 }
 
 /** The least of kubeadm's `dns` with which it wants this image, or none at all. */
-function settingsFor(image: string, { version, configuration }: FoundCluster): Tree | undefined {
+function settingsFor(
+  image: string,
+  isKubeadms: boolean,
+  { version, configuration }: FoundCluster,
+): Tree | undefined {
   if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
+  if (!isKubeadms && kubeadmApi(version) !== "v1beta3") return { disabled: true };
   const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
   if (imageTag === undefined) return undefined;
-  return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }].find((dns) =>
-    kubeadmImages(version, { ...configuration, dns }, false).includes(image),
-  );
+  // Without the tag, the next upgrade would put kubeadm's CoreDNS in the place of another one.
+  return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
+    .filter((dns) => isKubeadms || "imageTag" in dns)
+    .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
 }
 
 /** See `spread_coredns` in components/scripts/kubernetes/steps/reconcile-members.sh. */

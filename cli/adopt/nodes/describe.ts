@@ -22,6 +22,7 @@ import { describePackages } from "./packages";
 import { accepted, type Accepted } from "./refused";
 import { describeRegistries } from "./registries";
 import { about, naming, note, type Remark } from "./remarks";
+import { withoutRuntimeSpec } from "./runtimeSpec";
 import { preparationRemarks, systemRemarks } from "./system";
 
 /** The keys of a node's entry, each with the setting that holds for all nodes. */
@@ -33,12 +34,15 @@ const sharedKeys = {
 type Key = keyof typeof sharedKeys;
 const keys = Object.keys(sharedKeys) as readonly Key[];
 
-/** These name one machine, even in a cluster that has no other. */
-const ofOneMachine = /^(providerID|provider-id|podCIDR|pod-cidr)$/;
+/** Whether a setting only works on one machine, even if all nodes have it. containerd does not start without a runtime's spec. */
+function isOfOneMachine(leaf: Leaf): boolean {
+  if (pathOf(leaf) === "address") return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
+  return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(pathOf(leaf));
+}
 
 interface ReadNode extends Readonly<Record<Key, Accepted>> {
   readonly inventory: Inventory;
-  readonly containerd: Containerd;
+  readonly containerd: Containerd & { readonly openFiles?: number };
   readonly metadata: Tree;
   readonly remarks: readonly Remark[];
 }
@@ -91,7 +95,7 @@ async function readNode(
   const { version } = cluster;
   const found = readKubelet(inventory, cluster);
   const leaves = leavesOf({ ...treeOf(found.leaves), ...(keepsV1 && { failCgroupV1: false }) });
-  const containerd = readContainerd(inventory, cluster);
+  const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
   const read = {
     kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
     kubeletArguments: accepted(
@@ -126,9 +130,10 @@ function machineRemarks(leaves: readonly Leaf[]): Remark[] {
     ...naming(paths, (list) =>
       note(`settings of the kubelet or containerd name ${list}, which a new machine needs too`),
     ),
-    ...naming(
-      leaves.map(pathOf).filter((path) => ofOneMachine.test(path)),
-      (list) => note(`the node's entry has ${list}; change that when you replace the machine`),
+    ...naming(leaves.filter(isOfOneMachine).map(pathOf), (list) =>
+      note(
+        `the node's entry has ${list}, which a new node does not get; correct that when you replace the machine`,
+      ),
     ),
   ];
 }
@@ -153,8 +158,13 @@ function describeSettings(nodes: readonly ReadNode[]): Description {
     return value.length > 0 ? [{ keys: [section, "allowUnknownKeys"], value }] : [];
   });
   const common = [...shared].flatMap(([key, all]) => all.map((one) => below(sharedKeys[key], one)));
+  // The setting holds for all nodes, so none gets a lower limit than it has.
+  const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
+  const openFiles = [Math.max(...limits)]
+    .filter(Number.isFinite)
+    .map((value) => ({ keys: ["containerd", "openFiles"], value }));
   return {
-    settings: treeOf([...common, ...allowed]),
+    settings: treeOf([...common, ...allowed, ...openFiles]),
     entries: Object.fromEntries(entries),
     findings: nodes.flatMap(({ inventory, remarks }) => about([inventory.host.name], remarks)),
   };
@@ -166,7 +176,7 @@ function shareable(common: readonly Leaf[]): Leaf[] {
     name === "runc" || common.some(({ keys }) => keys[2] === name && keys[3] === "runtime_type");
   return common.filter((leaf) => {
     const [, section, name = ""] = leaf.keys;
-    return !ofOneMachine.test(pathOf(leaf)) && (section !== "runtimes" || hasType(name));
+    return !isOfOneMachine(leaf) && (section !== "runtimes" || hasType(name));
   });
 }
 

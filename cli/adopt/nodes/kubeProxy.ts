@@ -91,7 +91,8 @@ function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
 }
 
 function isUnset(leaf: Leaf): boolean {
-  if (leaf.value === null) return true;
+  // kubespray writes one node's name there. The argument in kubeadm's DaemonSet goes over it.
+  if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
   return isZero(leaf.value) && !optional.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
 }
 

@@ -41,11 +41,18 @@ export function readKubelet(inventory: Inventory, cluster: FoundCluster): Readin
     ...emptied(found),
     ...thresholds(args),
   };
-  const usual = leavesOf(kubeletConfiguration(kubeadmDefaults(cluster)));
+  // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
+  const bound = { keys: ["address"], value: inventory.host.address };
+  const usual = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), bound];
   const leaves = leavesOf(configuration).filter(
     (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !decided.some((one) => isAt(leaf, one)),
   );
-  return { leaves, remarks: [...obstacles(found, args), ...remarks(found, args)] };
+  const unbound = note(
+    "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
+    "to keep that, set kubelet.address in each node's entry",
+  );
+  const ofAddress = found["address"] === bound.value ? [unbound] : [];
+  return { leaves, remarks: [...obstacles(found, args), ...remarks(found, args), ...ofAddress] };
 }
 
 function kubeadmDefaults({ configuration }: FoundCluster): Tree {

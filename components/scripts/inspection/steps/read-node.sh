@@ -10,6 +10,7 @@ main() {
   part containerd-defaults containerd_dump /dev/stdin <<<'version = 2'
   part containerd-drop-ins containerd_dump /dev/stdin <<<"version = $(config_version)
 imports = [\"$DROP_INS/*.toml\"]"
+  part runtime-spec ctr oci spec </dev/null
   part images timeout 30 ctr -n k8s.io images ls -q </dev/null
   if ! package_sources | grep -q 'pkgs\.k8s\.io'; then
     part apt-origins package_origins kubeadm

@@ -20,6 +20,11 @@ describe("kube-proxy", () => {
     expect(troubles(found)).toEqual([]);
   });
 
+  it("needs no hostnameOverride, because its argument goes over that", async () => {
+    const found = await described({ kubeProxy: { hostnameOverride: "cp1" } });
+    expect([found.settings, troubles(found)]).toEqual([{}, []]);
+  });
+
   it("restarts for a clusterCIDR that it lacks", async () => {
     const found = await described({ kubeProxy: { clusterCIDR: "" } });
     expect(said(found, "restart")).toContainEqual(text("gets the clusterCIDR 10.244.0.0/16"));
@@ -38,7 +43,6 @@ describe("kube-proxy", () => {
 
   it.each([
     [{ kubeProxy: { clusterCIDR: "" } }, "no clusterCIDR"],
-    [{ kubeProxy: { hostnameOverride: "x" } }, "hostnameOverride ends"],
     [{ configuration: { controlPlaneEndpoint: "api.example.com" } }, "https://192.168.1.10:6443"],
     [{ objects: { configMap: { data: { own: "x" } } } }, "entries own end"],
     [{ objects: { configMap: null } }, "not kubeadm's"],
@@ -76,6 +80,17 @@ describe("CoreDNS", () => {
     });
     expect(found.settings.kubernetes?.cluster.dns).toEqual(dns);
     expect(troubles(found)).toEqual([]);
+  });
+
+  it.each([
+    ["1.31.4", "v1.11.3", { disabled: true }],
+    // This is also the image of that version's kubeadm.
+    ["1.30.3", "v1.11.1", { imageTag: "v1.11.1" }],
+  ])("without kubeadm's Service stays the user's in %s", async (version, tag, dns) => {
+    const deployment = withContainers([{ image: `registry.k8s.io/coredns/coredns:${tag}` }]);
+    const found = await described({ version, objects: { deployment, service: null } });
+    expect([found.settings.kubernetes.cluster, troubles(found)]).toEqual([{ dns }, []]);
+    expect(JSON.stringify(found.findings)).not.toContain("follow kubeadm");
   });
 
   it("loses an image that no setting can name", async () => {

@@ -88,6 +88,54 @@ it("keeps the root of its own file", async () => {
   expect(said(found, "note")).toContainEqual(text("keeps its root /srv/containerd"));
 });
 
+describe("a base_runtime_spec", () => {
+  const path = "/etc/containerd/cri-base.json";
+  const settings = { containerd: { runtimes: { runc: { base_runtime_spec: path } } } };
+  const limit = (hard: number, soft = hard) => ({ type: "RLIMIT_NOFILE", hard, soft });
+  const spec = (rlimits: object[], more: object = {}) =>
+    JSON.stringify({ ociVersion: "1.2.0", process: { cwd: "/", rlimits }, ...more });
+  const withSpec = (own: string): FakeNode => ({
+    parts: { "containerd-now": guideDump(settings), "runtime-spec": spec([limit(1024)]) },
+    files: { [path]: own },
+  });
+
+  it("that only limits open files becomes containerd.openFiles", async () => {
+    const found = await described({
+      all: withSpec(spec([limit(65_535)], { ociVersion: "1.1.0" })),
+    });
+    expect([found.settings, found.entries]).toEqual([{ containerd: { openFiles: 65_535 } }, {}]);
+    expect(troubles(found)).toEqual([]);
+  });
+
+  it("of one node does not lower the limit of the others", async () => {
+    const found = await described({ w1: withSpec(spec([limit(65_535)])) });
+    expect([found.settings, found.entries]).toEqual([{}, {}]);
+  });
+
+  it.each([
+    spec([limit(65_535)], { hooks: { prestart: [{ path: "/bin/own" }] } }),
+    spec([limit(65_535, 1024)]),
+    spec([limit(65_535), { type: "RLIMIT_CORE", hard: 0, soft: 0 }]),
+    spec([limit(100)]),
+    "no JSON",
+  ])("with %s stays on the present nodes, and a new node does not get it", async (own) => {
+    const found = await described({ all: withSpec(own) });
+    const entry = { containerdSettings: settings };
+    expect([found.settings, found.entries]).toEqual([{}, { cp1: entry, w1: entry }]);
+    expect(said(found, "note")).toContainEqual(
+      text("base_runtime_spec, which a new node does not"),
+    );
+  });
+});
+
+it.each([
+  ["info", []],
+  ["debug", [text("cannot have them: debug.level")]],
+])("the log level %s has the losses %j", async (level, losses) => {
+  const found = await described({ all: running(guideDump({}, { debug: { level } })) });
+  expect(troubles(found)).toEqual(losses);
+});
+
 describe("settings outside the CRI's section", () => {
   const others = { metrics: { address: "0.0.0.0:1338" } };
   const withDropIn = (now: string): FakeNode => ({

@@ -54,7 +54,9 @@ export interface FakeCluster {
   version?: string;
   configuration?: Tree;
   /** Merged over the objects of the API; `null` for one that is missing. */
-  objects?: Partial<Record<"daemonSet" | "configMap" | "deployment" | "pods", Tree | null>>;
+  objects?: Partial<
+    Record<"daemonSet" | "configMap" | "deployment" | "service" | "pods", Tree | null>
+  >;
   kubeProxy?: Tree;
 }
 
@@ -135,6 +137,7 @@ export async function described(fake: FakeCluster = {}): Promise<Description & {
       },
     },
     deployment: { spec: { template: { spec: { containers: [{ image }] } } } },
+    service: { metadata: { name: "kube-dns" } },
     pods: { items: [{ spec: { nodeName: "cp1" } }, { spec: { nodeName: "w1" } }] },
   };
   const all = merge(usual, objects) as Record<string, Tree>;

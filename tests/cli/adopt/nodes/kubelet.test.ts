@@ -166,3 +166,20 @@ describe("arguments", () => {
     );
   });
 });
+
+describe("the address at which the kubelets listen", () => {
+  it("is left out if it is the Node's, and a note says so", async () => {
+    const at = (address: string) => ({ kubelet: { address } });
+    const found = await described({ cp1: at("192.168.1.21"), w1: at("192.168.1.31") });
+    expect([found.settings, found.entries, troubles(found)]).toEqual([{}, {}, []]);
+    expect(said(found, "note")).toContainEqual(text("cp1,w1: the kubelet listens only on its"));
+  });
+
+  it("is only shared if every host has it", async () => {
+    const withAddress = (address: string) => described({ all: { kubelet: { address } } });
+    expect((await withAddress("::")).settings).toEqual({
+      kubernetes: { kubelet: { address: "::" } },
+    });
+    expect((await withAddress("10.0.0.7")).settings).toEqual({});
+  });
+});
