@@ -10,19 +10,14 @@ import { findProject, writeProject } from "../setup/project";
 import { Questions } from "../setup/questions";
 import { showResult } from "../setup/result";
 import { say } from "../setup/say";
-import { plannedStackFile } from "../setup/stackText";
 import { parseTarget } from "../setup/target";
-import { check } from "./checks";
-import { describeCluster } from "./describeCluster";
-import type { Finding } from "./description";
-import { merged, obstacle } from "./findings";
+import { examine } from "./examine";
 import { isReleased, ownerOf } from "./identity";
 import { Logins, parseTargets } from "./logins";
 import type { AdoptOptions } from "./options";
 import { adoptOwnCluster } from "./own/adoptOwnCluster";
-import { readCluster } from "./readCluster";
 import { showCluster, showFindings } from "./report";
-import { lossesText, stackFileText } from "./stackFileText";
+import { lossesText } from "./stackFileText";
 
 /**
  * Takes a folder from the address of a control plane to the `pulumi up` that takes its cluster over. It changes nothing on the hosts,
@@ -49,26 +44,14 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   const stack = await planStack(project, options, questions);
   questions.requireAnswers();
 
-  const { cluster, isDescribable, findings: ofNodes } = await readCluster(logins);
-  const obstacles = ofNodes.filter(({ kind }) => kind === "obstacle");
-  if (cluster === undefined) {
-    showFindings(merged(obstacles));
-    throw refusal(merged(obstacles).length, false);
-  }
-  const description = await describeCluster(cluster, overrides, options.etcdCaKey);
-  const text = stackFileText(description, logins, overrides);
-  const file = plannedStackFile(text, stack, description.secrets);
-  const isChecked = isDescribable && description.isComplete;
-  const findings = merged([
-    ...ofNodes,
-    ...description.findings,
-    ...(isChecked ? await check(file, cluster, description, [logins.access, connections]) : []),
-    ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
-  ]);
-  showCluster(cluster, description.hosts, logins);
+  const { etcdCaKey } = options;
+  const examiner = { connections, overrides, stack, etcdCaKey };
+  const { findings, isChecked, found } = await examine(logins, examiner);
+  if (found) showCluster(found.cluster, found.description.hosts, logins);
   showFindings(findings);
   const { length: count } = findings.filter(({ kind }) => kind === "obstacle");
-  if (count > 0) throw refusal(count, isChecked);
+  if (count > 0 || !found) throw refusal(count, isChecked);
+  const { description, text } = found;
   const losses = findings.filter(({ kind }) => kind === "loss");
   if (losses.length > 0 && options.acceptLosses !== true) {
     throw new Failure(
@@ -117,14 +100,6 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
   if (!hasHost || (await ownerOf(logins.first)) === undefined) return undefined;
   say(`This is a host of kubeadm-ha, so the logins and the settings are those of ${fileName}.`);
   return stack;
-}
-
-function unknownName(name: string): Finding {
-  return obstacle(
-    [],
-    `--ssh names ${name}, which is no Node or address of this cluster`,
-    "use a Node's name or an address from the table above, or leave it out",
-  );
 }
 
 /** @param isChecked whether all checks could run. */

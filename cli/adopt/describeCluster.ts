@@ -15,6 +15,7 @@ import { describeFormerStack } from "./formerStack";
 import type { FoundCluster } from "./foundCluster";
 import { describeIdentity, digestOf } from "./identity";
 import { describeKeys } from "./keys";
+import { describeLocalClients } from "./localClients";
 import { describeLocalProxy } from "./localProxy";
 import { describeNodes } from "./nodes/describe";
 import { describePodSubnet, withPodSubnet } from "./podSubnet";
@@ -26,6 +27,7 @@ import { describeWayToApi } from "./wayToApi";
 const describers: readonly Describer[] = [
   describeWayToApi,
   describeLocalProxy,
+  describeLocalClients,
   describeCredentials,
   describeKeys,
   describeStackedMembers,

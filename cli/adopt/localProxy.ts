@@ -19,6 +19,8 @@ export async function leadsToItself(host: FoundHost, name: string): Promise<bool
 /** Refuses an endpoint whose name stands for a proxy on localhost. No setting comes from it. */
 export const describeLocalProxy: Describer = async ({ configuration, controlPlanes, workers }) => {
   const { host: name, port } = endpointIn(configuration);
+  // `endpointRefusals` reports that.
+  if (isLoopback(name)) return { settings: {}, findings: [] };
   const nodes = [...controlPlanes, ...workers];
   // Debian gives a host's own name the address 127.0.1.1.
   const isLocal = await forAll(

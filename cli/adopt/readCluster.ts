@@ -15,6 +15,7 @@ import {
   withImpliedEndpoint,
 } from "./record";
 import {
+  endpointRefusals,
   nodeRefusals,
   pressureRefusals,
   recordRefusals,
@@ -26,7 +27,7 @@ import {
 export interface Reading {
   /** `undefined` if the obstacles prevent a closer look. */
   readonly cluster?: FoundCluster;
-  /** Whether a stack file could have its nodes. */
+  /** Whether a stack file could have its endpoint and its nodes. */
   readonly isDescribable: boolean;
   /** With the notes about the Nodes. */
   readonly findings: readonly Finding[];
@@ -35,26 +36,35 @@ export interface Reading {
 /** The static pod of a control plane's API server. */
 export const apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 
+/** A host as the checks are to see it. */
+export type View = (host: FoundHost) => FoundHost;
+
+/** kubespray's file with the kubelet's arguments, which a conversion removes. */
+export const kubesprayVariables = "/etc/kubernetes/kubelet.env";
+
 /** Only kubespray writes both. */
-const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", "/etc/kubernetes/kubelet.env"];
+const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
 
 /**
  * Reads kubeadm's record and the Nodes from the first host, and logs in to all nodes.
  *
  * @throws Failure if that host or its API cannot be read.
  */
-export async function readCluster(logins: Logins): Promise<Reading> {
+export async function readCluster(logins: Logins, view: View = (host) => host): Promise<Reading> {
   const refused = (...findings: Finding[]): Reading => ({ isDescribable: false, findings });
-  const foreign = await foreignHost(logins.first);
+  const foreign = await foreignHost(view(logins.first));
   if (foreign !== undefined) return refused(foreign);
 
-  const get = apiOf(logins.first);
+  const get = apiOf(view(logins.first));
   const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
   const [nodes, version] = [nodesIn(list), versionIn(record)];
   const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
   const fit = nodes.filter((node) => unfitNode(node).length === 0);
   const ofRecord = recordRefusals(configuration, nodes);
-  const ofNodes = nodeRefusals(configuration, nodes);
+  const ofNodes = [
+    ...endpointRefusals(configuration, nodes),
+    ...nodeRefusals(configuration, nodes),
+  ];
   const findings = [
     ...[...ofRecord, ...nodes.flatMap(unfitNode), ...ofNodes],
     ...versionDifferences(version, fit),
@@ -65,7 +75,9 @@ export async function readCluster(logins: Logins): Promise<Reading> {
     (node) => node.role === "control-plane" && !fit.includes(node),
   );
   const isAmbiguous = new Set(fit.map(({ address }) => address)).size < fit.length;
-  if (ofRecord.length > 0 || lacksControlPlane || isAmbiguous) return refused(...findings);
+  const lacksEndpoint = endpointIn(configuration).host === "";
+  if (ofRecord.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
+    return refused(...findings);
 
   const first = fit.find(
     ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
@@ -85,7 +97,7 @@ export async function readCluster(logins: Logins): Promise<Reading> {
   const ordered = [first, ...fit.filter((node) => node !== first)];
   let hosts: readonly FoundHost[];
   try {
-    hosts = await logins.reach(ordered);
+    hosts = (await logins.reach(ordered)).map(view);
   } catch (error) {
     const { what, fix = "" } = obstacleOf(error);
     const other = fix.includes("--ssh ")

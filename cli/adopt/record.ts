@@ -7,9 +7,12 @@ import { parseYaml } from "../setup/usersFile";
 import type { FoundCluster } from "./foundCluster";
 import type { NodeFacts } from "./nodeObjects";
 
+/** Where the API has kubeadm's record. */
+export const recordPath = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
+
 /** Reads the ClusterConfiguration in kubeadm's record. @throws Failure if there is none. */
 export async function readRecord(get: FoundCluster["get"]): Promise<Tree> {
-  const configMap = await get("/api/v1/namespaces/kube-system/configmaps/kubeadm-config");
+  const configMap = await get(recordPath);
   const configuration = parseYaml(textAt(configMap, "data.ClusterConfiguration"), "kubeadm-config");
   if (isTree(configuration)) return configuration;
   throw new Failure(

@@ -22,13 +22,8 @@ import { endpointIn, isStacked, isWithoutLoadBalancer, otherKeysFolder, versionI
 /** Why kubeadm's record rules the cluster out. */
 export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
   const folder = otherKeysFolder(configuration);
-  const isDirect = isWithoutLoadBalancer(
-    configuration,
-    nodes.filter(({ role }) => role === "control-plane"),
-  );
   return [
     ...versionRefusals(versionIn(configuration)),
-    ...(isDirect ? [] : endpointRefusals(endpointIn(configuration).host, nodes)),
     ...familyRefusals(configuration, nodes),
     ...(folder === ""
       ? []
@@ -57,7 +52,11 @@ function versionRefusals(version: string): Finding[] {
   ];
 }
 
-function endpointRefusals(host: string, nodes: readonly NodeFacts[]): Finding[] {
+/** Why no stack file can have the record's endpoint. */
+export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
+  const planes = nodes.filter(({ role }) => role === "control-plane");
+  if (isWithoutLoadBalancer(configuration, planes)) return [];
+  const { host } = endpointIn(configuration);
   const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
   const refusal = (why: string): Finding[] => [
     obstacle([], `the cluster has no stable endpoint: ${why}`, fix),
@@ -72,9 +71,8 @@ function endpointRefusals(host: string, nodes: readonly NodeFacts[]): Finding[] 
       ),
     ];
   }
-  const single = nodes.find(
-    ({ role, name, address, addresses }) =>
-      role === "control-plane" && [name, address, ...addresses].includes(host),
+  const single = planes.find(({ name, address, addresses }) =>
+    [name, address, ...addresses].includes(host),
   );
   return single === undefined
     ? []

@@ -6,15 +6,18 @@ import { timeLimit } from "../../components/steps/stepCommand";
 import type { ConversionStep } from "../../components/steps/steps";
 import type { Tree } from "../../components/text/merge";
 import type { SshLogin } from "../../config/facts/logins";
+import { examine, type Examination } from "../adopt/examine";
+import { apiVariable, calicoEndpoint } from "../adopt/localClients";
 import { leadsToItself } from "../adopt/localProxy";
 import { Logins, parseTargets } from "../adopt/logins";
 import { nodesIn, type NodeFacts } from "../adopt/nodeObjects";
-import { apiOf } from "../adopt/readCluster";
-import { endpointIn, isWithoutLoadBalancer, readRecord } from "../adopt/record";
+import { apiOf, type View } from "../adopt/readCluster";
+import { endpointIn, isWithoutLoadBalancer, readRecord, textAt } from "../adopt/record";
 import { lockForCommand } from "../commandLock";
 import { Failure } from "../failure";
 import { cannotConnect, Connections } from "../setup/connections";
-import { overridesOf } from "../setup/options";
+import { fileOf } from "../setup/newStack";
+import { overridesOf, proposedStack } from "../setup/options";
 import { Questions } from "../setup/questions";
 import { runAsRoot } from "../setup/rootProgram";
 import { parseTarget } from "../setup/target";
@@ -40,10 +43,20 @@ export interface Cluster {
   lock(): Promise<void>;
   /** Runs steps on the host that the user has named, also while the API is down. @param name that of its Node, if it is known. */
   onFirst(name?: string): RunStep;
-  /** Asks the API for kubeadm's ClusterConfiguration and the Nodes. @throws Failure */
-  read(): Promise<{ readonly configuration: Tree; readonly nodes: readonly NodeFacts[] }>;
-  /** Logs in to all nodes. @throws Failure */
-  reach(nodes: readonly NodeFacts[], configuration: Tree): Promise<readonly ReachedNode[]>;
+  /** Asks the API for kubeadm's ClusterConfiguration, the Nodes, and the API's host in Calico's ConfigMap, which may be empty. @throws Failure */
+  read(): Promise<{
+    readonly configuration: Tree;
+    readonly nodes: readonly NodeFacts[];
+    readonly calicoHost: string;
+  }>;
+  /** Runs the checks of `kubeadm-ha adopt`, without its options. @throws Failure */
+  examine(view: View): Promise<Examination>;
+  /** Logs in to these nodes. @param others the cluster's further nodes, which `--ssh` may name. @throws Failure */
+  reach(
+    nodes: readonly NodeFacts[],
+    configuration: Tree,
+    others: readonly NodeFacts[],
+  ): Promise<readonly ReachedNode[]>;
 }
 
 /** Logs in to the control plane at this address. @throws Failure */
@@ -85,17 +98,27 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
     onFirst: (name = logins.first.name) => runner(name, logins.firstLogin),
     async read() {
       const get = apiOf(logins.first);
-      return { configuration: await readRecord(get), nodes: nodesIn(await get("/api/v1/nodes")) };
+      return {
+        configuration: await readRecord(get),
+        nodes: nodesIn(await get("/api/v1/nodes")),
+        calicoHost: textAt(await get(calicoEndpoint), `data.${apiVariable}`),
+      };
     },
-    async reach(nodes, configuration) {
+    examine(view) {
+      const stack = { name: proposedStack, fileName: fileOf(proposedStack) };
+      return examine(logins, { connections, overrides, stack, view });
+    },
+    async reach(nodes, configuration, others) {
       const planes = nodes.filter(({ role }) => role === "control-plane");
       const first = planes.find((node) => logins.firstAddresses.includes(node.address));
       const isDirect = isWithoutLoadBalancer(configuration, planes);
       if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
       const hosts = await logins.reach(nodes);
-      if (logins.unusedNames.length > 0) {
+      const known = others.flatMap(({ name, address }) => [name, address]);
+      const unknown = logins.unusedNames.filter((name) => !known.includes(name));
+      if (unknown.length > 0) {
         throw new Failure(
-          `--ssh names ${logins.unusedNames.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
+          `--ssh names ${unknown.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
         );
       }
       lockHosts = hosts

@@ -1,10 +1,12 @@
 import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
+import { examineAfterwards } from "./afterwards";
 import type { Cluster, ReachedNode } from "./cluster";
 import type { ConvertOptions } from "./options";
 import { endpointStage, layoutOf, planConversion, unfinishedTurnOf, type Plan } from "./plan";
-import { nextLines, nothingToConvert, planLines } from "./texts";
+import { adoptionLines, nextLines, nothingToConvert, planLines } from "./texts";
 import { turnsOf, type ConversionTurns } from "./turns";
 
 /** Whom a conversion tells and asks. */
@@ -31,14 +33,19 @@ export async function convert(
   }
 
   const plan = await planConversion(cluster, options);
+  const lines = planLines(plan);
+  if (options.dryRun === true) {
+    say(...(lines.length > 0 ? lines : [nothingToConvert]));
+    say(...adoptionLines(await examineAfterwards(cluster, plan)));
+  }
+  if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("\n"));
+  if (options.dryRun === true) return;
   const turns = turnsOf(plan, options, say);
   // An earlier call has stopped while it waited for the applications of such a node.
   const awaited = plan.nodes.filter((node) => unfinishedTurnOf(node) === "returned");
-  if (options.dryRun !== true) for (const node of awaited) await turns.end(node, "drain");
-  const lines = planLines(plan);
+  for (const node of awaited) await turns.end(node, "drain");
   if (lines.length === 0) return say(nothingToConvert);
   say(...lines);
-  if (options.dryRun === true) return;
   await confirm("Convert this cluster?");
 
   // No node is drained unless all have their packages.
@@ -52,7 +59,11 @@ export async function convert(
   }
   if (plan.endpoint !== "") await moveToEndpoint(plan, turns);
   if (plan.endpoint !== "" || plan.keysFolder !== "") {
-    const records = { KEYS_FOLDER: plan.keysFolder, ENDPOINT: plan.endpoint };
+    const records = {
+      KEYS_FOLDER: plan.keysFolder,
+      ENDPOINT: plan.endpoint,
+      MOVES_CALICO: plan.movesCalico ? "yes" : "no",
+    } as const;
     await withProgress(
       "changing the ConfigMaps",
       plan.controlPlanes[0].run("convert-records", records),

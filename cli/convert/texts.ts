@@ -1,4 +1,6 @@
+import type { Examination } from "../adopt/examine";
 import { usualKeysFolder } from "../adopt/record";
+import { linesOf } from "../adopt/report";
 import type { Plan } from "./plan";
 
 /** The answer for a cluster that needs no conversion. */
@@ -6,7 +8,7 @@ export const nothingToConvert = `There is nothing to convert: all nodes have pac
 
 /** What a conversion will do, as lines. */
 export function planLines(plan: Plan): string[] {
-  const { turns, keysFolder, endpoint } = plan;
+  const { turns, keysFolder, endpoint, movesCalico } = plan;
   return [
     ...(turns.length > 0 ? turnLines(plan) : []),
     ...(keysFolder
@@ -17,7 +19,30 @@ export function planLines(plan: Plan): string[] {
           `The API servers' certificates, the nodes and kube-proxy get the endpoint ${endpoint}. Each component whose kubeconfig changes restarts.`,
         ]
       : []),
+    ...(movesCalico
+      ? [
+          "Calico's ConfigMap kubernetes-services-endpoint gets that endpoint, and the pods that read it restart.",
+        ]
+      : []),
   ];
+}
+
+/** What will still stop `kubeadm-ha adopt` after the conversion, as lines. */
+export function adoptionLines({ findings, isChecked }: Examination): string[] {
+  const list = (kind: "obstacle" | "loss", heading: string): string[] => {
+    const lines = findings.filter((one) => one.kind === kind).flatMap(linesOf);
+    return lines.length > 0
+      ? [`After the conversion, \`kubeadm-ha adopt\` ${heading}:`, ...lines]
+      : [];
+  };
+  const lines = [
+    ...list("loss", "will ask you to accept these losses"),
+    ...list("obstacle", "will meet these obstacles"),
+    ...(isChecked ? [] : ["Its last checks can only run when these are out of the way."]),
+  ];
+  return lines.length > 0
+    ? lines
+    : ["After the conversion, nothing stands in the way of `kubeadm-ha adopt`."];
 }
 
 function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] {
@@ -46,14 +71,16 @@ function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] 
 export function nextLines({ keysFolder, endpoint }: Plan): string[] {
   return [
     "The cluster is converted. What is left for you (kubeadm-ha/docs/start/converting.md):",
+    "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",
     ...(endpoint
       ? [
-          `  - Give ${endpoint} to whatever else uses the former address, such as Cilium. Then remove the proxies on localhost.`,
+          `  - Give ${endpoint} to whatever else uses the former address. Keep a node's proxy on localhost as long as \`ss -Htnp dst 127.0.0.1:6443\` shows a client there.`,
         ]
       : []),
     ...(keysFolder
-      ? [`  - Delete ${keysFolder} on all nodes, when no file of yours names that folder any more.`]
+      ? [
+          `  - Keep ${keysFolder} as long as a file or a pod of yours names that folder. Nothing renews its certificates.`,
+        ]
       : []),
-    "  - Run `kubeadm-ha adopt`.",
   ];
 }

@@ -40,5 +40,7 @@ export interface ConversionSteps {
     KEYS_FOLDER: string;
     /** `host:port`; empty if the endpoint stays. */
     ENDPOINT: string;
+    /** Whether Calico's ConfigMap gets the endpoint. */
+    MOVES_CALICO: "yes" | "no";
   };
 }

@@ -49,6 +49,11 @@ function endpointHostOf({ endpoint }: KubeadmCluster): string {
   return endpoint.replace(/:\d+$/, "");
 }
 
+/** The obstacle of an API server whose certificate is not valid for the endpoint's host. */
+export function uncertifiedEndpoint(host: string): string {
+  return `the API server's certificate lacks the endpoint ${host}, which only the ConfigMap kubeadm-config has`;
+}
+
 function hasWildcardFor(names: readonly string[], host: string): boolean {
   return names.includes(host.replace(/^[^.]+/, "*"));
 }
@@ -116,7 +121,7 @@ export function reportRenewals(
   ) {
     report(
       "obstacle",
-      `the API server's certificate lacks the endpoint ${endpointHostOf(frame)}, which only the ConfigMap kubeadm-config has`,
+      uncertifiedEndpoint(endpointHostOf(frame)),
       "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/operate/endpoint.md)",
     );
   }

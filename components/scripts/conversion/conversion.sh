@@ -23,6 +23,13 @@ with_usual_keys() {
   sed -E "s#(^|[ =\"'])${KEYS_FOLDER//./\\.}([/ \"']|\$)#\1/etc/kubernetes/pki\2#g"
 }
 
+# require_jq: a stack's preparation installs it, and these hosts have had none.
+require_jq() {
+  command -v jq >/dev/null && return
+  install -d -m 0700 "$STATE"
+  (use_proxy && install_packages jq) || exit
+}
+
 # await_api_servers ADDRESSES: an API server is only ready if its etcd serves.
 await_api_servers() {
   local address

@@ -45,6 +45,15 @@ kubelet_argument() {
   arguments_of kubelet | sed -n "s/^--$1=//p" | tail -n 1
 }
 
+running_containerd_version() {
+  PATH=$(dirname "$(command_of containerd | sed -n 1p)"):$PATH containerd_version
+}
+
+# containerd_too_old PACKAGE ITS-VERSION RUNNING-VERSION: prints why that package cannot be used.
+containerd_too_old() {
+  printf 'the package %s has version %s, which may not read the settings and the data of containerd %s' "$@"
+}
+
 # files_with_keys_folder: prints those of the components' files that have a path in KEYS_FOLDER.
 files_with_keys_folder() {
   local file

@@ -82,6 +82,11 @@ package_origins() {
   apt-cache -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= madison "$1"
 }
 
+# newest_offered NAME: prints the newest version of the package's program that the host's lists have, or nothing.
+newest_offered() {
+  package_origins "$1" 2>/dev/null | awk -F ' *[|] *' '{ sub(/^[0-9]+:/, "", $2); sub(/[-~+].*/, "", $2); print $2 }' | sort -V | tail -n 1 || true
+}
+
 # package_keys: prints the path and the content of each key that a source names. A key may be binary, so it is in base64.
 package_keys() {
   local file
@@ -196,11 +201,14 @@ package_advice() {
   lines=$(grep -E "^[EW]: .*($APT_EXPIRED_KEY)") || return 0
   url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
   if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
-    printf '%s' "the signing key of ${url:-a package source} has expired: renew it on this host; for the stack's mirror, renew" \
-      " mirror.apt.keyFile, and run \`pulumi up\`"
-  elif [[ $STEP == prepare-* && -z $APT_SOURCE ]]; then
+    printf 'the signing key of %s has expired: renew it on this host' "${url:-a package source}"
+    [[ -z ${APT_SOURCE:-} ]] || printf '%s' "; for the stack's mirror, renew mirror.apt.keyFile, and run \`pulumi up\`"
+  elif [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]; then
     printf '%s' "the signing key of pkgs.k8s.io has expired, and no renewed one could be fetched from there: check this host's clock, and" \
-      " that it reaches pkgs.k8s.io; until Kubernetes publishes a new key, set mirror.apt"
+      " that it reaches pkgs.k8s.io; until Kubernetes publishes a new key, $USE_MIRROR"
+  elif [[ $STEP == stage-conversion ]]; then
+    printf '%s' "the signing key of Kubernetes has expired in this host's entry for its mirror: give that entry the Release.key of the" \
+      " newest minor version, then $RUN_AGAIN"
   elif [[ $STEP == prepare-* ]]; then
     printf 'the signing key of Kubernetes has expired: put the Release.key of its newest minor version into mirror.apt.keyFile'
   else

@@ -1,3 +1,4 @@
+import type { Finding } from "../../../cli/adopt/description";
 import type { NodeFacts } from "../../../cli/adopt/nodeObjects";
 import type { Cluster, RunStep } from "../../../cli/convert/cluster";
 import { convert } from "../../../cli/convert/convert";
@@ -15,6 +16,8 @@ let failing: string;
 let calls: Map<string, object>;
 let said: string;
 let warning: string;
+let calicoHost: string;
+let findings: Finding[];
 
 beforeEach(() => {
   nodes = ["cp1", "cp2", "cp3", "w1"].map((name, i) => ({
@@ -25,6 +28,7 @@ beforeEach(() => {
   }));
   layouts = { cp1: "part containerd\n", cp2: "package containerd.io\n", w1: "part kubernetes\n" };
   [configuration, failing, calls, said, warning] = [{}, "", new Map(), "", ""];
+  [calicoHost, findings] = ["", []];
 });
 
 function record(call: string, parameters: object = {}): Promise<void> {
@@ -44,7 +48,8 @@ const on =
 const cluster: Cluster = {
   lock: () => (failing === "lock" ? Promise.reject(new Failure("locked")) : Promise.resolve()),
   onFirst: on,
-  read: () => record("read").then(() => ({ configuration, nodes })),
+  read: () => record("read").then(() => ({ configuration, nodes, calicoHost })),
+  examine: () => Promise.resolve({ findings, isChecked: true }),
   reach: (all) => {
     const isItself = (name: string) => Promise.resolve(name === "local.test");
     return Promise.resolve(all.map((node) => ({ ...node, run: on(node.name), isItself })));
@@ -151,6 +156,53 @@ it("a dry run only checks, and warns of the outage of a single control plane", a
   expect(said).toContain("API to be down");
 });
 
+it("a dry run names all obstacles at once, and those that adopt will meet", async () => {
+  change("cp3", { isReady: false });
+  configuration = { certificatesDir: "keys" };
+  layouts = { cp1: "obstacle is odd\teven it\nobstacle is old\trenew it\n" };
+  failing = "w1 check";
+  findings = [
+    { kind: "obstacle", hosts: ["w1"], what: "has swap", fix: "turn it off" },
+    { kind: "loss", hosts: [], what: "a setting ends", fix: "move it" },
+    { kind: "note", hosts: [], what: "a remark" },
+  ];
+  await expect(run({ dryRun: true, endpoint: "api.test:6443" })).rejects.toThrow(
+    /^cp3: the Node is not Ready\n.*\n.*cannot be copied.*\n.*\ncp1: is odd\n {2}fix: even it\ncp1: is old\n.*\nit failed$/,
+  );
+  expect(said).toMatch(/losses:\n {2}- a setting ends\n.*\n.*obstacles:\n {2}- w1: has swap\n.*$/);
+});
+
+it("a dry run succeeds if only adopt will meet an obstacle, which may need just an option", async () => {
+  await run({ dryRun: true });
+  expect(said).toContain("nothing stands in the way of `kubeadm-ha adopt`");
+  findings = [{ kind: "obstacle", hosts: [], what: "no podSubnet", fix: "add --set" }];
+  await run({ dryRun: true });
+  expect(said).toContain("- no podSubnet");
+});
+
+it("takes Docker's containerd if the distribution's is too old, unless the user has chosen that", async () => {
+  layouts = { w1: "outdated the package containerd has version 1.6\npart containerd\n" };
+  await expect(run({ containerdPackage: "containerd" })).rejects.toThrow(
+    /^w1: the package containerd has version 1.6\n {2}fix: .*containerd.io$/,
+  );
+  expect(order()).toEqual(["read"]);
+  await run();
+  expect(calls.get("w1 stage-conversion")).toMatchObject({ CONTAINERD_PACKAGE: "containerd.io" });
+});
+
+it.each([
+  ["localhost", "yes"],
+  ["", "no"],
+])(
+  "with the host %j in Calico's ConfigMap, moves Calico to the endpoint: %s",
+  async (host, moves) => {
+    calicoHost = host;
+    await run({ endpoint: "api.test:443" });
+    expect(calls.get("cp1 convert-records")).toMatchObject({ MOVES_CALICO: moves });
+    expect(said.includes("Calico's ConfigMap")).toBe(moves === "yes");
+  },
+);
+
 it("moves no node before all certificates have the endpoint, and drains none for it", async () => {
   layouts = {};
   await run({ endpoint: "api.test:443" });
@@ -195,6 +247,7 @@ it("records the keys' folder if an earlier run has only converted the nodes", as
   expect(calls.get("cp1 convert-records")).toEqual({
     KEYS_FOLDER: "/etc/kubernetes/ssl",
     ENDPOINT: "",
+    MOVES_CALICO: "no",
   });
 });
 

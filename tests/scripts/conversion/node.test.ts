@@ -31,6 +31,7 @@ beforeEach(() => {
   host.write("/command/kubelet", `${kubelet}--v\n2\n--cluster-dns=10.96.0.10\n`);
   host.write("/command/containerd", "/opt/bin/containerd\n");
   host.write("/offered", "1.7.24");
+  host.write("/etc/os-release", "ID=debian\nVERSION_ID=13\n");
   for (const name of ["ctr", "apt-mark", "sync", "journalctl"]) host.stub(name);
   host.stub(
     "systemctl",
@@ -41,7 +42,10 @@ beforeEach(() => {
     "dpkg-query",
     '[[ $1 != --search || $2 == @(/opt|/etc|/var)/* ]] || echo "${2##*/}: $2"; [[ $* != *Version* ]]',
   );
-  host.stub("apt-cache", "echo 'kubelet | 1.34.3-1.1 | http://mirror.test ./ Packages'");
+  host.stub(
+    "apt-cache",
+    "[[ $* != *kubelet ]] || echo 'kubelet | 1.34.3-1.1 | http://mirror.test ./ Packages'",
+  );
   host.stub(
     "apt-get",
     '[[ ! $* =~ archives=([^ ]+) ]] || touch "${BASH_REMATCH[1]}/containerd_$(</offered)~ds1-1_amd64.deb"',
@@ -147,11 +151,52 @@ it.each([
     "may not read the settings and the data of containerd 1.7.29",
   ],
   ["read-layout", "/var/lib/kubeadm-ha/marker", "cluster=c1\n", "a stack of kubeadm-ha manages"],
-  ["read-layout", "/etc/os-release", "ID=rocky\nVERSION_ID=9\n", "the host runs rocky 9"],
-  ["read-layout", "/command/containerd", "/opt/bin/containerd\n--root\n/data\n", "lacks: --root\n"],
-  ["read-layout", "/command/kubelet", "/opt/bin/kubelet\n", "does not run with a --config file"],
-  ["read-layout", "/command/kubelet", `${kubelet}--root-dir=/a b\n`, "backslashes of --root-dir\n"],
 ] as const)("%s refuses a node whose %s has %j", (name, path, text, message) => {
   host.write(path, text);
   expect(step(name)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+});
+
+it("reading names all obstacles of a node at once", () => {
+  host.write("/etc/os-release", "ID=rocky\nVERSION_ID=9\n");
+  host.write("/command/containerd", "/opt/bin/containerd\n--root\n/data\n");
+  host.write("/command/kubelet", "/opt/bin/kubelet\n--root-dir=/a b\n");
+  const { code, stdout } = step("read-layout");
+  expect([code, stdout.match(/(?<=^obstacle ).*(?=\t.)/gm)]).toEqual([
+    0,
+    [
+      "the host runs rocky 9",
+      expect.stringMatching(/lacks: --root$/),
+      expect.stringContaining("does not run with a --config file"),
+      expect.stringMatching(/backslashes of --root-dir$/),
+    ],
+  ]);
+});
+
+it.each([
+  ["1.6.20~ds1-1+deb12u1", "1.6.20"],
+  ["1.7.24~ds1-6", undefined],
+  // Without the package's lists, the version is that of Debian 12.
+  ["", "1.6"],
+])("reading compares containerd with the package of version %j", (version, outdated) => {
+  host.write("/etc/os-release", "ID=debian\nVERSION_ID=12\n");
+  host.stub("apt-cache", version && `echo 'containerd | ${version} | http://mirror.test Packages'`);
+  expect(/^outdated .* has version (.*), which/m.exec(step("read-layout").stdout)?.[1]).toBe(
+    outdated,
+  );
+});
+
+it.each([
+  ["pkgs.k8s.io", "", "until Kubernetes publishes a new key, add a mirror of the repository"],
+  ["a mirror", "kubelet | 1.34.3-1.1 | http://mirror.test", "in this host's entry for its mirror"],
+])("an expired key of %s gets advice that needs no stack file", (_, origin, advice) => {
+  host.stub("apt-cache", `echo '${origin}' | grep .`);
+  host.stub("curl", 'while [[ $1 != -o ]]; do shift; done; echo key >"$2"');
+  host.extendStub(
+    "apt-get",
+    `[[ $* != *" update"* ]] || echo 'W: GPG error: https://mirror.test InRelease: EXPKEYSIG 2346 isv:kubernetes OBS Project'
+    [[ $* != *kubeadm=* ]] || exit 100`,
+  );
+  const { code, stderr } = step("stage-conversion");
+  expect([code, stderr]).toEqual([1, expect.stringContaining(advice)]);
+  expect(stderr).not.toMatch(/mirror\.apt|delete that entry/);
 });

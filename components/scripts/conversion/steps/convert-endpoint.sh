@@ -41,6 +41,7 @@ add_endpoint_to_certificate() {
 
 switch_to_endpoint() {
   try_endpoint
+  require_jq
   install -d -m 0700 "$STATE"
   move_node move_control_plane
 }

@@ -1,11 +1,11 @@
 # Writes the keys' folder and the endpoint into the cluster's ConfigMaps, when all nodes are converted. It runs on a control plane.
-: "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}"
+: "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${ENDPOINT?}" "${MOVES_CALICO:?}"
 # shellcheck disable=SC2034 # kube reads it.
 ADMIN_CONF=/etc/kubernetes/admin.conf
 
 main() {
   install -d -m 0700 "$STATE"
-  (use_proxy && install_packages jq) || exit
+  require_jq
   if [[ -n $KEYS_FOLDER ]]; then
     edit_config_map kubelet-config kubelet with_usual_keys
     # This one is last, because the next run takes KEYS_FOLDER from it.
@@ -17,7 +17,25 @@ main() {
   [[ -z $(kube -n kube-system get daemonset kube-proxy --ignore-not-found -o name) ]] ||
     run_or_die "kube-proxy has not restarted on all nodes" "see \`kubectl -n kube-system get pods -l k8s-app=kube-proxy\`, then $RUN_AGAIN" \
       kube -n kube-system rollout status daemonset/kube-proxy --timeout=30m
+  [[ $MOVES_CALICO == no ]] || move_calico
   edit_config_map kubeadm-config ClusterConfiguration sed -e '/^controlPlaneEndpoint:/d' -e "/^kind:/i controlPlaneEndpoint: $ENDPOINT"
+}
+
+# move_calico: its pods read the ConfigMap only when they start. The annotation restarts them once, however often this step runs.
+move_calico() {
+  local map=kubernetes-services-endpoint users user
+  run_logged kube -n kube-system patch configmap "$map" --type merge \
+    -p "{\"data\": {\"KUBERNETES_SERVICE_HOST\": \"${ENDPOINT%:*}\", \"KUBERNETES_SERVICE_PORT\": \"${ENDPOINT##*:}\"}}"
+  users=$(kube -n kube-system get daemonsets,deployments -o json | jq -r --arg map "$map" '.items[]
+    | select(any(.spec.template.spec | .. | objects | .configMapRef, .configMapKeyRef; .name == $map)) | "\(.kind)/\(.metadata.name)"')
+  for user in $users; do
+    note "restarting $user"
+    run_logged kube -n kube-system patch "$user" --type merge \
+      -p "{\"spec\": {\"template\": {\"metadata\": {\"annotations\": {\"kubeadm-ha/endpoint\": \"$ENDPOINT\"}}}}}"
+    run_or_die "$user does not run with the endpoint $ENDPOINT on all nodes" \
+      "keep the proxies on localhost; see \`kubectl -n kube-system describe $user\` and the logs of its pods, then $RUN_AGAIN" \
+      kube -n kube-system rollout status "$user" --timeout=10m
+  done
 }
 
 # edit_config_map NAME KEY FILTER...: the API refuses the edit if somebody else has made one meanwhile.

@@ -1,4 +1,5 @@
-# Prints what `kubeadm-ha convert` has to do on this node, as `kind value` a line, or refuses the node. It changes nothing.
+# Prints what `kubeadm-ha convert` has to do on this node, and all that stands in its way, as `kind value` a line. It changes
+# nothing.
 : "${HOST_NAME:?}" "${KEYS_FOLDER?}"
 export WITHOUT_LOCK=yes
 
@@ -10,10 +11,14 @@ main() {
     echo "begun $(head -n 1 "$BEGUN")"
     return
   fi
-  refuse_unfit_host
+  check_host
+  for name in containerd kubelet; do
+    # The other checks read the running services.
+    systemctl is-active -q "$name" || { obstacle "the service $name does not run" "start it, then $RUN_AGAIN" && return; }
+  done
   for name in $(parts_to_convert); do
-    [[ $name != containerd ]] || refuse_containerd_arguments
-    [[ $name != kubernetes ]] || refuse_kubelet_arguments
+    [[ $name != containerd ]] || { check_containerd_arguments && compare_containerd; }
+    [[ $name != kubernetes ]] || check_kubelet_arguments
     echo "part $name"
   done
   for name in containerd containerd.io; do
@@ -21,35 +26,50 @@ main() {
   done
 }
 
-refuse_unfit_host() {
-  local system name file
+# obstacle WHAT FIX
+obstacle() {
+  printf 'obstacle %s\t%s\n' "$1" "$2"
+}
+
+# compare_containerd: says if the distribution's package is too old to replace the running containerd.
+compare_containerd() {
+  local present offered
+  present=$(running_containerd_version)
+  offered=$(newest_offered containerd)
+  offered=${offered:-$(distributions_containerd "$(this_system)")}
+  [[ -z $offered ]] || ! older "$offered" "${present%.*}" || echo "outdated $(containerd_too_old containerd "$offered" "$present")"
+}
+
+this_system() {
   # shellcheck disable=SC1091
-  system=$(. /etc/os-release && echo "$ID ${VERSION_ID:-}")
-  is_supported_system "$system" || die "the host runs $system" "replace it by a host with one of these systems: $(supported_systems)"
-  for name in containerd kubelet; do
-    systemctl is-active -q "$name" || die "the service $name does not run" "start it, then $RUN_AGAIN"
-  done
-  command -v ctr >/dev/null || die "ctr is not in root's PATH" "link the ctr of containerd's archive into /usr/local/bin, then $RUN_AGAIN"
+  (. /etc/os-release && echo "$ID ${VERSION_ID:-}")
+}
+
+check_host() {
+  local system name file
+  system=$(this_system)
+  is_supported_system "$system" || obstacle "the host runs $system" "replace it by a host with one of these systems: $(supported_systems)"
+  command -v ctr >/dev/null || obstacle "ctr is not in root's PATH" "link the ctr of containerd's archive into /usr/local/bin, then $RUN_AGAIN"
   for file in $(programs_named containerd) $(programs_named kubelet kubeadm kubectl); do
     name=$(package_of "$file")
     [[ -z $name || ${name%.io} == "${file##*/}" ]] ||
-      die "$file comes from the package $name" "replace that package by the package ${file##*/}, then $RUN_AGAIN"
+      obstacle "$file comes from the package $name" "replace that package by the package ${file##*/}, then $RUN_AGAIN"
   done
 }
 
-refuse_containerd_arguments() {
+check_containerd_arguments() {
   local names
   names=$(arguments_of containerd | sed -E "\#^(-c|--config)=$CONTAINERD_TOML\$#d; s/=.*//" | paste -sd ' ')
-  [[ -z $names ]] || die "containerd runs with arguments that the package's unit lacks: $names" \
+  [[ -z $names ]] || obstacle "containerd runs with arguments that the package's unit lacks: $names" \
     "move these settings into $CONTAINERD_TOML, remove the arguments from the unit, and restart containerd; then $RUN_AGAIN"
 }
 
-refuse_kubelet_arguments() {
+check_kubelet_arguments() {
   local names
   [[ -f $(kubelet_argument config) && $(kubelet_argument kubeconfig) == /etc/kubernetes/kubelet.conf ]] ||
-    die "the kubelet does not run with a --config file and --kubeconfig=/etc/kubernetes/kubelet.conf" \
+    obstacle "the kubelet does not run with a --config file and --kubeconfig=/etc/kubernetes/kubelet.conf" \
       "give it both in the files that \`systemctl cat kubelet\` names, and restart it; then $RUN_AGAIN"
   names=$(arguments_of kubelet | sed -nE "/[[:space:]\"'\\\\]/s/=.*//p" | paste -sd ' ')
-  [[ -z $names ]] || die "kubeadm's file for the kubelet's arguments cannot have the spaces, quotes or backslashes of $names" \
+  [[ -z $names ]] || obstacle "kubeadm's file for the kubelet's arguments cannot have the spaces, quotes or backslashes of $names" \
     "move these settings into $(kubelet_argument config), and restart the kubelet; then $RUN_AGAIN"
 }

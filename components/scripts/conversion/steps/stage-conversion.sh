@@ -5,6 +5,7 @@
 main() {
   local parts
   [[ ! -f $BEGUN ]] || return 0
+  require_jq
   rm -rf "$STAGED"
   parts=$(parts_to_convert)
   [[ -n $parts ]] || return 0
@@ -51,10 +52,10 @@ stage_containerd() {
   local present offered settings='version = 2'
   [[ $CONTAINERD_PACKAGE == containerd ]] || is_mirrored "$CONTAINERD_PACKAGE" || add_repositories "$CONTAINERD_PACKAGE"
   download_packages "$STAGED/packages" "$CONTAINERD_PACKAGE"
-  present=$(PATH=$(dirname "$(command_of containerd | sed -n 1p)"):$PATH containerd_version)
+  present=$(running_containerd_version)
   offered=$(installed_version "$CONTAINERD_PACKAGE")$(downloaded_version "$STAGED/packages" "$CONTAINERD_PACKAGE")
   if older "$offered" "${present%.*}"; then
-    die "the package $CONTAINERD_PACKAGE has version $offered, which may not read the settings and the data of containerd $present" \
+    die "$(containerd_too_old "$CONTAINERD_PACKAGE" "$offered" "$present")" \
       "use a newer package, such as Docker's with --containerd-package containerd.io; no node was drained"
   fi
   stage_service containerd containerd-shim{,-runc-v1,-runc-v2} ctr runc
