@@ -1,13 +1,18 @@
 import { Adoption } from "../support/adoption/adoption";
 import { expectPackagedPrograms } from "../support/adoption/archives";
+import { expectAnswers, podSubnet } from "../support/adoption/kubesprayAddons";
 import {
   buildInKubespraysLayout,
+  controlPlanes,
   localName,
   nodeName,
-  podSubnet,
+  openFiles,
 } from "../support/adoption/kubesprayLayout";
+import { expectPodNetwork } from "../support/cluster/podNetwork";
 import { eventually } from "../support/eventually";
-import { powerOff, powerOn, reboot } from "../support/faults/machines";
+import { powerOff, powerOn } from "../support/faults/machines";
+import { whileHostsReboot } from "../support/faults/maintenance";
+import { bootsOf } from "../support/faults/reboots";
 import { conversions, flagsOf } from "../support/manual/conversions";
 import { deploy, expectAvailable } from "../support/restore/workload";
 import { suite } from "../support/suite/suites";
@@ -16,120 +21,180 @@ const cluster = suite("special");
 const adoption = new Adoption(cluster);
 const { stack } = adoption;
 
-const hosts = ["w1", "cp1"];
+const hosts = ["w1", ...controlPlanes];
+const all = [...hosts, "w2"];
+const newWorker = cluster.hostEntry("w2", 22);
 
-async function refusal(): Promise<string> {
-  const { code, stdout, stderr } = await adoption.adopt();
-  console.log(`${stdout}${stderr}`);
-  expect(code).toBe(1);
-  return stdout.slice(stdout.indexOf("Obstacles:"));
-}
+const endpoint = (): string => `${cluster.addressOf("lb")}:6443`;
+
+/** The flags of a command of the manual, with the lab's load balancer. */
+const flags = (name: "plan" | "convert" | "adopt"): string[] =>
+  flagsOf(conversions.kubespray()[name].replace("192.168.1.9:6443", endpoint()));
 
 const workloads = (): Promise<string> =>
   cluster.kubectl(
-    "get pods -l app=web -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'",
+    "get pods -l app=shop -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'",
   );
+
+async function maintenance(...args: string[]): Promise<{ code: number; printed: string }> {
+  const { code, stdout, stderr } = await whileHostsReboot(cluster, () =>
+    adoption.kubeadmHa("maintenance", "--reboot", "always", ...args),
+  );
+  console.log(`${stdout}${stderr}`);
+  return { code, printed: `${stdout}${stderr}` };
+}
 
 let before: string;
 
 beforeAll(async () => {
-  cluster.writeStackFile(({ config }) => {
-    config["kubeadm-ha:controlPlanes"].splice(1);
-    config["kubeadm-ha:workers"].splice(1);
-  });
+  cluster.writeStackFile(({ config }) => void config["kubeadm-ha:workers"].splice(1));
   await cluster.freshHosts();
-  await Promise.all([buildInKubespraysLayout(cluster), adoption.project.install()]);
-  await deploy(cluster, "web");
+  await Promise.all([
+    buildInKubespraysLayout(cluster, [newWorker.address]),
+    adoption.project.install(),
+  ]);
+  await deploy(cluster, "shop");
 });
 
 afterAll(() => adoption.remove());
 
-describe("a cluster in kubespray's layout, with the commands of converting.md,", () => {
+describe("a cluster with kubespray's defaults, with the commands of converting.md,", () => {
   it("is refused at first", async () => {
-    expect(await refusal()).toContain(
-      '"A cluster of kubespray" in kubeadm-ha/docs/start/converting.md',
-    );
+    await expectAnswers(cluster, hosts, "localhost:6443");
+    expect(await adoption.adopt()).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(
+        '"A cluster of kubespray" in kubeadm-ha/docs/start/converting.md',
+      ),
+    });
   });
 
   it("is not converted with an endpoint that does not answer, or that leads to localhost", async () => {
-    for (const [endpoint, why] of [
+    for (const [given, why] of [
       [`${cluster.addressOf("lb")}:6444`, "the cluster does not answer this host"],
       [localName, "leads to this node itself"],
     ] as const) {
-      expect(await adoption.convert("--endpoint", endpoint)).toMatchObject({
+      expect(await adoption.convert("--endpoint", given)).toMatchObject({
         code: 1,
         stderr: expect.stringContaining(why),
       });
     }
   });
 
-  it("gets packages and kubeadm's files, although its control plane loses power meanwhile", async () => {
-    const interrupted = adoption.convert();
+  it("has obstacles for adopt in a dry run without an endpoint, and none with one", async () => {
+    const { stdout } = await adoption.convert("--dry-run");
+    expect(stdout.split("will meet these obstacles:")[1]?.match(/^ {2}- .*/gm)).toEqual([
+      expect.stringContaining("the cluster has no stable endpoint"),
+      expect.stringContaining("w1.example.test: the kubelet reaches the API at localhost"),
+      expect.stringContaining("kube-system/calico-node asks the API at localhost"),
+    ]);
+    expect(await adoption.convert(...flags("plan"))).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("nothing stands in the way of `kubeadm-ha adopt`"),
+    });
+  });
+
+  it("gets packages, kubeadm's files and the endpoint, although a control plane loses power meanwhile", async () => {
+    expect(await cluster.outputOf("w1", conversions.proxy().clients)).toContain("kubelet");
+    const interrupted = adoption.convert(...flags("convert"));
     const unpacking = "until [ -e /usr/bin/containerd ]; do sleep 0.05; done";
     await Promise.race([cluster.onHost("cp1", unpacking, { timeout: 600 }), interrupted]);
     await powerOff(cluster, "cp1");
     await powerOn(cluster, "cp1");
     expect(await interrupted).toMatchObject({ code: 1 });
-    expect(await adoption.convert()).toMatchObject({
+    expect(await adoption.convert(...flags("convert"))).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(`${nodeName("cp1")} was interrupted`),
     });
     await expectPackagedPrograms(cluster, hosts);
-    expect(await cluster.kubectl("get configmaps -A -o yaml")).not.toContain("/etc/kubernetes/ssl");
+    const maps = await cluster.kubectl("get configmaps -A -o yaml");
+    expect(maps).not.toMatch(/\/etc\/kubernetes\/ssl|127\.0\.0\.1:6443/);
+    await expectAnswers(cluster, hosts, endpoint());
+    await expectAvailable(cluster, "shop");
+    before = await workloads();
   });
 
-  it("boots without the keys' former folder", async () => {
-    await expectAvailable(cluster, "web");
-    const former = await workloads();
-    for (const host of hosts) await cluster.outputOf(host, "rm -r /etc/kubernetes/ssl");
-    await reboot(cluster, hosts);
-    await eventually(180, async () => {
-      before = await workloads();
-      expect(before.split(" ").filter((id) => former.includes(id))).toEqual([]);
-    });
-    await expectAvailable(cluster, "web");
-    await expectPackagedPrograms(cluster, hosts);
-  });
-
-  it("is still refused, because its endpoint's name leads to localhost", async () => {
-    const obstacles = await refusal();
-    expect(obstacles).toContain(`the endpoint's name, ${localName}, leads to the host itself`);
-    expect(obstacles.match(/^ {2}- /gm)).toHaveLength(1);
-  });
-
-  it("moves to a load balancer", async () => {
-    const command = conversions.kubespray().convert.replace("192.168.1.9", cluster.addressOf("lb"));
-    expect(await adoption.convert(...flagsOf(command))).toMatchObject({ code: 0 });
-    await cluster.outputOf("w1", "systemctl disable --now haproxy");
-    expect(await cluster.kubectl("get configmaps -A -o yaml")).not.toContain(localName);
-  });
-
-  it("is adopted with its names and its networks", async () => {
-    const flags = flagsOf(conversions.kubespray().adopt);
-    // A loss must not keep the next tests from running.
-    const { code, stdout, stderr } = await adoption.adopt(...flags, "--accept-losses");
+  it("is adopted without a loss, with its names and its networks", async () => {
+    const { code, stdout, stderr } = await adoption.adopt(...flags("adopt"));
     console.log(`${stdout}${stderr}`);
     expect(code).toBe(0);
     expect(stdout).toMatch(/Notes:[^]*overlaps with network.podSubnet[^]*is too small/);
     const text = adoption.stackFile();
     console.log(text.replace(/(secure: ).*/g, "$1…"));
-    for (const part of ["name: cluster.local", "name: w1.example.test", "allowConflicts: true"])
+    for (const part of [
+      ...["name: cluster.local", "name: w1.example.test", "allowConflicts: true"],
+      ...["topology: existing", "disabled: true", `openFiles: ${openFiles}`],
+    ])
       expect(text).toContain(part);
-    expect(stdout).not.toContain("Losses");
   });
 
   it("is taken over without a restart of a workload, and keeps the kubelets' settings", async () => {
     await stack.pulumiUp();
     expect(await workloads()).toBe(before);
-    expect(await cluster.kubectl("get nodes -o 'jsonpath={..status.capacity.pods}'")).toBe("77 77");
+    expect(await cluster.kubectl("get nodes -o 'jsonpath={..status.capacity.pods}'")).toBe(
+      "77 77 77 77",
+    );
     expect(await cluster.outputOf("w1", "ps -o args= -C kubelet")).toContain("--v=2");
     await eventually(60, () => adoption.expectContent());
+    await expectAnswers(cluster, hosts, endpoint());
   });
 
-  it("is only warned of its networks without the section adopt", async () => {
+  it("uses neither the proxy nor the keys' former folder any more", async () => {
+    const { pods, files } = conversions.keys();
+    const asAdmin = `export KUBECONFIG=/etc/kubernetes/admin.conf; ${pods}`;
+    expect(await cluster.onHost("cp1", asAdmin)).toMatchObject({ stdout: "", stderr: "" });
+    expect(await cluster.outputOf("w1", conversions.proxy().clients)).toBe("");
+    await cluster.outputOf("w1", "rm /etc/kubernetes/manifests/nginx-proxy.yml");
+    for (const host of hosts) {
+      expect(await cluster.onHost(host, files)).toMatchObject({ code: 1, stdout: "" });
+      await cluster.outputOf(host, "rm -r /etc/kubernetes/ssl");
+    }
+  });
+});
+
+describe("the adopted cluster", () => {
+  it("gets a new worker with a pod network, DNS and the same limit of open files", async () => {
+    cluster.writeStackFile();
+    await cluster.addHosts();
+    const hostKey = await cluster.outputOf(
+      "w2",
+      "cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub",
+    );
+    const entry = { name: "w2", address: newWorker.address, "ssh.hostKey": hostKey };
+    const values = Object.entries(entry).flatMap(([key, value]) => [
+      "--plaintext",
+      `workers[1].${key}=${value}`,
+    ]);
+    await adoption.config("set-all", "--path", ...values);
     await adoption.config("rm", "adopt");
     const { output } = await stack.pulumiUp();
     expect(output).toContain(`network.podSubnet ${podSubnet} is too small`);
     expect(await workloads()).toBe(before);
+    await expectAnswers(cluster, all, endpoint());
+    await expectPodNetwork(cluster, all.length);
+    for (const host of ["w1", "w2"]) {
+      const limits = await cluster.outputOf(host, "grep files /proc/$(pgrep -n -x coredns)/limits");
+      expect(limits).toMatch(new RegExp(`open files +${openFiles} +${openFiles} `));
+    }
+  });
+
+  it("reboots no control plane while another one's etcd is down", async () => {
+    const boots = await bootsOf(cluster, controlPlanes);
+    await cluster.outputOf("cp3", "systemctl stop etcd");
+    const { code, printed } = await maintenance(nodeName("cp2"));
+    await cluster.outputOf("cp3", "systemctl start etcd");
+    expect(code).toBe(1);
+    expect(printed).toContain("your etcd has 3 voting members and needs 2");
+    expect(await bootsOf(cluster, controlPlanes)).toEqual(boots);
+  });
+
+  it("goes through a maintenance that reboots every node", async () => {
+    const boots = await bootsOf(cluster, all);
+    expect(await maintenance()).toMatchObject({ code: 0 });
+    expect((await bootsOf(cluster, all)).filter((boot) => boots.includes(boot))).toEqual([]);
+    await expectAnswers(cluster, all, endpoint());
+    await expectAvailable(cluster, "shop");
+    await expectPackagedPrograms(cluster, all);
+    await eventually(60, () => adoption.expectContent());
   });
 });

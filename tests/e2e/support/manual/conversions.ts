@@ -8,8 +8,16 @@ export const conversions = {
     commands: { plan: /kubeadm-ha convert .*--dry-run/, convert: /kubeadm-ha convert / },
   }),
   kubespray: task(page, "A cluster of kubespray", {
-    commands: { convert: /kubeadm-ha convert /, adopt: /kubeadm-ha adopt / },
+    commands: {
+      plan: /kubeadm-ha convert .*--dry-run/,
+      convert: /kubeadm-ha convert /,
+      adopt: /kubeadm-ha adopt /,
+    },
   }),
+  keys: task(page, "Keys in another folder", {
+    commands: { pods: /^kubectl get pods/, files: /^sudo grep / },
+  }),
+  proxy: task(page, "A proxy on localhost", { commands: { clients: /^sudo ss / } }),
 } as const;
 
 /** What follows the host in one of these commands. */
