@@ -16,7 +16,7 @@ const usualComments: Comments = {
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
   loadBalancer:
-    "How clients and nodes reach the API. To change it later: kubeadm-ha/docs/operate/endpoint.md.",
+    "How clients and nodes reach the API. To change it later: docs/operate/endpoint.md.",
   "loadBalancer.onControlPlanes": "The API servers use port 6443 on the same machines.",
   "loadBalancer.virtualIp": "If the machine that has this address fails, it moves to another one.",
   "loadBalancer.endpoint":
