@@ -1,3 +1,5 @@
+import { createHash } from "node:crypto";
+
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { existingEtcdParameters } from "../../components/etcd/existingEtcd";
@@ -100,13 +102,18 @@ export async function maintain(
     const failures: string[] = [];
     await inGroups(all, async (host) => {
       try {
-        plans.set(host.name, await askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "needed" }));
+        plans.set(host.name, await askNeeds(hosts, host, { ...ofRound(), REBOOT: "needed" }));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         if (wanted.includes(host)) failures.push(error.message);
       }
     });
     return { plans, failures };
+  }
+
+  function ofRound(): { readonly PACKAGES: "no"; readonly ROUND: string } {
+    const names = wanted.map(({ name }) => name).join(" ");
+    return { PACKAGES: "no", ROUND: createHash("sha256").update(names).digest("hex") };
   }
 
   /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
@@ -118,7 +125,7 @@ export async function maintain(
       );
     }
     for (const group of [wanted.slice(0, -1), last]) {
-      await inGroups(group, (host) => askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "ask" }));
+      await inGroups(group, (host) => askNeeds(hosts, host, { ...ofRound(), REBOOT: "ask" }));
     }
   }
 

@@ -149,6 +149,8 @@ export interface OperationSteps {
     PACKAGES: "yes" | "held" | "no";
     /** When to reboot the host. After `ask` it remembers until its next boot that it always has to be. */
     REBOOT: "needed" | "always" | "ask";
+    /** A digest of the wanted hosts' names. A host that was asked in a call for other hosts does not count as asked. */
+    ROUND?: string;
   };
   "begin-maintenance": MaintenanceParameters & {
     /** Whether to install the updates of the operating system; `held`: only those that the system leaves to the maintenance. */

@@ -235,6 +235,12 @@ describe("a reboot is needed", () => {
     expect(plan()).toEqual({ ...nothing, reboot: true });
   });
 
+  it("without taking a call for other hosts as the beginning of this one", () => {
+    expect(plan({ REBOOT: "ask", ROUND: "one" })).toMatchObject({ asked: true });
+    expect(plan({ ROUND: "one" })).toMatchObject({ asked: true });
+    expect(plan({ ROUND: "all" })).toMatchObject({ asked: false });
+  });
+
   it("if `--reboot always` has asked for it, until the next boot", () => {
     expect(plan({ REBOOT: "ask" })).toEqual({ ...nothing, asked: true, reboot: true });
     expect(plan({ REBOOT: "always" })).toEqual({ ...nothing, asked: true, reboot: true });

@@ -2,8 +2,8 @@
 # Reports what `kubeadm-ha maintenance` has to do on this host, and what an interrupted call has left here, as JSON. REBOOT is `needed`,
 # `always`, or `ask`: then the host remembers that `--reboot always` has to reboot it. With PACKAGES=yes the updates of the operating
 # system are counted, and the packages whose installation was interrupted. With PACKAGES=held only the updates are counted that the system
-# leaves to this command.
-: "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}"
+# leaves to this command. ROUND tells the calls for different sets of hosts apart.
+: "${HOST_NAME:?}" "${PACKAGES:?}" "${REBOOT:?}" "${ROUND:=}"
 
 RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 
@@ -12,7 +12,7 @@ export LOCK=/run/kubeadm-ha/plan-lock
 
 main() {
   local begun=false asked=false reboot=false updates=0
-  [[ $REBOOT != ask ]] || : >"$REBOOT_ASKED"
+  [[ $REBOOT != ask ]] || printf %s "$ROUND" >"$REBOOT_ASKED"
   if [[ $PACKAGES == yes ]]; then
     refresh_package_lists
     updates=$(pending_updates | wc -l)
@@ -28,6 +28,7 @@ main() {
   [[ ! -e $IN_MAINTENANCE ]] || begun=true
   # Reboots that were interrupted long ago are not continued: the next call is for other updates.
   if [[ -n $(find "$REBOOT_ASKED" -mtime -7 2>/dev/null || true) ]] || grep -qsx reboot=yes "$IN_MAINTENANCE"; then asked=true; fi
+  [[ -z $ROUND || ! -s $REBOOT_ASKED || $(<"$REBOOT_ASKED") == "$ROUND" ]] || asked=false
   if reboot_needed || [[ $REBOOT != needed && -e $REBOOT_ASKED ]]; then reboot=true; fi
   printf '{"begun":%s,"asked":%s,"reboot":%s,"updates":%d,"restarts":%s}\n' \
     "$begun" "$asked" "$reboot" "$updates" "$(json_list "$OUTDATED_SERVICES")"
