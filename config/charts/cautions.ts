@@ -35,7 +35,8 @@ export function cautionsOf(subject: Subject, shown: Rendering): string[] {
     ...(usesWord(templates, revision)
       ? upgradeCautions(
           "is always rendered with `.Release.Revision` 1",
-          typeof upgraded === "string" ? shown : upgraded,
+          // A copy lacks some of the archive's files, so it is compared with another copy.
+          orElse(new ChartCopy(subject, (action) => action).render(isUpgrade), shown),
           new ChartCopy(subject, withSecondRevision).render(isUpgrade),
           "if one must change with each upgrade, change it through the chart's values",
         )
@@ -46,6 +47,10 @@ export function cautionsOf(subject: Subject, shown: Rendering): string[] {
 function upgradeOf({ helm, entry, archive, call }: Subject): Rendering | string {
   const { stdout, error } = print(helm, entry, archive.path, { ...call, isUpgrade: true });
   return error ?? renderingOf(stdout, stdout);
+}
+
+function orElse(rendering: Rendering | string, other: Rendering): Rendering {
+  return typeof rendering === "string" ? other : rendering;
 }
 
 function withSecondRevision(action: string): string {

@@ -71,7 +71,8 @@ it("setting the file back undoes what a failed run has changed or pruned, and no
   expect((await applyAddons(api, changed, { former })).stderr).toContain("add-on broken");
   const values = () => Promise.all(former.map(({ name }) => valueOf(name)));
   expect(await values()).toEqual(["2", "2", "2", "flux"]);
-  expect(await applyAddons(api, former, { former })).toEqual(succeeded);
+  const renamed = former.with(0, addon("renamed", map("done")));
+  expect(await applyAddons(api, renamed, { former })).toEqual(succeeded);
   expect(await values()).toEqual(["1", "1", "1", "flux"]);
 });
 

@@ -65,11 +65,14 @@ read_delivery() {
 }
 
 read_marks() {
-  local lines name value
+  local lines name value may_be_renamed=no
   lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
   while read -r name value; do
     [[ -z $name ]] || marks[$name]=$value
+    [[ $value != stale || " $METRICS_MARK ${names[*]} " == *" $name "* ]] || may_be_renamed=yes
   done <<<"$lines"
+  # An add-on without a mark may be one that a failed run has touched under another name.
+  [[ $may_be_renamed == no ]] || for name in "${names[@]}"; do : "${marks[$name]:=stale}"; done
   : "${marks[$METRICS_MARK]:=$former_metrics}"
 }
 
