@@ -1,4 +1,5 @@
 import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { warningsIn } from "../../components/steps/warnings";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
@@ -64,10 +65,11 @@ export async function convert(
       ENDPOINT: plan.endpoint,
       MOVES_CALICO: plan.movesCalico ? "yes" : "no",
     } as const;
-    await withProgress(
+    const printed = await withProgress(
       "changing the ConfigMaps",
       plan.controlPlanes[0].run("convert-records", records),
     );
+    for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
   }
   say(...nextLines(plan));
 }

@@ -74,7 +74,7 @@ export function nextLines({ keysFolder, endpoint }: Plan): string[] {
     "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",
     ...(endpoint
       ? [
-          `  - Give ${endpoint} to whatever else uses the former address. Keep a node's proxy on localhost as long as \`ss -Htnp dst 127.0.0.1:6443\` shows a client there.`,
+          `  - Give ${endpoint} to whatever else uses the former address. Keep a node's proxy on localhost until the manual's checks find no client of it there.`,
         ]
       : []),
     ...(keysFolder

@@ -143,7 +143,9 @@ describe("a cluster with kubespray's defaults, with the commands of converting.m
     const { pods, files } = conversions.keys();
     const asAdmin = `export KUBECONFIG=/etc/kubernetes/admin.conf; ${pods}`;
     expect(await cluster.onHost("cp1", asAdmin)).toMatchObject({ stdout: "", stderr: "" });
-    expect(await cluster.outputOf("w1", conversions.proxy().clients)).toBe("");
+    const { clients, plugins } = conversions.proxy();
+    expect(await cluster.outputOf("w1", clients)).toBe("");
+    expect(await cluster.onHost("w1", plugins)).toMatchObject({ code: 1, stdout: "" });
     await cluster.outputOf("w1", "rm /etc/kubernetes/manifests/nginx-proxy.yml");
     for (const host of hosts) {
       expect(await cluster.onHost(host, files)).toMatchObject({ code: 1, stdout: "" });
@@ -180,9 +182,10 @@ describe("the adopted cluster", () => {
 
   it("reboots no control plane while another one's etcd is down", async () => {
     const boots = await bootsOf(cluster, controlPlanes);
-    await cluster.outputOf("cp3", "systemctl stop etcd");
-    const { code, printed } = await maintenance(nodeName("cp2"));
-    await cluster.outputOf("cp3", "systemctl start etcd");
+    await cluster.outputOf("cp2", "systemctl stop etcd");
+    const { code, printed } = await maintenance(nodeName("cp3")).finally(() =>
+      cluster.outputOf("cp2", "systemctl start etcd"),
+    );
     expect(code).toBe(1);
     expect(printed).toContain("your etcd has 3 voting members and needs 2");
     expect(await bootsOf(cluster, controlPlanes)).toEqual(boots);

@@ -54,6 +54,14 @@ it("Calico's ConfigMap gets the endpoint, and then its readers restart one after
   ]);
 });
 
+it("a Calico with the strategy OnDelete is left to the user, with a warning", () => {
+  host.extendStub("kubectl", "[[ $* != *calico-node*updateStrategy* ]] || exec echo OnDelete");
+  expect(step("yes")).toMatchObject({ code: 0, stdout: expect.stringContaining("OnDelete") });
+  expect(changes()?.filter((one) => one.startsWith("rollout"))).toEqual([
+    "rollout status Deployment/calico-typha --timeout=10m",
+  ]);
+});
+
 it("a Calico that does not return stops the step, which says to keep the proxies", () => {
   host.extendStub("kubectl", "[[ $* != *' rollout '* ]] || exit 1");
   expect(step("yes")).toMatchObject({

@@ -17,7 +17,9 @@ export const conversions = {
   keys: task(page, "Keys in another folder", {
     commands: { pods: /^kubectl get pods/, files: /^sudo grep / },
   }),
-  proxy: task(page, "A proxy on localhost", { commands: { clients: /^sudo ss / } }),
+  proxy: task(page, "A proxy on localhost", {
+    commands: { clients: /^sudo ss /, plugins: /^sudo grep / },
+  }),
 } as const;
 
 /** What follows the host in one of these commands. */
