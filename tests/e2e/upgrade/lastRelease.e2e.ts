@@ -161,9 +161,9 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const one of [project, todaysClone]) one.remove();
   // The next scenario removes the add-ons, and must not see their pods end while it compares the cluster.
-  for (const namespace of ["default", "shop"]) {
-    await cluster.kubectl(`-n ${namespace} delete deployments,jobs --all --cascade=foreground`);
-  }
+  await cluster.kubectl("-n default delete deployments,jobs --all --cascade=foreground");
+  // Removing the add-ons would keep these, and other scenarios have objects of the same names.
+  await cluster.kubectl("delete --ignore-not-found namespace/shop crd/orders.shop.test");
 });
 
 it("today's kubeadm-ha drift checks the hosts and the add-ons as the release has left them", async () => {
