@@ -298,6 +298,7 @@ describe("the cluster", () => {
       "-n default annotate Namespace/kube-flannel kubeadm-ha/owner-",
       "-n kube-flannel annotate DaemonSet.apps/kube-flannel-ds kubeadm-ha/owner-",
       "-n shop annotate Widget.example.com/one kubeadm-ha/owner-",
+      "-n kube-system delete secrets -l kubeadm-ha/addon",
       "-n kube-system delete configmap kubeadm-ha --ignore-not-found",
       "etcdctl del kubeadm-ha/ --prefix",
     ]);
