@@ -156,7 +156,7 @@ describe("the owner of the host", () => {
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/lost-state.md)",
+      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/lost-state.md)",
     ]);
   });
 

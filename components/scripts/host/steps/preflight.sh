@@ -150,7 +150,7 @@ check_owner() {
   if [[ $cluster == released-* ]]; then
     finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
-    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if this is the same stack, restore the state or rebuild it (kubeadm-ha/docs/repair/lost-state.md)"
+    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/lost-state.md)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
     finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, \"Changing a name or role\")"
   fi
