@@ -56,7 +56,7 @@ it("reports all problems at once", () => {
     "has 512 MiB of memory; its role, control-plane, needs 1700",
     "has 100 MiB free in /var/lib; its role, control-plane, needs 4096",
     expect.stringMatching(/^has no interface with the address 10\.9\.9\.9; it has /),
-    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Static pods of your own belong in the setting staticPods",
+    "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with `kubeadm-ha adopt`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods",
     portInUse(6443),
     portInUse(10250),
   ]);
@@ -149,7 +149,7 @@ describe("the owner of the host", () => {
   it.each(["c1", "c9"])("must not have released it, as %s has", (cluster) => {
     host.mark(`released-${cluster}`, "cp1", "control-plane");
     expect(host.findings()).toEqual([
-      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with `kubeadm-ha adopt`, or reinstall the machine",
+      "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with `kubeadm-ha adopt`, or reinstall the machine",
     ]);
   });
 

@@ -136,7 +136,7 @@ check_owner() {
   if [[ ! -f $MARKER ]]; then
     for path in $POD_FILES; do others+=(! -path "$path"); done
     if has_files /etc/kubernetes "${others[@]}" \( -name '*.conf' -o -name '*.yaml' -o -name ca.crt \); then
-      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Static pods of your own belong in the setting staticPods"
+      finding "already has a Kubernetes that kubeadm-ha did not install; take its cluster over with \`kubeadm-ha adopt\`, or remove it first: kubeadm reset --cleanup-tmp-dir, and delete what that leaves in /etc/kubernetes. Your static pods belong in the setting staticPods"
     fi
     [[ -z $KUBERNETES_VERSION ]] || check_former_network
     [[ -z $KUBERNETES_VERSION ]] || check_former_installer
@@ -148,7 +148,7 @@ check_owner() {
   fi
   read -r cluster name role <<<"$(owner)"
   if [[ $cluster == released-* ]]; then
-    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over in a new one with \`kubeadm-ha adopt\`, or reinstall the machine"
+    finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with \`kubeadm-ha adopt\`, or reinstall the machine"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
     finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/lost-state.md)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
