@@ -21,6 +21,7 @@ export const commandNames: readonly string[] = [
   "support",
   "etcd",
   "images",
+  "bundle",
   "backup",
   "maintenance",
   "restart-pods",

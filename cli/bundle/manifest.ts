@@ -13,6 +13,8 @@ export const layout = {
   contents: "CONTENTS.md",
   /** The digests of all other files, for `sha256sum --check`. */
   sums: "SHA256SUMS",
+  /** For `init --settings`. Only a bundle for a cluster without a stack file has it. */
+  settings: "settings.yaml",
   /** What a web server serves. A later bundle only adds files to it. */
   web: "web",
   apt: "web/apt",
@@ -80,8 +82,6 @@ const schema = z.object({
     platform: z.string(),
     /** The archive with package.json and node_modules. */
     project: inside,
-    /** Changes with what that archive has. */
-    projectDigest: z.string(),
     packages: z.array(z.object({ name: z.string(), version: z.string() })),
     plugins: z.array(z.object({ name: z.string(), version: z.string(), file: inside })),
     /** The programs that Pulumi's machine needs beside these. */

@@ -1,13 +1,12 @@
 import type { Command } from "commander";
 
 import { pendingIntermediate } from "../../components/plan/intermediateEtcd";
-import { renderCharts, type RenderedCharts } from "../../config/charts/renderCharts";
-import { InvalidStackFile } from "../../config/sources/stackSettings";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { appliedIn } from "../state";
 import { table } from "../table";
+import { shownCharts } from "./charts";
 import { downloadsOf, type Download, type Downloads } from "./downloads";
 
 /** `kubeadm-ha images`. */
@@ -30,24 +29,11 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
   const downloads = downloadsOf(
     stack.settings.spec,
     await intermediateOf(stack),
-    renderedIn(stack),
+    shownCharts(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = `${JSON.stringify(downloads, undefined, 2)}\n`;
   process.stdout.write(options.json === true ? json : textOf(downloads));
   for (const warning of downloads.warnings) process.stderr.write(`warning: ${warning}\n`);
-}
-
-/** The charts with stand-ins for their secret values, which the list must not have. */
-function renderedIn({ name, settings, registryPasswords: passwords }: Stack): RenderedCharts {
-  try {
-    return renderCharts(settings.spec, {
-      fileName: `the stack ${name}`,
-      passwords,
-      secrets: undefined,
-    });
-  } catch (error) {
-    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
-  }
 }
 
 /** The release that the next run gives etcd before the wanted one. A stack without a cluster needs none. */

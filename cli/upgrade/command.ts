@@ -1,10 +1,10 @@
-import { InvalidArgumentError, type Command } from "commander";
-import { minor, valid } from "semver";
+import type { Command } from "commander";
 
-import { supportedMinors } from "../../config/facts/versions";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { requireOnTheWay } from "./route";
 import { upgrade, type UpgradeOptions } from "./upgrade";
+import { versionOf, versionsOf } from "./versionArgument";
 
 /** `kubeadm-ha upgrade`. */
 export function createCommand(): Command {
@@ -24,10 +24,7 @@ export function createCommand(): Command {
     .option(
       "--via <versions>",
       "releases on the way, separated by commas (default: of each minor version, the newest that the package source has and kubeadm-ha knows)",
-      (text: string, former: readonly string[] = []) => [
-        ...former,
-        ...text.split(",").map(versionOf),
-      ],
+      versionsOf,
     )
     .option("--dry-run", "only show the route")
     .option("--json", "with --dry-run: print the route as JSON")
@@ -35,24 +32,9 @@ export function createCommand(): Command {
     .action(run);
 }
 
-function versionOf(text: string): string {
-  const version = text.replace(/^v/, "");
-  if (!/^1\.\d+\.\d+$/.test(version) || valid(version) === null)
-    throw new InvalidArgumentError("It must be an exact version, such as 1.37.2.");
-  const { lowest, highest } = supportedMinors;
-  if (minor(version) < lowest || minor(version) > highest)
-    throw new InvalidArgumentError(`Choose a version from 1.${lowest} to 1.${highest}.`);
-  return version;
-}
-
 async function run(target: string, options: UpgradeOptions): Promise<void> {
   const { via = [], json, dryRun } = options;
   if (json && !dryRun) throw new Failure("--json only prints the route\n  fix: add --dry-run");
-  const minors = [...via, target].map((version) => minor(version));
-  if (new Set(minors).size < minors.length || Math.max(...minors) > minor(target)) {
-    throw new Failure(
-      `--via ${via.join(",")} is not on the way to ${target}\n  fix: name at most one release of each minor version before 1.${minor(target)}`,
-    );
-  }
+  requireOnTheWay(via, target);
   await upgrade(target, options);
 }

@@ -48,6 +48,16 @@ export function minorsBetween({ verified }: Position, target: string): number[] 
   return Array.from({ length }, (_, i) => minor(verified) + 1 + i);
 }
 
+/** @throws Failure unless the releases of `--via` are of different minor versions before the target's. */
+export function requireOnTheWay(via: readonly string[], target: string): void {
+  const minors = [...via, target].map((version) => minor(version));
+  if (new Set(minors).size < minors.length || Math.max(...minors) > minor(target)) {
+    throw new Failure(
+      `--via ${via.join(",")} is not on the way to ${target}\n  fix: name at most one release of each minor version before 1.${minor(target)}`,
+    );
+  }
+}
+
 /** What decides about the patch releases on the way. */
 export interface Choices {
   /** Those that the user has named. */

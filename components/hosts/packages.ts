@@ -23,23 +23,42 @@ const rolePackages: Readonly<Record<Role, readonly string[]>> = {
 };
 const balancerPackages = ["ca-certificates", "curl", "iproute2", "openssl", "socat"];
 
+/** The packages that a host needs only with some settings. */
+const optionalPackages = {
+  repository: ["restic"],
+  nginx: ["libnginx-mod-stream"],
+  // Its rules drop VRRP packets of other hosts.
+  virtualIp: ["nftables"],
+  // Its rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
+  monitoring: ["nftables", "dbus"],
+};
+const exporter = "prometheus-node-exporter";
+
+/** All packages that {@link packagesOf} can name, with any role and any settings. */
+export const allRolePackages: readonly string[] = [
+  ...new Set([
+    ...Object.values(rolePackages).flat(),
+    ...balancerPackages,
+    ...Object.values(optionalPackages).flat(),
+    ...["haproxy", "nginx", "keepalived", exporter],
+  ]),
+];
+
 /** What a role needs from the distribution. Services, whose packages have the same names, must not start with the package's own configuration. */
 export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES: string } {
   const { backup, monitoring } = spec;
   const balancer = loadBalancerOfRole(role, spec);
   const services = [
     ...loadBalancerServices(role, spec),
-    ...(monitoring === undefined ? [] : ["prometheus-node-exporter"]),
+    ...(monitoring === undefined ? [] : [exporter]),
   ];
   const packages = new Set([
     ...rolePackages[role],
-    ...(hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined ? ["restic"] : []),
+    ...(hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined ? optionalPackages.repository : []),
     ...(balancer === undefined ? [] : balancerPackages),
-    ...(balancer?.kind === "nginx" ? ["libnginx-mod-stream"] : []),
-    // Its rules drop VRRP packets of other hosts.
-    ...(balancer?.virtualIp === undefined ? [] : ["nftables"]),
-    // Its rules protect the metrics. The exporter asks systemd for the state of services over D-Bus.
-    ...(monitoring === undefined ? [] : ["nftables", "dbus"]),
+    ...(balancer?.kind === "nginx" ? optionalPackages.nginx : []),
+    ...(balancer?.virtualIp === undefined ? [] : optionalPackages.virtualIp),
+    ...(monitoring === undefined ? [] : optionalPackages.monitoring),
     ...services,
   ]);
   return { PACKAGES: [...packages].join(" "), SERVICES: services.join(" ") };

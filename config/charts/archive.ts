@@ -56,15 +56,17 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive
   return { path, files };
 }
 
-/** A file's name also has the chart's name and version, so a new version with the former digest does not find the former archive. */
+/** An archive's file in the cache. It also has the chart's name and version, so a new version with the former digest does not find the former archive. */
+export function cachedArchive({ name, version, digest = "" }: ChartSpec): string {
+  return join(chartCache(), `${name ?? ""}-${version ?? ""}-${digest.replace("sha256:", "")}.tgz`);
+}
+
 function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffer {
-  const { name = "", version = "", digest } = chart;
-  const fileFor = (of: string): string =>
-    join(chartCache(), `${name}-${version}-${of.replace("sha256:", "")}.tgz`);
-  const cached = digest === undefined ? undefined : readLocalBytes(fileFor(digest));
+  const { digest } = chart;
+  const cached = digest === undefined ? undefined : readLocalBytes(cachedArchive(chart));
   if (cached !== undefined && digestOf(cached) === digest) return cached;
   const bytes = download(helm, chart, logins);
-  const file = fileFor(digestOf(bytes));
+  const file = cachedArchive({ ...chart, digest: digestOf(bytes) });
   try {
     writeToCache(file, bytes);
   } catch (error) {

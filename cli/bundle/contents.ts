@@ -1,0 +1,65 @@
+// The manifest for people.
+import { layout, type Manifest } from "./manifest";
+
+/** The first line of CONTENTS.md, by which `bundle create` knows a folder that it may change. */
+export const title = "# A bundle of kubeadm-ha";
+
+/** The sum of a bundle's files, such as "412 MB". */
+export function sizeText({ files }: Manifest): string {
+  return `${Math.ceil(Object.values(files).reduce((sum, { bytes }) => sum + bytes, 0) / 1e6)} MB`;
+}
+
+/** What a bundle is for, such as "Kubernetes 1.37.2 on ubuntu-24.04 (amd64)". */
+export function purposeOf({ kubernetes, system, architectures }: Manifest): string {
+  return `Kubernetes ${kubernetes.join(", ")} on ${system} (${architectures.join(", ")})`;
+}
+
+/** The text of CONTENTS.md. */
+export function contentsOf(manifest: Manifest): string {
+  const { apt, images, archives, charts, pulumi, files } = manifest;
+  const sum = (file: string): string => files[file]?.sha256 ?? "";
+  const sections = [
+    title,
+    `kubeadm-ha ${manifest.createdBy} has made this folder for ${purposeOf(manifest)}. It has ${sizeText(manifest)}, and no secret. ${layout.manifest} has the same facts for programs, and \`sha256sum --check ${layout.sums}\` checks every file.`,
+    "## How to use it",
+    `The machine that runs Pulumi must be ${pulumi.platform}, and needs: ${pulumi.needs.join("; ")}. There, run \`tar -xzf FOLDER/${pulumi.project}\` in the project's folder, and follow node_modules/kubeadm-ha/docs/start/air-gapped.md.`,
+    "## Packages",
+    `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${layout.apt}/${apt.suite}/key.asc has signed this bundle's index. Its private part no longer exists.`,
+    table(
+      ["package", "version", "architecture", "origin", "SHA-256"],
+      apt.packages.map((one) => [one.name, one.version, one.architecture, one.origin, sum(one.file)]),
+    ),
+    "## Images",
+    table(
+      ["image", "architectures", "digest"],
+      images.map((one) => [one.source, one.architectures.join(", "), one.digest]),
+    ),
+    "## Archives of etcd",
+    table(
+      ["origin", "SHA-256"],
+      archives.map(({ origin, file }) => [origin, sum(file)]),
+    ),
+    "## Charts",
+    table(
+      ["chart", "version", "origin", "digest"],
+      charts.map((one) => [one.name, one.version, one.origin, one.digest]),
+    ),
+    "## Pulumi's plugins",
+    table(
+      ["plugin", "version", "SHA-256 of its archive here"],
+      pulumi.plugins.map(({ name, version, file }) => [name, version, sum(file)]),
+    ),
+    "## npm packages",
+    `They are in ${pulumi.project}, whose SHA-256 is ${sum(pulumi.project)}. The lock file in it has the origin and the digest of each package.`,
+    table(
+      ["package", "version"],
+      pulumi.packages.map(({ name, version }) => [name, version]),
+    ),
+  ];
+  return `${sections.join("\n\n")}\n`;
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  if (rows.length === 0) return "There are none.";
+  return [head, head.map(() => "---"), ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
+}
