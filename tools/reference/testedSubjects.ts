@@ -144,7 +144,10 @@ export const subjects: readonly Subject[] = [
   {
     subject: "[Adopting](../start/adopting.md) and [converting](../start/converting.md)",
     groups: ["adoption", "adoptionExternal", "adoptionConverted"],
-    untested: "a cluster that kubespray itself has built; see also these two pages",
+    tested:
+      "takeovers with Kubernetes 1.30 and 1.37, behind HAProxy or static pods; conversions with stand-ins for Calico and NodeLocal DNS",
+    untested:
+      "a cluster that kubespray itself has built; the real Calico or Cilium; kube-vip; a conversion with IPVS, or to another version of containerd",
   },
   {
     subject: "Failures, updates of kubeadm-ha, and the other commands",
