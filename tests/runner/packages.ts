@@ -16,6 +16,8 @@ const packages = [
   ...["util-linux", "iproute2", "perl-base", "procps", "jq", "iptables", "nftables"],
   // Creates the IP sets that a teardown must remove.
   "ipset",
+  // Measures the memory of `kubeadm-ha bundle create`.
+  "time",
 ];
 
 /** Those that contain a service, with its program. */
