@@ -18,6 +18,7 @@ import { addonsOf, hookEvents, hooksOf, objectsOf, type Addon } from "../../conf
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { imagesIn } from "./imagesIn";
+import { firstMirrorOf, parseReference, prefixOf } from "./reference";
 
 /** An image or an archive. */
 export interface Download {
@@ -113,15 +114,12 @@ function archivesOf(version: string, files: string | undefined): readonly Downlo
   });
 }
 
-/** containerd asks the first mirror for an image's path without its registry. Docker Hub's own images are in `library/`. */
+/** containerd asks the first mirror for an image's path without its registry. */
 function inMirror(image: string, spec: Spec): string | null {
-  const [, registry = "docker.io", name = ""] =
-    /^(?:(localhost|[^/]*[.:][^/]*)\/)?(.*)$/.exec(image) ?? [];
-  const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
-  const [url] = spec.registries.find(({ host }) => host === registry)?.mirrors ?? [
-    spec.mirror.images,
-  ];
-  return url === undefined ? null : `${url.replace(/^https?:\/\/|\/v2(?=\/|$)/g, "")}/${path}`;
+  const { registry, path, tag, digest } = parseReference(image);
+  const url = firstMirrorOf(registry, spec);
+  const version = (tag === undefined ? "" : `:${tag}`) + (digest === undefined ? "" : `@${digest}`);
+  return url === undefined ? null : `${prefixOf(url)}/${path}${version}`;
 }
 
 function imagesOfManifest(file: string): readonly string[] {
