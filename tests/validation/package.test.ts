@@ -114,6 +114,8 @@ describe("the tarball", () => {
     const scripts = scriptsIn(path.join(checkout, "components", "scripts"));
     expect(scripts.length).toBeGreaterThan(100);
     expect(scriptsIn(path.join(installed, "dist", "components", "scripts"))).toEqual(scripts);
+    const ofCommands = scriptsIn(path.join(checkout, "cli"));
+    expect(scriptsIn(path.join(installed, "dist", "cli"))).toEqual(ofCommands);
   });
 
   it("needs only packages that package.json names", () => {

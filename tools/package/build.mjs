@@ -31,11 +31,12 @@ function build() {
     stdio: ["ignore", process.stderr, process.stderr],
   });
   if (status !== 0) fail("the package could not be compiled");
-  const scripts = path.join("components", "scripts");
-  cpSync(path.join(root, scripts), path.join(dist, scripts), {
-    recursive: true,
-    filter: (file) => !path.basename(file).startsWith("."),
-  });
+  for (const scripts of ["components/scripts", "cli/bundle/serve/serve.sh"]) {
+    cpSync(path.join(root, scripts), path.join(dist, scripts), {
+      recursive: true,
+      filter: (file) => !path.basename(file).startsWith("."),
+    });
+  }
   const { bin } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
   for (const file of Object.values(bin)) chmodSync(path.join(root, file), 0o755);
 }

@@ -1,0 +1,280 @@
+#!/usr/bin/env bash
+# Makes this host the mirror of a site, from the bundle of kubeadm-ha that this file is in. It can run again, also from a later bundle,
+# and removes nothing that the mirror has. Afterwards the bundle's folder is not needed.
+# usage: sudo bash FOLDER/serve.sh ADDRESS
+set -Eeuo pipefail
+umask 022
+export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
+
+readonly ROOT=/srv/kubeadm-ha-mirror ETC=/etc/kubeadm-ha-mirror
+# On the file system of the mirror, so that a rename adds a whole file.
+readonly WORK=$ROOT/unfinished
+# A line for each image that was added: its name, digest and architectures.
+readonly ADDED=$ROOT/registry/added.txt
+readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
+readonly FULL="free some space, or mount a larger disk at $ROOT, and run this script again"
+new_files=() new_images=() writer=
+
+die() { # CAUSE FIX
+  printf 'error: %s\n  fix: %s\n' "$1" "$2" >&2
+  exit 1
+}
+
+# Shows a command's output only if the command fails.
+try() { # CAUSE FIX COMMAND...
+  local said
+  if said=$("${@:3}" 2>&1 </dev/null); then return; fi
+  said=$(tail -n 15 <<<"$said" | sed 's/^/    /')
+  if [[ ${said,,} =~ "no space left"|"enough free space" ]] || (($(free_mb "$ROOT") < 2)); then
+    die "$1, because a disk is full:"$'\n'"$said" "$FULL"
+  fi
+  die "$1:"$'\n'"$said" "$2"
+}
+
+put() { # FILE [MODE [GROUP]] < TEXT
+  local text
+  text=$(cat)
+  if [[ -f $1 && $(<"$1") == "$text" ]]; then return; fi
+  install -D -m "${2:-644}" -g "${3:-root}" /dev/null "$1.new"
+  printf '%s\n' "$text" >"$1.new" || die "$1 cannot be written" "$FULL"
+  sync "$1.new"
+  mv "$1.new" "$1"
+}
+
+fact() { sed -n "s/^$1 //p" serve.txt; }
+listeners() { ss -Hltnp "sport = :$1"; }
+free_mb() { if [[ -e $1 ]]; then df -Pm "$1" | awk 'NR == 2 { print $4 }'; else free_mb "$(dirname "$1")"; fi; }
+
+check_address() {
+  local byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])' label='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?'
+  local fix="give the IPv4 address or the DNS name by which the nodes reach this host: sudo bash $0 192.168.1.5"
+  [[ -n $address ]] || die "one argument is expected, this host's address" "$fix"
+  [[ $address != *:*:*:* && $address != *::* ]] || die "$address is an IPv6 address, which a stack file cannot have for a mirror" "$fix"
+  [[ ! $address =~ ^(localhost|(0|127)\.[0-9.]*)$ ]] || die "the nodes cannot reach this host at $address" "$fix"
+  if [[ $address =~ ^($byte\.){3}$byte$ ]]; then
+    subject=IP:$address
+  elif [[ $address =~ ^($label\.)*$label$ && ! ${address##*.} =~ ^[0-9]+$ && ${#address} -le 248 ]]; then
+    subject=DNS:$address
+  else
+    die "$address is neither an IPv4 address nor a DNS name in lowercase" "$fix"
+  fi
+}
+
+check_bundle() {
+  local said system architecture
+  echo "Checking the bundle's files"
+  said=$(sha256sum --check --strict --quiet SHA256SUMS 2>&1) || die "the bundle $PWD is damaged:"$'\n'"$(
+    sed -E 's/: FAILED open or read$/ is missing or unreadable/; s/: FAILED$/ is damaged/; /^sha256sum: .*SHA256SUMS|improperly/!{/^sha256sum:/d}; s/^/    /' <<<"$said"
+  )" "copy these files again, or the whole folder"
+  # shellcheck source=/dev/null
+  system=$(. /etc/os-release && echo "$ID-${VERSION_ID:-}")
+  [[ $system == "$(fact system)" ]] || die "the bundle is for $(fact system), but this host runs $system" "use a host that runs $(fact system)"
+  architecture=$(dpkg --print-architecture)
+  [[ " $(fact architectures) " == *" $architecture "* ]] ||
+    die "the bundle is for $(fact architectures), but this host has the architecture $architecture" \
+      "use another host, or add \`--architecture $architecture\` to \`kubeadm-ha bundle create\`"
+  suite=$(fact suite)
+}
+
+check_port() { # PORT SERVICE
+  local found
+  found=$(listeners "$1")
+  [[ -z $found ]] || systemctl is-active --quiet "$2" ||
+    die "another service has port $1: $(tr -s ' \n' ' ' <<<"$found")" "stop and disable that service, or use another host"
+}
+
+# Finds what the mirror lacks, and checks that it has room and replaces nothing that a cluster may need.
+check_additions() {
+  local file folder name digest architectures had old one needed=0 sizes=()
+  while read -r _ file; do
+    [[ $file == web/* ]] || continue
+    if [[ ! -e $ROOT/$file ]]; then
+      new_files+=("$file") sizes+=("$file")
+    elif ! cmp -s "$file" "$ROOT/$file"; then
+      die "the mirror has $ROOT/$file with other content than the bundle" "if that file is damaged, or no cluster needs it, delete it"
+    fi
+  done < <(grep -Ev '/(InRelease|Release.*)$' SHA256SUMS && grep -E '/(InRelease|Release.*)$' SHA256SUMS)
+  while read -r folder name digest architectures; do
+    old='' had=''
+    [[ ! -f $ADDED ]] || read -r _ old had < <(awk -v name="$name" '$1 == name { last = $0 } END { print last }' "$ADDED")
+    for one in $had; do
+      [[ $old == "$digest" || " $architectures " == *" $one "* ]] ||
+        die "the mirror has $name for $one, and the bundle would replace it by an image without that architecture" \
+          "add \`--architecture $one\` to \`kubeadm-ha bundle create\`"
+    done
+    [[ $old == "$digest" ]] || new_images+=("$folder $name $digest ${old:--} $architectures") sizes+=("$folder")
+  done < <(fact image)
+  ((${#sizes[@]} == 0)) || needed=$(du -cm --apparent-size "${sizes[@]}" | awk 'END { print $1 + 20 }')
+  # What the packages take, on any of the systems.
+  if ! command -v docker-registry >/dev/null; then
+    (($(free_mb /usr) >= 200)) || die "the packages need 200 MB in /usr, but only $(free_mb /usr) MB are free" "free some space there"
+    needed=$((needed + 200))
+  fi
+  (($(free_mb "$ROOT") >= needed)) || die "the mirror needs $needed MB more in $ROOT, but only $(free_mb "$ROOT") MB are free" "$FULL"
+}
+
+add_files() {
+  local file
+  echo "Adding ${#new_files[@]} files"
+  for file in "${new_files[@]}"; do
+    try "$file cannot be copied" "check the disk that has the bundle" install -m 644 "$file" "$WORK/file"
+    sync "$WORK/file"
+    mkdir -p "$ROOT/${file%/*}"
+    mv "$WORK/file" "$ROOT/$file"
+  done
+}
+
+# apt reads the mirror's copy, because its user may not be allowed to read the bundle's folder.
+install_packages() {
+  local name packages apt=(env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get --quiet --yes -o DPkg::Lock::Timeout=300
+    -o "Dir::Etc::SourceList=$WORK/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$WORK/lists"
+    -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dpkg::Options::=--force-confold)
+  read -ra packages < <(fact packages)
+  echo "Installing ${packages[*]}"
+  # The packages would start these services with their own settings, on the mirror's ports.
+  for name in docker-registry nginx; do systemctl is-active --quiet "$name" || systemctl mask --quiet "$name"; done
+  mkdir -p "$WORK/lists/partial"
+  put "$WORK/sources.list" <<<"deb [signed-by=$ROOT/web/apt/$suite/key.asc] file:$ROOT/web/apt $suite/"
+  try "apt does not accept the bundle's repository" "check this host's clock, which says $(date)" "${apt[@]}" update --error-on=any
+  try "the packages cannot be installed" "do what apt says; if this host has newer packages than the bundle, make a new bundle" \
+    "${apt[@]}" install --no-install-recommends --no-remove "${packages[@]}"
+}
+
+registry_settings() { # FOLDER READ_ONLY HTTP
+  printf '%s\n' "version: 0.1" "log: { level: warn }" "http: $3" "storage:" "  filesystem: { rootdirectory: $1 }" \
+    "  maintenance: { uploadpurging: { enabled: false }, readonly: { enabled: $2 } }"
+}
+
+# A registry that runs out of space leaves half-written files. So a temporary one, in a network namespace that only root can enter,
+# fills an empty folder, whose files then move into the mirror.
+add_images() {
+  local image folder name digest old architectures target part file
+  echo "Adding ${#new_images[@]} images"
+  ((${#new_images[@]} > 0)) || return 0
+  registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" | put "$WORK/registry.yml"
+  OTEL_TRACES_EXPORTER=none unshare --net sh -c 'ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve "$0"' \
+    "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 9>&- &
+  writer=$!
+  listens 5001 "$writer" nsenter --target "$writer" --net ||
+    die "the registry does not start: $(tail -n 5 "$WORK/registry.log")" "correct that, and run this script again"
+  for image in "${new_images[@]}"; do
+    read -r folder name digest old architectures <<<"$image"
+    echo "  $name"
+    [[ $old == - ]] || echo "    its tag moves to $digest; the mirror keeps the earlier image as $old"
+    # By digest first, so that skopeo converts nothing: before version 1.6 it has no --preserve-digests.
+    for target in "${name%%[:@]*}@$digest" "$name"; do
+      try "$name cannot be added" "check the bundle with \`kubeadm-ha bundle check\`" nsenter --target "$writer" --net skopeo --insecure-policy \
+        copy --quiet --all --dest-tls-verify=false --digestfile "$WORK/digest" "dir:$folder" "docker://127.0.0.1:5001/$target"
+      [[ $(<"$WORK/digest") == "$digest" ]] || die "skopeo has changed the digest of $name" "report this to kubeadm-ha, with \`skopeo --version\`"
+    done
+  done
+  sync --file-system "$WORK"
+  # Nothing appears before what it refers to.
+  for part in v2/blobs _layers _manifests/revisions _manifests/tags; do
+    while read -r file; do
+      mkdir -p "$ROOT/${file%/*}"
+      mv "$WORK/$file" "$ROOT/$file"
+    done < <(cd "$WORK" && find registry -type f -path "*/$part/*")
+  done
+  sync --file-system "$WORK"
+  { [[ ! -f $ADDED ]] || cat "$ADDED" && printf '%s\n' "${new_images[@]}" | cut -d ' ' -f 2,3,5-; } | put "$ADDED"
+}
+
+new_certificate() { # NAME DAYS OPTION...
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -config /dev/null -subj "/CN=$1" -days "$2" -keyout - "${@:3}" 2>"$WORK/said" ||
+    die "a certificate cannot be made: $(<"$WORK/said")" "correct that, and run this script again"
+}
+
+# Each file has a key and its certificate, so that one rename replaces both. The CA has no name constraints, which would rule out a new
+# address: the nodes trust it for this registry alone. Earlier addresses stay in the certificate, because a cluster may still use them.
+make_certificates() {
+  local pem names=
+  if [[ ! -f $ETC/ca.pem ]]; then
+    pem=$(new_certificate "kubeadm-ha mirror CA" 36500 -addext basicConstraints=critical,CA:TRUE,pathlen:0 -addext keyUsage=critical,keyCertSign)
+    put "$ETC/ca.pem" 600 <<<"$pem"
+  fi
+  [[ ! -f $ETC/server.pem ]] || names=$(openssl x509 -in "$ETC/server.pem" -noout -ext subjectAltName | sed '1d; s/ Address//g; s/ //g')
+  if [[ ,$names, != *",$subject,"* ]]; then
+    names=$subject${names:+,$names}
+  elif openssl verify -CAfile "$ETC/ca.pem" "$ETC/server.pem" &>/dev/null &&
+    openssl x509 -in "$ETC/server.pem" -noout -checkend $((5 * 365 * 86400)) >/dev/null; then
+    return
+  fi
+  pem=$(new_certificate "kubeadm-ha mirror" 3650 -CA "$ETC/ca.pem" -CAkey "$ETC/ca.pem" -addext "subjectAltName=$names" \
+    -addext basicConstraints=critical,CA:FALSE -addext keyUsage=critical,digitalSignature -addext extendedKeyUsage=serverAuth)
+  put "$ETC/server.pem" 640 docker-registry <<<"$pem"
+}
+
+listens() { # PORT PID [COMMAND THAT ENTERS A NAMESPACE...]
+  local deadline=$((SECONDS + 60))
+  until [[ $("${@:3}" ss -Hltnp "sport = :$1" 2>/dev/null) == *"pid=$2,"* ]]; do
+    [[ -d /proc/$2 ]] && ((SECONDS < deadline)) || return 1
+    sleep 0.2
+  done
+}
+
+# Restarts a running service only if one of its files has changed, which includes its program.
+run_service() { # NAME PORT USER COMMAND FILE...
+  local unit=/etc/systemd/system/$1.service state
+  printf '%s\n' "# Written by kubeadm-ha" "[Unit]" "Description=Mirror of kubeadm-ha, port $2" "After=network.target" "RequiresMountsFor=$ROOT" \
+    "[Service]" "Type=exec" "User=$3" "Environment=OTEL_TRACES_EXPORTER=none" "ExecStart=$4" "Restart=always" "RestartSec=2" \
+    "[Install]" "WantedBy=multi-user.target" | put "$unit"
+  state=$(cat "$unit" "${4%% *}" "${@:5}" | sha256sum)
+  systemctl enable --quiet "$1"
+  if systemctl is-active --quiet "$1" && grep -qsxF "$state" "$ETC/$1.started"; then return; fi
+  systemctl restart "$1" && listens "$2" "$(systemctl show --value --property MainPID "$1")" ||
+    die "$1 does not start" "see why with \`journalctl -u $1\`, correct that, and run this script again"
+  put "$ETC/$1.started" <<<"$state"
+}
+
+serve() {
+  printf '%s\n' "# Written by kubeadm-ha" "daemon off; user www-data; pid /run/$WEB.pid; error_log stderr; events {}" \
+    "http { access_log off; sendfile on; default_type application/octet-stream; server { listen 80; root $ROOT/web; } }" | put "$ETC/nginx.conf"
+  registry_settings "$ROOT/registry" true "{ addr: ':5000', tls: { certificate: $ETC/server.pem, key: $ETC/server.pem } }" | put "$ETC/registry.yml"
+  run_service "$WEB" 80 root "/usr/sbin/nginx -c $ETC/nginx.conf" "$ETC/nginx.conf"
+  run_service "$REGISTRY" 5000 docker-registry "/usr/bin/docker-registry serve $ETC/registry.yml" "$ETC/registry.yml" "$ETC/server.pem"
+}
+
+report() {
+  local to=$ROOT/settings
+  openssl x509 -in "$ETC/ca.pem" | put "$to/mirror-ca.crt"
+  put "$to/mirror-$suite.asc" <"$ROOT/web/apt/$suite/key.asc"
+  find "$to" -name 'mirror-*.asc' ! -name "mirror-$suite.asc" -delete
+  printf '%s\n' "mirror:" "  apt:" "    url: http://$address/apt" "    suite: $suite/" "    keyFile: mirror-$suite.asc" \
+    "  images: https://$address:5000" "  files: http://$address/files" \
+    "registries:" "  - host: $address:5000" "    caFile: mirror-ca.crt" | put "$to/mirror.yaml"
+  printf '\nThe mirror is ready. Its certificate expires on %s; a run of this script in the five years before renews it.\n' \
+    "$(date -ud "$(openssl x509 -in "$ETC/server.pem" -noout -enddate | cut -d = -f 2)" +%F)"
+  [[ $subject != IP:* || $(ip -4 address) == *" $address"[/\ ]* ]] || echo "warning: $address is not an address of this host; check that it leads here"
+  [[ $(ufw status 2>/dev/null) != "Status: active"* ]] || echo "ufw is active. Open the mirror's ports: sudo ufw allow 80,5000/tcp"
+  printf '\nCopy its three public files into the folder of your Pulumi project:\n\n  scp %s .\n\n' "'${SUDO_USER:-root}@$address:$to/*'"
+  printf 'mirror.yaml has these settings, for `kubeadm-ha init --settings mirror.yaml` or for an existing stack file:\n\n'
+  cat "$to/mirror.yaml"
+}
+
+main() {
+  address=
+  (($# != 1)) || address=$1
+  ((EUID == 0)) || die "this script must run as root" "run \`sudo bash $0 ${address:-ADDRESS}\`"
+  check_address
+  cd -- "$(dirname -- "$0")"
+  exec 9>/run/kubeadm-ha-mirror.lock
+  flock --nonblock 9 || die "this script is already running on this host" "wait until that run has ended"
+  check_bundle
+  check_port 80 "$WEB"
+  check_port 5000 "$REGISTRY"
+  # What a killed run has left.
+  rm -rf "$WORK"
+  check_additions
+  trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK"' EXIT
+  trap '((BASH_SUBSHELL > 0)) || die "\`$BASH_COMMAND\` has failed" "correct the cause above, such as a full disk, and run this script again"' ERR
+  mkdir -p "$WORK" "$ROOT/registry"
+  add_files
+  install_packages
+  add_images
+  make_certificates
+  serve
+  report
+}
+
+main "$@"
