@@ -3,6 +3,7 @@
 # and removes nothing that the mirror has. Afterwards the bundle's folder is not needed.
 # usage: sudo bash FOLDER/serve.sh ADDRESS
 set -Eeuo pipefail
+shopt -s lastpipe
 umask 022
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 
@@ -11,8 +12,10 @@ readonly ROOT=/srv/kubeadm-ha-mirror ETC=/etc/kubeadm-ha-mirror
 readonly WORK=$ROOT/unfinished
 # A line for each image that was added: its name, digest and architectures.
 readonly ADDED=$ROOT/registry/added.txt
+# That of the temporary registry, which tells skopeo nothing of a full disk.
+readonly LOG=/run/kubeadm-ha-mirror.log
 readonly WEB=kubeadm-ha-mirror-web REGISTRY=kubeadm-ha-mirror-registry
-readonly FULL="free some space, or mount a larger disk at $ROOT, and run this script again"
+readonly FULL="free some space, or move $ROOT to a larger disk that is mounted there, and run this script again"
 new_files=() new_images=() writer=
 
 die() { # CAUSE FIX
@@ -25,7 +28,7 @@ try() { # CAUSE FIX COMMAND...
   local said
   if said=$("${@:3}" 2>&1 </dev/null); then return; fi
   said=$(tail -n 15 <<<"$said" | sed 's/^/    /')
-  if [[ ${said,,} =~ "no space left"|"enough free space" ]] || (($(free_mb "$ROOT") < 2)); then
+  if [[ ${said,,} =~ "no space left"|"enough free space" ]] || grep -qsi "no space left" "$LOG"; then
     die "$1, because a disk is full:"$'\n'"$said" "$FULL"
   fi
   die "$1:"$'\n'"$said" "$2"
@@ -132,7 +135,9 @@ install_packages() {
   read -ra packages < <(fact packages)
   echo "Installing ${packages[*]}"
   # The packages would start these services with their own settings, on the mirror's ports.
-  for name in docker-registry nginx; do systemctl is-active --quiet "$name" || systemctl mask --quiet "$name"; done
+  for name in docker-registry nginx; do
+    systemctl is-active --quiet "$name" || try "$name cannot be masked" "delete /etc/systemd/system/$name.service" systemctl mask "$name"
+  done
   mkdir -p "$WORK/lists/partial"
   put "$WORK/sources.list" <<<"deb [signed-by=$ROOT/web/apt/$suite/key.asc] file:$ROOT/web/apt $suite/"
   try "apt does not accept the bundle's repository" "check this host's clock, which says $(date)" "${apt[@]}" update --error-on=any
@@ -152,11 +157,11 @@ add_images() {
   echo "Adding ${#new_images[@]} images"
   ((${#new_images[@]} > 0)) || return 0
   registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" | put "$WORK/registry.yml"
-  OTEL_TRACES_EXPORTER=none unshare --net sh -c 'ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve "$0"' \
-    "$WORK/registry.yml" >"$WORK/registry.log" 2>&1 9>&- &
+  OTEL_TRACES_EXPORTER=none unshare --net sh -c "ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve $WORK/registry.yml" \
+    >"$LOG" 2>&1 9>&- &
   writer=$!
   listens 5001 "$writer" nsenter --target "$writer" --net ||
-    die "the registry does not start: $(tail -n 5 "$WORK/registry.log")" "correct that, and run this script again"
+    die "the registry does not start: $(tail -n 5 "$LOG")" "correct that, and run this script again"
   for image in "${new_images[@]}"; do
     read -r folder name digest old architectures <<<"$image"
     echo "  $name"
@@ -220,10 +225,12 @@ run_service() { # NAME PORT USER COMMAND FILE...
     "[Service]" "Type=exec" "User=$3" "Environment=OTEL_TRACES_EXPORTER=none" "ExecStart=$4" "Restart=always" "RestartSec=2" \
     "[Install]" "WantedBy=multi-user.target" | put "$unit"
   state=$(cat "$unit" "${4%% *}" "${@:5}" | sha256sum)
-  systemctl enable --quiet "$1"
+  systemctl daemon-reload
+  systemctl enable --quiet --no-reload "$1"
   if systemctl is-active --quiet "$1" && grep -qsxF "$state" "$ETC/$1.started"; then return; fi
-  systemctl restart "$1" && listens "$2" "$(systemctl show --value --property MainPID "$1")" ||
+  if ! systemctl restart "$1" || ! listens "$2" "$(systemctl show --value --property MainPID "$1")"; then
     die "$1 does not start" "see why with \`journalctl -u $1\`, correct that, and run this script again"
+  fi
   put "$ETC/$1.started" <<<"$state"
 }
 
@@ -248,7 +255,7 @@ report() {
   [[ $subject != IP:* || $(ip -4 address) == *" $address"[/\ ]* ]] || echo "warning: $address is not an address of this host; check that it leads here"
   [[ $(ufw status 2>/dev/null) != "Status: active"* ]] || echo "ufw is active. Open the mirror's ports: sudo ufw allow 80,5000/tcp"
   printf '\nCopy its three public files into the folder of your Pulumi project:\n\n  scp %s .\n\n' "'${SUDO_USER:-root}@$address:$to/*'"
-  printf 'mirror.yaml has these settings, for `kubeadm-ha init --settings mirror.yaml` or for an existing stack file:\n\n'
+  printf '%s\n\n' "mirror.yaml has these settings, for \`kubeadm-ha init --settings mirror.yaml\` or for an existing stack file:"
   cat "$to/mirror.yaml"
 }
 
@@ -264,9 +271,9 @@ main() {
   check_port 80 "$WEB"
   check_port 5000 "$REGISTRY"
   # What a killed run has left.
-  rm -rf "$WORK"
+  rm -rf "$WORK" "$LOG"
   check_additions
-  trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK"' EXIT
+  trap '[[ -z $writer ]] || kill "$writer" 2>/dev/null || true; rm -rf "$WORK" "$LOG"' EXIT
   trap '((BASH_SUBSHELL > 0)) || die "\`$BASH_COMMAND\` has failed" "correct the cause above, such as a full disk, and run this script again"' ERR
   mkdir -p "$WORK" "$ROOT/registry"
   add_files
