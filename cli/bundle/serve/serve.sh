@@ -96,7 +96,7 @@ check_additions() {
     elif ! cmp -s "$file" "$ROOT/$file"; then
       die "the mirror has $ROOT/$file with other content than the bundle" "if that file is damaged, or no cluster needs it, delete it"
     fi
-  done < <(grep -Ev '/(InRelease|Release.*)$' SHA256SUMS && grep -E '/(InRelease|Release.*)$' SHA256SUMS)
+  done < <(grep -v '/InRelease$' SHA256SUMS && grep '/InRelease$' SHA256SUMS) # The signed index comes last.
   while read -r folder name digest architectures; do
     old='' had=''
     [[ ! -f $ADDED ]] || read -r _ old had < <(awk -v name="$name" '$1 == name { last = $0 } END { print last }' "$ADDED")
