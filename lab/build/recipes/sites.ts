@@ -15,7 +15,7 @@ import { indexRepositories, type Repository } from "../aptIndex";
 import type { BuildContext, Recipe } from "../recipe";
 import { allSystems, systems, ubuntuLike, type System } from "../systems";
 import { currentVersion, etcdVersions, type KubernetesRelease } from "../versions";
-import { addedPackages } from "./addedPackages";
+import { addedPackages, bundlePackages } from "./addedPackages";
 import { containerdIoPackage, containerdPackage } from "./containerdPackages";
 import { hostImage } from "./debian";
 import { etcdArchive } from "./files";
@@ -57,7 +57,7 @@ export function sites(
     inputs: ["build/recipes/sites.ts", "build/aptIndex.ts", "build/systems.ts"],
     parameters: { currentVersion },
     needs: [
-      ...[aptKey, debianKey, authority, cniPackage],
+      ...[aptKey, debianKey, authority, cniPackage, bundlePackages],
       ...(hasUbuntu ? [containerdPackage, securityUpdate] : []),
       ...(docker ? [containerdIoPackage] : []),
       ...etcds.map(etcdArchive),
@@ -121,6 +121,12 @@ function link(from: string, to: string): void {
 function linkDebian(context: BuildContext, system: System, to: string): void {
   link(path.join(context.of(hostImage(system)), "packages"), to);
   link(context.of(addedPackages(system)), to);
+}
+
+/** Fills the pool of a distribution's archive: with what hosts may install, and what only a bundle needs. */
+function linkArchive(context: BuildContext, system: System, to: string): void {
+  linkDebian(context, system, to);
+  if (system === systems[0]) link(context.of(bundlePackages), to);
 }
 
 /** All packages in one place. @param at its folder in the mirror. @param added the recipes of other packages. */
@@ -195,7 +201,7 @@ async function aptSources(
 function debian(context: BuildContext, sources: readonly Source[]): Repository[] {
   return sources.map(({ system, at, suite }) => {
     const root = path.join(context.out, "internet", at);
-    if (suite === system.suite) linkDebian(context, system, path.join(root, "pool", suite));
+    if (suite === system.suite) linkArchive(context, system, path.join(root, "pool", suite));
     const Suite = suite.replace(system.suite, system.standing);
     return suiteOf(root, suite, "main", {
       Origin: "Debian",
@@ -215,12 +221,22 @@ function ubuntu(context: BuildContext): Repository[] {
   const security = `${release}-security`;
   const archive = path.join(context.out, "internet", ubuntuArchive, "ubuntu");
   const later = path.join(context.out, "mirror/security-update");
-  linkDebian(context, systems[0], path.join(archive, "pool", release));
+  linkArchive(context, systems[0], path.join(archive, "pool", release));
   link(context.of(containerdPackage), path.join(archive, "pool", security));
   link(context.of(securityUpdate), path.join(later, "pool", security));
   const of = (root: string, Suite: string): Repository =>
     suiteOf(root, Suite, "main", { Origin: "Ubuntu", Label: "Ubuntu", Suite, Codename: release });
-  return [of(archive, release), of(archive, security), of(later, security)];
+  // universe is empty. It comes first, so that the Release that is written with main lists both.
+  const withUniverse = (suite: string): Repository[] => {
+    const main = of(archive, suite);
+    const fields = { ...main.fields, Components: "main universe" };
+    const list = `universe/binary-${architecture()}`;
+    return [
+      { ...main, packages: "pool/universe", list },
+      { ...main, fields },
+    ];
+  };
+  return [...[release, `${release}-updates`, security].flatMap(withUniverse), of(later, security)];
 }
 
 /** Docker has a repository for each distribution, with its key in it, and a suite for each release. */
