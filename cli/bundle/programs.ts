@@ -13,6 +13,7 @@ const packageOf = {
   curl: "curl",
   "dpkg-deb": "dpkg",
   gpg: "gpg gpg-agent",
+  "gpg-agent": "gpg gpg-agent",
   gpgconf: "gpg gpg-agent",
   skopeo: "skopeo",
   tar: "tar",

@@ -1,0 +1,146 @@
+// Runs this machine's apt for another system: without root, and without this machine's sources, preferences, hooks and packages.
+import { createHash } from "node:crypto";
+import fs from "node:fs";
+import { homedir, tmpdir } from "node:os";
+import path from "node:path";
+
+import type { Architecture } from "../../../config/facts/etcdReleases";
+import { Failure } from "../../failure";
+import { withProgress } from "../../progress";
+import { isDiskFull, ProgramFailed, run } from "../programs";
+
+/** A repository of packages. */
+export interface Source {
+  /** Its URL, suite and components, as in sources.list. */
+  readonly entry: string;
+  /** The file or the URL of the key that has signed it. */
+  readonly key: string;
+}
+
+/** apt with current lists of some sources, whose signatures it has checked. */
+export interface Apt {
+  /** A folder in the user's cache that belongs to these sources. */
+  readonly cache: string;
+  /** Changes whenever one of the sources does. */
+  readonly state: string;
+  run(program: "apt-get" | "apt-cache", args: readonly string[]): Promise<string>;
+  /** Writes the file only when it is whole and has this digest. */
+  download(url: string, file: string, sha256: string): Promise<void>;
+}
+
+/** The user's folder for what need not travel with a bundle. */
+export function bundleCache(): string {
+  const caches = process.env["XDG_CACHE_HOME"] || path.join(homedir(), ".cache");
+  return path.resolve(caches, "kubeadm-ha-bundle");
+}
+
+/** The SHA-256 of a text, in hexadecimal digits. */
+export function sha256Of(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/** @throws Failure if a source does not answer, or has a wrong signature. */
+export async function withApt<T>(
+  sources: readonly Source[],
+  architecture: Architecture,
+  work: (apt: Apt) => Promise<T>,
+): Promise<T> {
+  // The lists of the distribution are large, so they stay when only later sources change.
+  const cache = path.join(
+    bundleCache(),
+    `apt-${sha256Of(`${architecture} ${sources[0]?.entry}`).slice(0, 12)}`,
+  );
+  const lists = path.join(cache, "lists");
+  fs.mkdirSync(path.join(lists, "partial"), { recursive: true, mode: 0o700 });
+  // Only its owner can read this folder, because the proxy's URL may have a password.
+  const etc = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
+  try {
+    const env = { APT_CONFIG: await configure(etc, cache, architecture) };
+    const download = async (url: string, file: string, sha256?: string): Promise<void> => {
+      const partial = `${file}.partial`;
+      const digest = sha256 === undefined ? [] : [`SHA256:${sha256}`];
+      const args = ["download-file", url, partial, ...digest];
+      try {
+        fs.rmSync(partial, { force: true });
+        await run("/usr/lib/apt/apt-helper", args, { env }).catch(
+          explained(`${url} cannot be downloaded`, "check the connection, and run this again"),
+        );
+        fs.renameSync(partial, file);
+      } finally {
+        for (const left of [partial, `${partial}.FAILED`]) fs.rmSync(left, { force: true });
+      }
+    };
+    await writeSources(etc, sources, download);
+    const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
+    await withProgress(
+      `reading the lists of packages for ${architecture}`,
+      run("apt-get", update, { env }),
+    ).catch(
+      explained(
+        "the lists of packages cannot be read",
+        "check that this machine reaches these addresses, that its clock is right, and that the archive's keyring is current",
+      ),
+    );
+    const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
+    const state = sha256Of(signed.map((name) => fs.readFileSync(path.join(lists, name))).join());
+    return await work({ cache, state, download, run: (name, args) => run(name, args, { env }) });
+  } finally {
+    fs.rmSync(etc, { recursive: true, force: true });
+  }
+}
+
+/** @returns the path of the configuration, which has only this machine's settings for HTTP, such as its proxy. */
+async function configure(etc: string, cache: string, architecture: Architecture): Promise<string> {
+  for (const parts of ["apt.conf.d", "preferences.d", "sources.list.d"]) {
+    fs.mkdirSync(path.join(etc, parts));
+  }
+  fs.writeFileSync(path.join(etc, "status"), "");
+  const settings = Object.entries({
+    "Dir::Etc": etc,
+    "Dir::State": cache,
+    "Dir::State::status": path.join(etc, "status"),
+    "Dir::Cache": etc,
+    "APT::Architecture": architecture,
+    "APT::Architectures": architecture,
+    "APT::Install-Recommends": false,
+    // A name with a dot is no regular expression.
+    "APT::Cmd::Pattern-Only": true,
+    // Otherwise the versions would depend on this machine's id.
+    "APT::Get::Always-Include-Phased-Updates": true,
+    // As root, apt would download as a user who cannot reach these folders.
+    "APT::Sandbox::User": "root",
+    "Acquire::Languages": "none",
+    "Acquire::Retries": 3,
+  }).map(([name, value]) => `${name} "${value}";\n`);
+  const own = await run("apt-config", ["dump", "--no-empty", "Acquire::http", "Acquire::https"]);
+  const file = path.join(etc, "bundle.conf");
+  fs.writeFileSync(file, own + settings.join(""));
+  return file;
+}
+
+async function writeSources(
+  etc: string,
+  sources: readonly Source[],
+  download: (url: string, file: string) => Promise<void>,
+): Promise<void> {
+  const lines = [];
+  for (const [i, key] of [...new Set(sources.map((one) => one.key))].entries()) {
+    const copy = path.join(etc, `key-${i}`);
+    if (/^https?:\/\//.test(key)) await download(key, copy);
+    else fs.copyFileSync(key, copy);
+    // apt tells the two formats of keys by the file's name.
+    const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
+    fs.renameSync(copy, file);
+    const signed = sources.filter((one) => one.key === key);
+    lines.push(...signed.map(({ entry }) => `deb [signed-by=${file}] ${entry}\n`));
+  }
+  fs.writeFileSync(path.join(etc, "sources.list"), lines.join(""));
+}
+
+/** Puts a cause and a fix around what apt has said. A full disk stays as it is, because the fix would be wrong. */
+function explained(what: string, fix: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
+    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${fix}`);
+  };
+}
