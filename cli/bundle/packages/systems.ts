@@ -80,10 +80,13 @@ export function kubernetesSources(minors: readonly number[]): Source[] {
 function keyringOf(id: "debian" | "ubuntu", given: string | undefined): string {
   const file = given ?? `/usr/share/keyrings/${id}-archive-keyring.gpg`;
   if (existsSync(file)) return file;
-  const name = id === "debian" ? "debian-archive-keyring" : "ubuntu-keyring";
+  const install =
+    id === "debian"
+      ? "`sudo apt-get install debian-archive-keyring`"
+      : "`sudo apt-get install ubuntu-keyring` (Debian 12 has it only in its backports)";
   const fix =
     given === undefined
-      ? `run \`sudo apt-get install ${name}\`, or copy that file from a host and name it with --keyring`
+      ? `run ${install}, or copy that file from a host and name it with --keyring`
       : "correct --keyring";
   throw new Failure(`the archive's keyring ${file} does not exist\n  fix: ${fix}`);
 }
