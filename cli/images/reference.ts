@@ -10,13 +10,24 @@ export interface Reference {
   readonly digest: string | undefined;
 }
 
-/** Splits any text, and does not check that it is a reference. */
+/** Splits any text, even one that fails {@link isReference}. */
 export function parseReference(image: string): Reference {
   const [, host = "docker.io", name = "", tag, digest] =
     /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s.exec(image) ?? [];
   const registry = host === "index.docker.io" ? "docker.io" : host;
   const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
   return { registry, path, tag, digest };
+}
+
+/** Whether a text follows the grammar of references, with SHA-256 for a digest. */
+export function isReference(image: string): boolean {
+  const { registry, path, tag = "latest", digest } = parseReference(image);
+  return (
+    /^([a-z\d][a-z\d.-]*|\[[\da-f:]+\])(:\d+)?$/i.test(registry) &&
+    path.split("/").every((part) => /^[a-z\d]+(([._]|__|-+)[a-z\d]+)*$/.test(part)) &&
+    /^\w[\w.-]{0,127}$/.test(tag) &&
+    (digest === undefined || /^sha256:[\da-f]{64}$/.test(digest))
+  );
 }
 
 /** The URL where nodes first look for a registry's images; `undefined` if they ask only the registry itself. */

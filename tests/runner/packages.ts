@@ -16,6 +16,8 @@ const packages = [
   ...["util-linux", "iproute2", "perl-base", "procps", "jq", "iptables", "nftables"],
   // Creates the IP sets that a teardown must remove.
   "ipset",
+  // Copy a bundle's images, and stand in for their origins and mirrors.
+  ...["skopeo", "docker-registry"],
 ];
 
 /** Those that contain a service, with its program. */
@@ -24,6 +26,7 @@ const services = {
   nginx: "/usr/sbin/nginx",
   keepalived: "/usr/sbin/keepalived",
   prometheus: "/usr/bin/prometheus",
+  "docker-registry": "/usr/bin/docker-registry",
 };
 
 /** Debian's policy for services: while this file exits with 101, no package starts one. */
