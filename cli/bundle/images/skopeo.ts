@@ -39,16 +39,16 @@ export class Skopeo {
     work: (skopeo: Skopeo) => Promise<T>,
   ): Promise<T> {
     const skopeo = new Skopeo(logins, side);
-    const remove = (signal?: NodeJS.Signals): void => {
-      rmSync(skopeo.folder, { recursive: true, force: true });
-      for (const one of signals) process.off(one, remove);
-      if (signal && process.listenerCount(signal) === 0) process.kill(process.pid, signal);
-    };
-    for (const one of signals) process.on(one, remove);
+    const remove = (): void => rmSync(skopeo.folder, { recursive: true, force: true });
+    const stop = (): never => process.exit(130);
+    process.once("exit", remove);
+    for (const signal of signals) process.once(signal, stop);
     try {
       return await work(skopeo);
     } finally {
       remove();
+      process.off("exit", remove);
+      for (const signal of signals) process.off(signal, stop);
     }
   }
 
