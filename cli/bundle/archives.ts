@@ -8,7 +8,7 @@ import { parseChecksums, type Architecture } from "../../config/facts/etcdReleas
 import type { Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
-import { sha256Of, sizeOf } from "./files";
+import { sha256OfFile, sizeOf } from "./files";
 import { layout, type Manifest } from "./manifest";
 import { isDiskFull, ProgramFailed, run } from "./programs";
 
@@ -36,7 +36,8 @@ export async function gatherArchives(
     const sums = readFileSync(await fetched(url.replace(/[^/]*$/, "SHA256SUMS")), "utf8");
     const own = etcdChecksumsOf(spec, release)[architecture];
     const file = await fetched(url);
-    if ((await sha256Of(file)) === (own ?? parseChecksums(sums, release)[architecture])) continue;
+    if ((await sha256OfFile(file)) === (own ?? parseChecksums(sums, release)[architecture]))
+      continue;
     rmSync(file);
     throw new Failure(
       `the copy of ${url} did not have the checksum in ${own ? "etcd.checksumsFile" : "its SHA256SUMS"}, and was deleted\n  fix: run this command again; if that happens again, find out who changes the archive`,

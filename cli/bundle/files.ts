@@ -24,7 +24,10 @@ export async function writeWhole(
 
 /** Writes texts by their paths in the folder. On a full disk it replaces none of them. */
 export function writeTexts(folder: string, texts: Readonly<Record<string, string>>): void {
-  const files = Object.entries(texts).map(([name, text]) => ({ at: path.join(folder, name), text }));
+  const files = Object.entries(texts).map(([name, text]) => ({
+    at: path.join(folder, name),
+    text,
+  }));
   try {
     for (const { at, text } of files) fs.writeFileSync(`${at}.part`, text);
     for (const { at } of files) fs.renameSync(`${at}.part`, at);
@@ -33,8 +36,13 @@ export function writeTexts(folder: string, texts: Readonly<Record<string, string
   }
 }
 
+/** A text's SHA-256, in hexadecimal digits. */
+export function sha256Of(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
 /** A file's SHA-256, in hexadecimal digits. */
-export async function sha256Of(file: string): Promise<string> {
+export async function sha256OfFile(file: string): Promise<string> {
   const hash = createHash("sha256");
   await pipeline(fs.createReadStream(file, { highWaterMark: 1024 ** 2 }), hash);
   return hash.digest("hex");
@@ -63,7 +71,7 @@ export async function listFiles(
     const known = previous[name];
     // Some file systems round times down to two seconds.
     const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;
-    files[name] = isKnown ? known : { bytes, sha256: await sha256Of(path.join(folder, name)) };
+    files[name] = isKnown ? known : { bytes, sha256: await sha256OfFile(path.join(folder, name)) };
   }
   return files;
 }
@@ -96,7 +104,7 @@ export async function damageIn(
     const size = sizeOf(file);
     if (size === undefined) damage.set(name, "is missing");
     else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
-    else if ((await sha256Of(file).catch(() => "")) !== sha256) damage.set(name, "is damaged");
+    else if ((await sha256OfFile(file).catch(() => "")) !== sha256) damage.set(name, "is damaged");
   }
   return damage;
 }

@@ -45,7 +45,8 @@ export function needsOf(
   const kubelets = all(({ packages }) => packages.flatMap(({ version }) => version ?? []));
   return {
     images: all(({ images }) => images.map(({ source }) => source)),
-    packages: [...allRolePackages, spec.containerd.package],
+    // Nodes that change to Docker's package also download the former one, in case they must be set back.
+    packages: [...new Set([...allRolePackages, "containerd", spec.containerd.package])],
     kubelets: kubelets.filter((version) => !versions.includes(version)),
     archives: all(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
       architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),

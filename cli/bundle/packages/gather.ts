@@ -1,16 +1,15 @@
 // Gathers the packages of a bundle as a signed apt repository.
-import { createHash } from "node:crypto";
 import fs from "node:fs";
 import path from "node:path";
-import { pipeline } from "node:stream/promises";
 
 import { writeToCache } from "../../../config/charts/cache";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
 import { withProgress } from "../../progress";
+import { sha256Of, sha256OfFile } from "../files";
 import { layout, type BundledRepository } from "../manifest";
 import type { Program } from "../programs";
-import { sha256Of, withApt, type Apt } from "./apt";
+import { withApt, type Apt } from "./apt";
 import { withDependencies, type Resolved } from "./resolve";
 import { hasIndex, indexFiles, writeIndex } from "./signedIndex";
 import { sourcesOf, type WantedPackages } from "./systems";
@@ -125,7 +124,5 @@ async function isWhole(
   const found = fs.statSync(file, { throwIfNoEntry: false });
   if (found?.size !== bytes) return false;
   if (found.mtimeMs < checked) return true;
-  const hash = createHash("sha256");
-  await pipeline(fs.createReadStream(file), hash);
-  return hash.digest("hex") === sha256;
+  return (await sha256OfFile(file)) === sha256;
 }

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { sha256Of } from "../files";
 import { layout, type BundledRepository } from "../manifest";
 import { run } from "../programs";
-import { sha256Of } from "./apt";
 
 /** The name of an index, and its key. */
 export type Index = Pick<BundledRepository, "suite" | "fingerprint">;
