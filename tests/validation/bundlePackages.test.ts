@@ -171,9 +171,11 @@ it("makes a repository that apt accepts with its public key alone", async () => 
   expect(shown).toContain(`fpr:::::::::${fingerprint}:`);
   expect(shown.match(/^(pub|sec|sub|ssb)/gm)).toEqual(["pub"]);
   const entry = `${url}/${path.basename(folder)}/web/apt ${suite}/`;
-  const printed = await withApt([{ entry, key }], "amd64", (apt) =>
-    apt.run("apt-get", ["install", "--download-only", "-y", "tool"]),
-  );
+  const printed = await withApt([{ entry, key }], "amd64", async (apt) => {
+    // apt only warns if the index names another suite.
+    expect(await apt.run("apt-cache", ["policy"])).toContain(`a=${suite},`);
+    return apt.run("apt-get", ["install", "--download-only", "-y", "tool"]);
+  });
   expect(printed.match(/^Get:/gm)).toHaveLength(3);
 });
 
@@ -201,8 +203,13 @@ it("replaces damaged files, and a damaged index under a new name", async () => {
   expect((await gather({}, repository)).repository).toEqual(repository);
   expect(downloads()).toEqual(["/ubuntu/pool/data_1_all.deb", "/ubuntu/pool/helper_1_amd64.deb"]);
 
-  fs.truncateSync(path.join(folder, "web/apt", repository.suite, "key.asc"), 3);
-  expect((await gather({}, repository)).repository.suite).not.toBe(repository.suite);
+  let previous = repository;
+  for (const name of ["key.asc", "InRelease", "Packages"]) {
+    fs.truncateSync(path.join(folder, "web/apt", previous.suite, name), 300);
+    const next = (await gather({}, previous)).repository;
+    expect(next.suite).not.toBe(previous.suite);
+    previous = next;
+  }
 });
 
 it("keeps no file with a wrong digest, and resumes", async () => {

@@ -60,7 +60,7 @@ export async function gatherPackages(
   const sorted = [...pool].sort(([a], [b]) => (a < b ? -1 : 1));
   const text = sorted.map(([inPool, { record }]) => recordFor(inPool, record)).join("");
   const { suite, fingerprint } =
-    previous !== undefined && hasIndex(folder, previous, text)
+    previous !== undefined && (await hasIndex(folder, previous, text))
       ? previous
       : await writeIndex(folder, system, architectures, text);
   const packages = sorted.map(([inPool, { name, version, architecture, origin }]) => {
