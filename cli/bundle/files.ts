@@ -68,6 +68,12 @@ export async function listFiles(
   const files: Manifest["files"] = {};
   for (const name of [...new Set(names)].sort()) {
     const { size: bytes, mtimeMs } = fs.statSync(path.join(folder, name));
+    // A layer of an image is named after its digest.
+    const [, sha256] = /^images\/.*\/([\da-f]{64})$/.exec(name) ?? [];
+    if (sha256 !== undefined) {
+      files[name] = { bytes, sha256 };
+      continue;
+    }
     const known = previous[name];
     // Some file systems round times down to two seconds.
     const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;

@@ -156,7 +156,8 @@ add_images() {
   local image folder name digest old architectures target part file
   echo "Adding ${#new_images[@]} images"
   ((${#new_images[@]} > 0)) || return 0
-  registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" | put "$WORK/registry.yml"
+  # The validation would refuse an index whose image for Windows names layers by their URLs.
+  { registry_settings "$WORK/registry" false "{ addr: '127.0.0.1:5001' }" && echo "validation: { disabled: true }"; } | put "$WORK/registry.yml"
   OTEL_TRACES_EXPORTER=none unshare --net sh -c "ip link set lo up && exec setpriv --pdeathsig KILL docker-registry serve $WORK/registry.yml" \
     >"$LOG" 2>&1 9>&- &
   writer=$!
