@@ -113,19 +113,20 @@ function plannedSource(files: readonly string[]): Source {
     const file = stackFileOf({ fileName: name, defaultName: "cluster", encryptedKeys: [] }, {});
     return validated({ ...file, values, unreadSecrets: secretKeys });
   };
-  const planned = { settings, alternative: specWith("flannel") };
-  return { name, spec: specWith("cilium"), passwords: {}, planned };
+  const spec = specWith("cilium");
+  const alternative = overrides.has("network.cni") ? spec : specWith("flannel");
+  return { name, spec, passwords: {}, planned: { settings, alternative } };
 }
 
 /** What `init` would propose, as far as downloads depend on it. The hosts stand for the real ones, and have addresses for examples. */
 function proposal(settings: Tree, plugin: string): Tree {
+  const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
   const hosts = (prefix: string, first: number): Tree[] =>
     [1, 2, 3].map((i) => ({
       name: `${prefix}${i}`,
       address: `192.0.2.${first + i}`,
       ...(prefix !== "etcd" && isDualStack && { ipv6Address: `2001:db8::${first + i}` }),
     }));
-  const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
   const isExternal = valueAt(settings, "etcd.topology") === "external";
   const kind = valueAt(settings, "loadBalancer.kind");
   const balancers = { kind: "haproxy", hosts: [{ name: "lb", address: "192.0.2.10" }] };

@@ -104,6 +104,13 @@ export const subjects: readonly Subject[] = [
     untested: "a pool that is more than one minor version behind",
   },
   {
+    subject: "[Bundles](../start/air-gapped.md)",
+    groups: ["bundle"],
+    tested: "skopeo 1.9 and 1.22; Debian 12's real archive, also for arm64",
+    untested:
+      "**public registries, Ubuntu's own archive**, and the real repositories of Kubernetes and Docker; Harbor; skopeo 1.4 of Ubuntu 22.04; a real exFAT disk",
+  },
+  {
     subject: "[Add-ons](../configure/addons.md) and [registries](../configure/registries.md)",
     groups: ["addons"],
     tested: "Debian's registry server",
