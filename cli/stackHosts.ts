@@ -119,9 +119,9 @@ export class StackHosts {
     return this.bring("hand-over", parameters.ROLE, parameters);
   }
 
-  /** Runs the step that answers the questions of an upgrade. */
-  readRoute(role: Role, parameters: StepParameters["read-route"]): Promise<string> {
-    return this.bring("read-route", role, parameters);
+  /** Runs the step that says what a host can download. A host of any role gets the scripts of a control plane for it. */
+  readRoute(parameters: StepParameters["read-route"]): Promise<string> {
+    return this.bring("read-route", "control-plane", parameters);
   }
 
   /** Runs the step that compares the cluster's objects. What it prints may have secrets. */

@@ -10,6 +10,8 @@ import {
 } from "../../components/plan/text";
 import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
+import type { Gaps } from "../gaps/gaps";
+import { gapLines, gapsOf } from "../gaps/ofPlan";
 import { withProgress } from "../progress";
 import type { StackOptions } from "../stack";
 import { isBlocked, type TurnPreview } from "../turns/preview";
@@ -29,9 +31,9 @@ interface Options {
 interface ShownPlan extends Plan {
   /** Only with `--live`, and unless the plan is refused or its cluster has left the program. */
   readonly live?: TurnPreview;
+  /** Only beside `live`, if the stack has a mirror and the run downloads something. */
+  readonly downloads?: Gaps;
 }
-
-const liveHeading = "In the running cluster";
 
 const exitStatus = { accepted: 0, refused: 1, failed: 2 } as const;
 
@@ -43,18 +45,18 @@ export function createCommand(): Command {
   return documentedCommand("plan", {
     summary: "say what the next `pulumi up` will restart, erase or refuse",
     description:
-      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake.",
+      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake. If the stack has a mirror, --live also asks the hosts which packages, images and archives the run would miss, even before the first run.",
     examples: [
       ["plan --stack prod", "see what an edit will do"],
       ["plan --stack prod --live", "also see what becomes of the applications"],
       ["plan --markdown > plan.md", "for a comment on a pull request"],
     ],
     exitStatus:
-      "0 the run can begin, 1 the change is refused or with --live blocked, 2 the command has failed",
+      "0 the run can begin, 1 the change is refused, or with --live it is blocked or something is missing, 2 the command has failed",
   })
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
     .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
-    .option("--live", "add what the running cluster says about applications and volumes")
+    .option("--live", "add what the running cluster says about applications and volumes, and what a mirror lacks")
     .option("--json", "print the plan as JSON")
     .addOption(new Option("--markdown", "print the plan as Markdown").conflicts("json"))
     .action(run);
@@ -65,25 +67,34 @@ async function run(options: Options): Promise<void> {
   for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
     const asks = options.live === true && run !== undefined && !isRefused(plan);
     const live = asks && (await withProgress("asking the cluster", askCluster(run, options)));
-    plans.push({ ...plan, ...(live && { live }) });
+    const downloads = asks && (await withProgress("asking the hosts", gapsOf(run, options)));
+    plans.push({ ...plan, ...(live && { live }), ...(downloads && { downloads }) });
   }
   const asText = (plan: ShownPlan): string =>
     [
       isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),
-      ...(plan.live ? [liveHeading, ...liveLines(plan.live).map((line) => `  ${line}`)] : []),
+      ...sectionsOf(plan).flatMap(([heading, lines]) => [heading, ...lines.map((line) => `  ${line}`)]),
       ...plan.warnings.map((warning) => `warning: ${objectionText(warning)}`),
     ].join("\n");
   const asMarkdown = (plan: ShownPlan): string =>
     [
       planMarkdown(plan),
-      ...(plan.live ? [`${liveHeading}:`, markdownList(liveLines(plan.live))] : []),
+      ...sectionsOf(plan).flatMap(([heading, lines]) => [`${heading}:`, markdownList(lines)]),
     ].join("\n\n");
   const text = options.json
     ? JSON.stringify({ version: 1, plans }, undefined, 2)
     : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
   process.stdout.write(`${text}\n`);
-  const stops = plans.some((plan) => isRefused(plan) || (plan.live && isBlocked(plan.live)));
+  const stops = plans.some((plan) => isRefused(plan) || (plan.live && isBlocked(plan.live)) || plan.downloads?.missing.length);
   process.exitCode = exitStatus[stops ? "refused" : "accepted"];
+}
+
+/** The heading and the lines of each part that `--live` adds. */
+function sectionsOf({ live, downloads }: ShownPlan): (readonly [string, string[]])[] {
+  return [
+    ...(live ? [["In the running cluster", liveLines(live)] as const] : []),
+    ...(downloads ? [["Downloads", gapLines(downloads)] as const] : []),
+  ];
 }
 
 function isRefused({ refusals }: Plan): boolean {

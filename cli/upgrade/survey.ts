@@ -1,14 +1,17 @@
 // Asks the hosts what they can download, and the cluster what stands against an upgrade.
 import { minor, valid } from "semver";
 
-import { proxyExceptions } from "../../components/hosts/preparation";
 import { kubernetesRepository, mirrorSource } from "../../components/hosts/render/apt";
-import type { StepParameters } from "../../components/steps/steps";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { Architecture } from "../../config/facts/etcdReleases";
 import { etcdMembersOf } from "../../config/facts/topology";
-import type { Spec } from "../../config/schema/spec";
+import type { HostSpec, Spec } from "../../config/schema/spec";
+import type { RegistryPasswords } from "../../config/sources/registryPasswords";
 import { onFirst } from "../firstHost";
+import { archiveFinding } from "../gaps/files";
+import { HostProbe, linesAfter } from "../gaps/hostProbe";
+import { ImageCheck, partsOf } from "../gaps/images";
+import { aptKeyOf } from "../gaps/needs";
 import { releaseDownloads, type Download } from "../images/downloads";
 import type { StackHosts } from "../stackHosts";
 import type { Leg } from "./legs";
@@ -36,19 +39,25 @@ const packageNames = ["kubeadm", "kubectl", "kubelet"];
 
 /** One control plane answers for all nodes, and one etcd host for all of those. */
 export class Survey {
+  /** Why images or archives are missing, where that is more than their absence. */
+  readonly causes = new Set<string>();
+
   constructor(
     private readonly spec: Spec,
     private readonly hosts: Pick<StackHosts, "readRoute">,
+    private readonly passwords: RegistryPasswords,
   ) {}
 
   /** @param minors such as 34. */
   async offer(minors: readonly number[]): Promise<Offer> {
     const { apt } = this.spec.mirror;
-    const sources =
-      apt === undefined
-        ? minors.map((one) => `deb ${kubernetesRepository(`1.${one}.0`)} /`)
-        : [mirrorSource(apt).trim()];
-    const lines = await this.ask("packages", [...new Set(sources)]);
+    const entries = new Set(minors.map((one) => `deb ${kubernetesRepository(`1.${one}.0`)} /`));
+    const sources = apt
+      ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
+      : { SOURCES: [...entries].join("\n") };
+    const { lines } = await this.first(this.spec.controlPlanes, (one) =>
+      one.ask("packages", packageNames, sources),
+    );
     const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
     const versions = new Set(lines.map((line) => line.split(" ")[1] ?? ""));
     return {
@@ -56,7 +65,7 @@ export class Survey {
       releases: [...versions].filter(
         (version) => valid(version) !== null && packageNames.every((name) => has(name, version)),
       ),
-      complaints: lines.filter((line) => line.startsWith("# ")).map((line) => line.slice(2)),
+      complaints: linesAfter("source", lines),
     };
   }
 
@@ -65,13 +74,9 @@ export class Survey {
     const downloads = legs.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
     const images = distinct(downloads.flatMap((one) => one.images));
     const archives = distinct(downloads.flatMap((one) => one.archives));
-    const urlOf = ({ source, mirror }: Download): string => mirror ?? source;
-    const [noImages, [architecture, ...noArchives]] = await Promise.all([
-      this.ask(
-        "images",
-        images.map(({ source }) => source),
-      ),
-      archives.length === 0 ? [] : this.ask("archives", archives.map(urlOf)),
+    const [noImages, { architecture, noArchives }] = await Promise.all([
+      this.missingImages(images),
+      this.missingArchives(archives),
     ]);
     const releases = legs.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
     const lacksChecksum = (release: string): boolean =>
@@ -83,8 +88,8 @@ export class Survey {
         .filter((version) => version !== from)
         .flatMap((version) => packageNames.map((name) => ({ name, version })))
         .filter(({ name, version }) => !offer.has(name, version)),
-      images: images.filter(({ source }) => noImages.includes(source)),
-      archives: archives.filter((one) => noArchives.includes(urlOf(one))),
+      images: noImages,
+      archives: noArchives,
     };
   }
 
@@ -94,7 +99,7 @@ export class Survey {
    */
   async removedApis(from: string, target: string): Promise<string[]> {
     if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
-    return this.ask("apis", [target]);
+    return (await this.first(this.spec.controlPlanes, (one) => one.ask("apis", [target]))).lines;
   }
 
   private ignores(check: string): boolean {
@@ -102,24 +107,42 @@ export class Survey {
     return names.includes("all") || names.includes(check.toLowerCase());
   }
 
-  private async ask(
-    question: StepParameters["read-route"]["QUESTION"],
-    items: readonly string[],
-  ): Promise<string[]> {
-    const { spec } = this;
-    const role = question === "archives" ? "etcd" : "control-plane";
-    const hosts = role === "etcd" ? etcdMembersOf(spec) : spec.controlPlanes;
-    const { printed } = await onFirst(
-      hosts.filter(({ maintenance }) => !maintenance),
-      ({ name }) =>
-        this.hosts.readRoute(role, {
-          HOST_NAME: name,
-          QUESTION: question,
-          ITEMS: items.join("\n"),
-          PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
-        }),
+  private async missingImages(images: readonly Download[]): Promise<Download[]> {
+    const { probe, lines } = await this.first(this.spec.controlPlanes, (one) => one.ask("host", []));
+    const [[architecture = ""], has] = [linesAfter("architecture", lines), linesAfter("has", lines)];
+    const findings = await new ImageCheck(probe, architecture, this.spec, this.passwords).ofImages(
+      images.map(({ source }) => source).filter((image) => !has.includes(partsOf(image).full)),
     );
-    return printed.split("\n").flatMap((line) => line.trim() || []);
+    for (const { problem } of findings.values())
+      if (!problem.endsWith("(status 404)")) this.causes.add(problem);
+    return images.filter(({ source }) => findings.has(source));
+  }
+
+  private async missingArchives(
+    archives: readonly Download[],
+  ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
+    if (archives.length === 0) return { architecture: "", noArchives: [] };
+    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (one) => one.ask("host", []));
+    const [architecture = ""] = linesAfter("architecture", lines);
+    const own = archives.filter(({ source }) => source.endsWith(`-${architecture}.tar.gz`));
+    const findings = await Promise.all(
+      own.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
+    );
+    for (const one of findings) if (one && one.kind !== "archive") this.causes.add(one.problem);
+    return { architecture, noArchives: own.filter((_, i) => findings[i] !== undefined) };
+  }
+
+  /** The first of these hosts that answers a question, and its answer. */
+  private async first(
+    hosts: readonly HostSpec[],
+    ask: (probe: HostProbe) => Promise<string[]>,
+  ): Promise<{ readonly probe: HostProbe; readonly lines: string[] }> {
+    const probeOf = ({ name }: HostSpec): HostProbe => new HostProbe(name, this.spec, this.hosts);
+    const { host, printed } = await onFirst(
+      hosts.filter(({ maintenance }) => !maintenance),
+      async (one) => (await ask(probeOf(one))).join("\n"),
+    );
+    return { probe: probeOf(host), lines: printed.split("\n").filter(Boolean) };
   }
 }
 

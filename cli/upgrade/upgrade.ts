@@ -15,6 +15,8 @@ import type { StackFile } from "../../config/sources/stackFile";
 import { readConfiguration } from "../configuration";
 import { isConfirmed } from "../confirm";
 import { Failure } from "../failure";
+import type { Gaps } from "../gaps/gaps";
+import { gapLines, gapsOf } from "../gaps/ofPlan";
 import { plansOf } from "../plan/command";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
@@ -65,7 +67,7 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   }
 
   const hosts = new StackHosts(stack);
-  const survey = new Survey(spec, hosts);
+  const survey = new Survey(spec, hosts, stack.registryPasswords);
   const asked = { target, via: options.via ?? [], position, stackFile, state };
   const report = await withProgress("asking the hosts", reportOf(asked, survey));
   print(options.json ? jsonOf(report) : reportText(report, spec));
@@ -125,7 +127,7 @@ async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
     missing,
     // An upgrade that has begun has passed this check, and the API may be waiting for its end.
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
-    warnings: [...remarksOn(from, legs), ...(missing.packages.length > 0 ? offer.complaints : [])],
+    warnings: [...remarksOn(from, legs), ...(missing.packages.length > 0 ? offer.complaints : []), ...survey.causes],
   };
 }
 
@@ -151,10 +153,26 @@ async function plansFor(text: string, file: StackFile, { stack }: StackOptions):
   const configFile = path.join(folder, path.basename(file.fileName));
   try {
     writeFileSync(configFile, text);
-    return await plansOf({ stack, configFile });
+    const plans = await plansOf({ stack, configFile });
+    for (const { run, refusals } of plans)
+      if (run && refusals.length === 0) refuseGaps(await gapsOf(run, { stack, configFile }));
+    return plans;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** The survey has asked one host about the whole route. This is what each host says about the first run. */
+function refuseGaps(gaps: Gaps | undefined): void {
+  if (gaps === undefined || gaps.missing.length + gaps.unchecked.length === 0) return;
+  const lines = gapLines(gaps);
+  if (gaps.missing.length === 0) {
+    process.stderr.write(lines.map((line) => `warning: ${line}\n`).join(""));
+    return;
+  }
+  throw new Failure(
+    `the first run would miss something; nothing was changed:\n  ${lines.join("\n  ")}\n  fix: provide or correct that, and run this command again`,
+  );
 }
 
 function firstRunText(plan: Plan): string {

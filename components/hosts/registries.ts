@@ -41,7 +41,6 @@ export function configureRegistries(
   options: StepOptions,
 ): remote.Command | undefined {
   if (!hasRegistries(resourceName, args)) return undefined;
-  const files = registriesOf(args.config).apply((all) => fileLines(registryFiles(all)));
   return runRegistryStep(
     `${resourceName}-registries`,
     "configure-registries",
@@ -49,11 +48,16 @@ export function configureRegistries(
     {
       ROLE: args.role,
       CLUSTER_ID: args.clusterId,
-      FILES: files,
+      FILES: registryFilesOf(args.config),
       ...adoptParameter(args.config.spec, args.host.name),
     },
     options,
   );
+}
+
+/** The parameter `FILES` of `configure-registries`, as a secret. */
+export function registryFilesOf(config: ClusterConfig): pulumi.Output<string> {
+  return registriesOf(config).apply((all) => fileLines(registryFiles(all)));
 }
 
 function registriesOf(config: ClusterConfig): pulumi.Output<Registries> {

@@ -6,13 +6,16 @@ import * as pulumi from "@pulumi/pulumi";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { firstControlPlaneOf, hostsOf } from "../../config/facts/topology";
+import { recordOf } from "../../config/sources/settingsRecord";
 import { untilItAnswers } from "../engine/firstContact";
 import { isMocked } from "../engine/isMocked";
 import { settle } from "../engine/settle";
 import { digestOf, hasStandIn, withStandInsNamed } from "../engine/standIns";
+import { registryFilesOf } from "../hosts/registries";
 import type { KeyChange } from "../pki/keyChange";
 import { hasOwnCa } from "../pki/keyState";
 import { addonsPart, clusterPart } from "../steps/repeats";
+import type { Downloaders } from "./downloads";
 import { planFileVariable, type Plan } from "./plan";
 import { planOf } from "./planOf";
 import type { Rollout, WrittenPlan } from "./rollout";
@@ -42,6 +45,7 @@ export async function announcePlan(
     etcdCas:
       config.etcdAccess &&
       (await settle(config.etcdAccess.authorities.apply((text) => digestOf(text)))).known?.value,
+    registryFiles: (await settle(registryFilesOf(config))).known?.value,
     encryptsSecrets,
     keys,
     hasOwnCa: hasOwnCa(keys.next),
@@ -51,17 +55,30 @@ export async function announcePlan(
   });
   const [runs, asked] = [state.runs, askedOf(wanted)];
   const unfinished = unfinishedOf(runs, asked);
-  const { plan: planned, rollout } = planOf(state, wanted, unfinished);
+  const { plan: planned, rollout, downloaders } = planOf(state, wanted, unfinished);
   const plan = JSON.parse(withStandInsNamed(JSON.stringify(planned))) as Plan;
 
   const file = process.env[planFileVariable];
-  const written: WrittenPlan = { ...plan, run: { component: name, rollout } };
+  const written: WrittenPlan = { ...plan, run: { component: name, rollout, ...(downloaders && { downloads: withAccess(downloaders, config) }) } };
   if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
   for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
   const { next } = unfinishedOf(runs, asked, await unreachable(config, unfinished));
   return { ...next, rollout, hasWork: plan.actions.length > 0 };
+}
+
+/** Adds what `kubeadm-ha plan --live` needs to reach these hosts. No stand-in may be taken for an address. */
+function withAccess(
+  downloaders: Downloaders,
+  config: ClusterConfig,
+): NonNullable<WrittenPlan["run"]["downloads"]> {
+  const { spec, logins, bastion, args } = config;
+  const isUnknown = (name: string): boolean =>
+    hasStandIn(JSON.stringify([logins.get(name), bastion, spec.mirror, spec.registries]));
+  const hosts = new Set([...downloaders.prepared, ...downloaders.withNewPods]);
+  const unknown = [...hosts].filter(isUnknown);
+  return { ...downloaders, unknown, ...(args && { settings: recordOf(config) }) };
 }
 
 /**

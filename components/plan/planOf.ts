@@ -11,6 +11,7 @@ import { nodeActions } from "./actions/nodes";
 import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
+import { downloadersOf, type Downloaders } from "./downloads";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
 import { providerWarnings } from "./kubernetesProviders";
 import { action, withActions, type Action, type Plan } from "./plan";
@@ -39,10 +40,11 @@ export function planOf(
   state: StackState,
   wanted: Wanted,
   unfinished: Unfinished,
-): { readonly plan: Plan; readonly rollout: Rollout } {
+): { readonly plan: Plan; readonly rollout: Rollout; readonly downloaders: Downloaders | undefined } {
   const situation = situationOf(state, wanted);
   const [ofHosts, ofNodes] = [hostActions(situation), nodeActions(situation)];
   const inCluster = inClusterActions(situation);
+  const ofAddons = [...addonActions(situation), ...hookActions(situation)];
   const repeated = repetition(situation, unfinished);
   const disturbing: DisturbingActions = {
     keys: keyActions(situation),
@@ -63,8 +65,7 @@ export function planOf(
     ...preparationActions(situation),
     ...foundationActions(situation),
     ...inCluster,
-    ...addonActions(situation),
-    ...hookActions(situation),
+    ...ofAddons,
     ...repeated,
   ];
   const judges = [
@@ -97,7 +98,12 @@ export function planOf(
       ...(situation.exists ? judges.flatMap((judge) => judge(situation)) : []),
     ],
   };
-  return { plan, rollout: rolloutOf(situation, disturbing, unfinished) };
+  const rollout = rolloutOf(situation, disturbing, unfinished);
+  const startsPods =
+    ofAddons.some(({ kind }) => kind !== "delete") ||
+    rollout.turns.some(({ kind }) => kind === "drain") ||
+    actions.some(({ restarts, mayRestart }) => [...restarts, ...mayRestart].some(({ service }) => service === "pod-network"));
+  return { plan, rollout, downloaders: downloadersOf(situation, unfinished, startsPods) };
 }
 
 /** The step that has failed may have restarted its service already. */

@@ -1,9 +1,11 @@
 // Which nodes a run disturbs, and in which of their steps. The run gives each of these a turn, and `kubeadm-ha plan --live` previews them.
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
+import type { SettingsRecord } from "../../config/sources/settingsRecord";
 import { endpointMoveOf } from "../endpoint/move";
 import { nodeLabels } from "../kubernetes/render/nodeMetadata";
 import { rulesOf, type TurnRules } from "../turns/rules";
+import type { Downloaders } from "./downloads";
 import { namesOf } from "./members";
 import type { Action, Plan } from "./plan";
 import type { Situation } from "./situation";
@@ -47,7 +49,16 @@ export interface Rollout {
 
 /** A plan with what `kubeadm-ha plan --live` needs to ask its cluster. That part is not printed. */
 export interface WrittenPlan extends Plan {
-  readonly run: { readonly component: string; readonly rollout: Rollout };
+  readonly run: {
+    readonly component: string;
+    readonly rollout: Rollout;
+    readonly downloads?: Downloaders & {
+      /** The hosts among them that cannot be asked, because the preview does not know their addresses. */
+      readonly unknown: readonly string[];
+      /** Only if a program passes the settings as arguments. */
+      readonly settings?: SettingsRecord;
+    };
+  };
 }
 
 /** The actions of a plan that restart kubelets, under the step that does so. Those of `keys` concern two steps. */

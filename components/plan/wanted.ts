@@ -28,6 +28,8 @@ export interface Asked
   readonly secretFiles: ControlPlaneFiles | undefined;
   /** The digest of an existing etcd's CAs; `undefined` with another topology, and if a preview does not know them. */
   readonly etcdCas: string | undefined;
+  /** The parameter `FILES` of `configure-registries`, which has passwords; `undefined` if a preview does not know them. */
+  readonly registryFiles?: string | undefined;
   /** See `encryptsSecrets`. */
   readonly encryptsSecrets: boolean;
   readonly keys: KeyChange;

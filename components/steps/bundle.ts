@@ -115,9 +115,15 @@ export function lockProgram(): string {
 /** The steps that a command can bring with the shared scripts of a role. */
 export type BroughtStep = "hand-over" | "read-route" | "compare-objects" | keyof TurnSteps;
 
+/** The scripts that only such a step needs, and that no host has. */
+const broughtLibraries: Partial<Record<BroughtStep, readonly string[]>> = {
+  "hand-over": ["hand-over-files", "hand-over-records"],
+  "read-route": ["debian-trial"],
+};
+
 /** The program of such a step. It needs nothing that is installed, so it also works with the scripts of another version, or without any. */
 export function broughtProgram(step: BroughtStep, role: Role): string {
-  const own = step === "hand-over" ? ["hand-over-files", "hand-over-records", step] : [step];
+  const own = [...(broughtLibraries[step] ?? []), step];
   const text = [...scriptsOf([role]).shared, ...own].map(script).join("");
   return `${formatGuard()}${text}run_step ${step}\n`;
 }

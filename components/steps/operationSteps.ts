@@ -173,11 +173,16 @@ export interface OperationSteps {
   };
   "read-route": {
     HOST_NAME: string;
-    QUESTION: "packages" | "images" | "archives" | "apis";
-    /** What is asked about, one a line. */
+    QUESTION: "host" | "packages" | "http" | "images" | "apis";
+    /** What is asked about, one a line. It may have the logins of registries. */
     ITEMS: string;
-    /** As in `prepare-node`. */
+    /** These four are as in `prepare-node`. */
     PROXY_EXCEPTIONS: string;
+    APT_SOURCE?: string;
+    APT_KEY?: string;
+    CONTAINERD_PACKAGE?: string;
+    /** apt's entries for the repositories of Kubernetes, without a mirror. */
+    SOURCES?: string;
   };
   "hand-over": AdoptParameter & {
     HOST_NAME: string;

@@ -66,7 +66,7 @@ export async function beginRun(
   state: State,
   file: any,
   { secrets, preview = true }: { secrets?: Record<string, string>; preview?: boolean } = {},
-): Promise<{ plan: Plan; rollout: Rollout; next?: Unfinished["next"]; error?: Error }> {
+): Promise<{ plan: Plan; rollout: Rollout; downloads: WrittenPlan["run"]["downloads"]; next?: Unfinished["next"]; error?: Error }> {
   setConfig(file, secrets);
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const outputsInState = Object.fromEntries(
@@ -87,7 +87,7 @@ export async function beginRun(
   const { run: written, ...plan } = await planWritten(() =>
     registrations(program, () => ({}), { ...run, outputsInState, preview }),
   );
-  return { plan, rollout: written.rollout, ...outcome };
+  return { plan, rollout: written.rollout, downloads: written.downloads, ...outcome };
 }
 
 /** A copy of a stack file with an edit. */

@@ -10,10 +10,10 @@ pull_images() {
 
 # fetch_image IMAGE: ends the step if the image cannot be pulled.
 fetch_image() {
-  local from="its registry"
-  [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)"
-  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)"; fi
-  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN" pull_image "$1"
+  local from="its registry" more=''
+  [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)" more=$SEE_GAPS
+  if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more=$SEE_GAPS; fi
+  run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more" pull_image "$1"
 }
 
 # pull_image IMAGE: tries three times, because a registry may fail now and then.
@@ -26,13 +26,9 @@ pull_image() {
 }
 
 # pull_with HOSTS-FOLDER IMAGE: the options make ctr 2 pull as ctr 1 does: by itself, with this step's proxy, and without the manifests of
-# other platforms, which a mirror may lack. With ONLY_MANIFEST it only asks whether the image is there, and stores nothing.
+# other platforms, which a mirror may lack.
 pull_with() {
   local options=(--local --skip-metadata)
-  if [[ -n ${ONLY_MANIFEST:-} ]]; then
-    timeout 40 ctr -n k8s.io content fetch-object --hosts-dir "$1" "$2"
-    return
-  fi
   [[ $(containerd_version) != 1.* ]] || options=()
   ctr -n k8s.io images pull "${options[@]}" --hosts-dir "$1" "$2"
 }

@@ -1,7 +1,7 @@
 # Asks a registry over HTTPS. This uses openssl, because a host that is not prepared yet may have no curl. A login is only ever on
 # standard input, and no redirect is followed.
 
-# ask_registry URL CA [AUTHORIZATION]: sets ANSWER, and STATUS, which is empty if no server has answered. CA is certificates that
+# ask_registry URL CA [AUTHORIZATION [HEADER]]: sets ANSWER, and STATUS, which is empty if no server has answered. CA is certificates that
 # are trusted besides the host's own, and may be empty.
 ask_registry() {
   local server=${1#https://} host port=443 options
@@ -13,8 +13,8 @@ ask_registry() {
   [[ -z $2 ]] || options+=(-CAfile /dev/fd/3 -CApath /etc/ssl/certs)
   ANSWER=$(
     add_proxy_options "$host" "$port"
-    printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} "" |
-      timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | tr -d '\0\r' || true
+    printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} \
+      "${@:4}" "" | timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | tr -d '\0\r' || true
   )
   STATUS=$(sed -nE '\|^HTTP/1\.[01] [0-9]{3}| { s/^\S+ (...).*/\1/p; q }' <<<"$ANSWER")
 }

@@ -8,6 +8,7 @@ KUBELET_ARGUMENTS_FILE=/etc/default/kubelet
 HOSTS_TEMPLATE=/etc/cloud/templates/hosts.debian.tmpl
 # What a user does whose host cannot reach a repository.
 USE_MIRROR="set mirror.apt"
+SEE_GAPS="; \`kubeadm-ha plan --live\` lists all that the mirror lacks"
 # These regular expressions are for error_lines: how an error of the package manager begins, and which of its lines explain nothing.
 PACKAGE_ERROR='E: |dpkg: error'
 PACKAGE_NOISE='^ +- (SHA|MD5|Filesize)'
@@ -19,7 +20,7 @@ KEYRINGS=/etc/apt/keyrings
 APT_SOURCES=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
-SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN"
+SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN${APT_SOURCE:+$SEE_GAPS}"
 # How apt reports an expired key, with gpgv and with Debian 13's sqv; and what its messages have of the source of Kubernetes.
 APT_EXPIRED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on '
 APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes'
@@ -278,25 +279,6 @@ download_packages() {
     apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only "${missing[@]}"
 }
 
-# offered_packages SOURCES NAME...: prints `name version` for each version that these entries of apt's source list have, with the version
-# of its program. apt's complaints follow, each after a #. The lists go into a temporary folder. Signatures are not checked, because
-# nothing is installed, and the host's key may be too old for a newer source.
-offered_packages() {
-  local folder options
-  folder=$(mktemp -d)
-  mkdir -p "$folder/lists/partial"
-  chmod 0755 "$folder"
-  sed -E 's/^deb (\[[^]]*\] )?/deb [trusted=yes] /' <<<"$1" >"$folder/sources.list"
-  options=(-o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=/dev/null -o "Dir::State::lists=$folder/lists"
-    -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=)
-  # The host's own hooks are left out, because they take an update for one of the host's own lists.
-  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
-  apt-get -q -c "$folder/apt.conf" "${options[@]}" -o Acquire::Retries=2 -o Acquire::http::Timeout=20 update >"$folder/said" 2>&1 || true
-  { apt-cache "${options[@]}" madison "${@:2}" 2>/dev/null || true; } | awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
-  sed -nE 's/^[EW]: (Failed to fetch .*)/# \1/p' "$folder/said" | cut -c 1-300
-  rm -rf "$folder"
-}
-
 # has_downloads FOLDER
 has_downloads() {
   compgen -G "$1/*.deb" >/dev/null
@@ -460,7 +442,8 @@ remove_packages() {
 
 # refresh_package_lists: ends the step if one of the host's sources does not answer.
 refresh_package_lists() {
-  run_or_die "the package lists cannot be updated" "correct the package sources of this host (/etc/apt)" \
+  run_or_die "the package lists cannot be updated" \
+    "correct this host's own package sources (/etc/apt), or remove those that it cannot reach: without any, it only reboots and restarts" \
     apt_retry apt_of_host update --error-on=any
 }
 

@@ -2,6 +2,7 @@
 import { appendFileSync } from "node:fs";
 
 import { Failure } from "../../../cli/failure";
+import { gapsOf } from "../../../cli/gaps/ofPlan";
 import { createCommand as maintenance } from "../../../cli/maintenance/command";
 import { createCommand as plan } from "../../../cli/plan/command";
 import { runPulumi } from "../../../cli/pulumi";
@@ -13,6 +14,10 @@ import { affected, FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
+jest.mock("../../../cli/gaps/ofPlan", () => {
+  const actual = jest.requireActual("../../../cli/gaps/ofPlan");
+  return { ...actual, gapsOf: jest.fn(actual.gapsOf) };
+});
 jest.mock("../../../cli/pulumi", () => ({ runPulumi: jest.fn() }));
 jest.mock("../../../cli/stack", () => ({ readStack: jest.fn() }));
 jest.mock("../../../cli/stackHosts", () => ({
@@ -329,6 +334,21 @@ describe("plan", () => {
     expect(await run(plan, "--live")).toBe(0);
     expect(lines().at(-1)).toBe("  no application is interrupted, and no pod moves");
     expect(readStack).not.toHaveBeenCalled();
+  });
+
+  it("--live says what a mirror lacks, and what was not checked", async () => {
+    const unchecked = [{ problem: "it is down", hosts: ["w2"] }];
+    const missing = [{ kind: "image", problem: "it is missing", hosts: ["cp1", "w1"] } as const];
+    planned({});
+    jest.mocked(gapsOf).mockResolvedValueOnce({ missing: [], unchecked });
+    expect(await run(plan, "--live")).toBe(0);
+    expect(lines().slice(-2)).toEqual(["Downloads", "  not checked: w2: it is down"]);
+    jest.mocked(gapsOf).mockResolvedValueOnce({ missing, unchecked });
+    expect(await run(plan, "--live --markdown")).toBe(1);
+    expect(printed).toContain("Downloads:\n\n- cp1 and w1: it is missing\n");
+    jest.mocked(gapsOf).mockResolvedValueOnce({ missing, unchecked });
+    expect(await run(plan, "--live --json")).toBe(1);
+    expect(JSON.parse(printed).plans[0].downloads).toEqual({ missing, unchecked });
   });
 
   it("--live contacts no host for a plan that is refused", async () => {

@@ -26,7 +26,7 @@ jest.mock("../../../cli/stackHosts", () => ({
       holder: `${operation} by ada`,
       confirm: async () => undefined,
     });
-    readRoute = async (_: string, { QUESTION, ITEMS }: any) =>
+    readRoute = async ({ QUESTION, ITEMS }: any) =>
       (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
   },
 }));
@@ -62,10 +62,19 @@ function offer(...releases: string[]): void {
     releases.flatMap((one) => ["kubeadm", "kubectl", "kubelet"].map((name) => `${name} ${one}`));
 }
 
+/** Lets the servers have everything but the URLs that match. */
+function lack(missing: RegExp): void {
+  const answer = (url: string): string =>
+    `HTTP/1.1 ${missing.test(url) ? 404 : 200}\n\n{"architecture":"amd64"}`;
+  answers["http"] = (items) => items.map((item, i) => `${i} ${btoa(answer(item))}`);
+}
+
 beforeEach(() => {
   [applied, ran, printed] = [{}, [], ""];
   for (const question of Object.keys(answers)) delete answers[question];
   offer("1.32.3", "1.32.13", "1.32.99", "1.33.4", "1.33.13", "1.34.3");
+  answers["host"] = () => ["architecture amd64"];
+  lack(/^$/);
   apply("1.31.2", ...allSteps);
   writeFileSync("Pulumi.yaml", "name: infra\n");
   writeFileSync(file, textWith("1.31.2"), { mode: 0o640 });
@@ -203,7 +212,7 @@ describe("nothing is changed", () => {
   it("while a package or an image of any run is missing, or a client uses a removed API", async () => {
     writeFileSync(file, textWith("1.31.2", "", { mirror: { images: "https://mirror.example" } }));
     offer("1.32.3", "1.34.3");
-    answers["images"] = (images) => images.filter((image) => image.includes("3.5.32"));
+    lack(/3\.5\.32/);
     answers["apis"] = ([version]) => [`    clients have used things, which ${version} lacks`];
     expect(await refusal("1.34.3 -y")).toContain("the route is not clear");
     expect(printed).toContain(`pkgs.k8s.io does not offer these packages to the nodes:
@@ -222,7 +231,7 @@ Clients use APIs that the route removes:
     writeFileSync("sums", line("3.5.35-linux-amd64") + line("3.6.16-linux-arm64"));
     const etcd = { ...stackFile({ etcd: 3 }).etcd, checksumsFile: "sums" };
     writeFileSync(file, textWith("1.31.2", "", { etcd }));
-    answers["archives"] = (urls) => ["amd64", ...urls.filter((url) => /3.5.35.*amd64/.test(url))];
+    lack(/3\.5\.35.*tar/);
     expect(await refusal("1.34.3 -y")).toContain("the route is not clear");
     expect(printed.match(/^ {2}(curl|https).*/gm)).toEqual([
       "  curl -fL https://github.com/etcd-io/etcd/releases/download/v3.6.16/SHA256SUMS >> sums",
@@ -240,6 +249,14 @@ Clients use APIs that the route removes:
     expect(await refusal("1.36.7 -y")).toMatch(
       /does not fit Kubernetes 1.36.7[^]*cannot start etcd 3.5[^]*`kubeadm-ha upgrade 1.35.12`/,
     );
+  });
+
+  it("while a host would refuse the packages of the first run", async () => {
+    writeFileSync(file, textWith("1.31.2", "", { mirror: { images: "https://mirror.example" } }));
+    const run = { downloads: { prepared: ["w1"], withNewPods: [], unknown: [] } };
+    jest.mocked(plansOf).mockResolvedValue([{ refusals: [], run } as any]);
+    answers["host"] = () => ["architecture amd64", "refused it would remove mine"];
+    expect(await refusal("1.34.3 -y")).toContain("w1: apt refuses the installation: it would");
   });
 
   it("if the plan refuses the first run", async () => {

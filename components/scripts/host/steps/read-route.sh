@@ -1,47 +1,97 @@
-# Answers a question of `kubeadm-ha upgrade`, and changes nothing. It brings its own program, so it also works before a run has installed
-# the scripts of this release. ITEMS has a line for each thing that is asked about:
-# - `packages`: apt's entries of package sources. It prints `name version` for each package of Kubernetes that they have;
-# - `images`: it prints those that this host neither has nor can pull;
-# - `archives`: URLs of etcd's archives. It prints the processor's architecture, and then those for it that cannot be fetched;
+# Answers a question of `kubeadm-ha plan --live` or `kubeadm-ha upgrade` (cli/gaps/), and changes nothing. It brings its own program, so it
+# also works on a host that no run has prepared. ITEMS has a line for each thing that is asked about:
+# - `host`: packages. It prints the `architecture`, each image and release of etcd that the host `has`, and what try_installation says
+#   of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has that of a mirror;
+# - `packages`: names. It prints `name version` for each that APT_SOURCE or SOURCES have;
+# - `http`: `URL CA AUTHORIZATION`, the last two in base64 or `-`. It prints the number of each line, and the answer in base64;
+# - `images`: `IMAGE any|own`. It prints those that containerd finds: with `own`, only by a file that the user has written;
 # - `apis`: a version of Kubernetes. It prints the APIs that clients have used and that version lacks.
 : "${HOST_NAME:?}" "${QUESTION:?}" "${ITEMS?}" "${PROXY_EXCEPTIONS:?}"
+: "${APT_SOURCE:=}" "${APT_KEY:=}" "${SOURCES:=}" "${CONTAINERD_PACKAGE:=}"
 
 export WITHOUT_LOCK=yes
 
 main() {
+  SCRATCH=$(mktemp -d)
+  trap 'rm -rf "$SCRATCH"' EXIT
+  [[ $QUESTION == apis ]] || use_proxy
+  # shellcheck disable=SC2086 # a list of names
   case $QUESTION in
-    packages) use_proxy && offered_packages "$ITEMS" kubeadm kubectl kubelet ;;
-    images) use_proxy && missing_images ;;
-    archives) use_proxy && missing_archives ;;
+    host) describe_stock && try_packages ;;
+    packages) open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" && offered_packages $ITEMS ;;
+    http) for_each_item answer_of ;;
+    images) for_each_item found_by_containerd ;;
     apis) used_apis ;;
   esac
 }
 
-# missing_images: asks for several at a time, because a host without internet access waits for each one that its mirror lacks.
-missing_images() {
-  # shellcheck disable=SC2034 # pull_with reads it
-  local image have refused ONLY_MANIFEST=yes
-  have=$(ctr -n k8s.io images ls -q)
-  refused=$(
-    for image in $ITEMS; do
-      if grep -qxF "$image" <<<"$have"; then continue; fi
-      { pull_with "$CERTS_D" "$image" &>/dev/null || printf '%s\n' "$image"; } &
-      (($(jobs -pr | wc -l) < 8)) || wait -n || true
-    done
-    wait
-  )
-  # These take turns, because they share a folder.
-  for image in $refused; do pull_with_token "$image" &>/dev/null || printf '%s\n' "$image"; done
+describe_stock() {
+  uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/; s/^/architecture /'
+  { timeout 20 ctr -n k8s.io images ls -q || true; ls /opt/etcd || true; } 2>/dev/null | sed 's/^/has /'
 }
 
-missing_archives() {
-  local url architecture=amd64
-  [[ $(uname -m) != aarch64 ]] || architecture=arm64
-  printf '%s\n' "$architecture"
-  for url in $ITEMS; do
-    [[ $url != *"-$architecture.tar.gz" ]] || curl -fsL --retry 2 --connect-timeout 10 -m 60 --range 0-0 -o /dev/null "$url" ||
-      printf '%s\n' "$url"
-  done
+try_packages() {
+  local runtime=''
+  [[ -n $ITEMS ]] || return 0
+  [[ -z $CONTAINERD_PACKAGE ]] || runtime=$(present_containerd)
+  # shellcheck disable=SC2086 # lists of names
+  if dpkg_interrupted; then
+    echo "unchecked an installation is unfinished there"
+  elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
+    [[ -n $APT_SOURCE || $CONTAINERD_PACKAGE != containerd.io ]] || SOURCES+=$'\n'"deb $(apt_docker_repository)"
+    open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" own
+    try_installation '' $ITEMS $runtime
+    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
+  fi
+}
+
+# for_each_item FUNCTION: calls it with the number and the words of each line. Several calls run at a time, because each may wait for a
+# server that does not answer.
+for_each_item() {
+  local words number=0
+  while read -ra words; do
+    "$1" "$number" "${words[@]}" >"$SCRATCH/$number" </dev/null &
+    number=$((number + 1))
+    (($(jobs -pr | wc -l) < 8)) || wait -n || true
+  done <<<"$ITEMS"
+  wait
+  cat "$SCRATCH"/*
+}
+
+# answer_of NUMBER URL CA AUTHORIZATION: asks for a manifest or a token, or for the first byte of a package or an archive.
+answer_of() {
+  local ca='' authorization='' header ANSWER="openssl is not installed"
+  [[ $3 == - ]] || ca=$(base64 -d <<<"$3")
+  [[ $4 == - ]] || authorization=$(base64 -d <<<"$4")
+  header="Accept: $(printf 'application/vnd.%s+json, ' oci.image.{index,manifest}.v1 docker.distribution.manifest{.list,}.v2)*/*"
+  [[ ${2%%\?*} != *.@(deb|tar.gz) ]] || header="Range: bytes=0-0"
+  if [[ $2 == http://* ]]; then
+    ANSWER=$(ask_without_tls "$2" "$header" 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+  elif command -v openssl >/dev/null; then
+    ask_registry "$2" "$ca" "$authorization" "$header"
+  fi
+  printf '%s %s\n' "$1" "$(printf %s "${ANSWER:0:262144}" | base64 -w 0)"
+}
+
+# ask_without_tls URL HEADER: prints the answer. A host that is not prepared yet may have no curl.
+ask_without_tls() {
+  local server=${1#http://} target address options=() headers=("$2")
+  server=${server%%/*}
+  target=${1#"http://$server"} address=$server
+  [[ $address == *:* ]] || address+=:80
+  https_proxy=${http_proxy:-} add_proxy_options "${address%:*}" "${address##*:}"
+  ((${#options[@]} == 0)) || target=$1 address=${options[1]}
+  ((${#options[@]} < 3)) || headers+=("Proxy-Authorization: Basic $(printf %s "${options[3]}:$PROXY_PASSWORD" | base64 -w 0)")
+  # shellcheck disable=SC2016 # the inner shell expands it
+  printf '%s\r\n' "GET $target HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" "${headers[@]}" "" |
+    timeout 15 bash -c 'exec 3<>"/dev/tcp/$1" && cat >&3 && exec cat <&3' - "${address/://}"
+}
+
+# found_by_containerd NUMBER IMAGE any|own
+found_by_containerd() {
+  local registry=${2%%/*}
+  [[ $3 == any || -n $(grep -sL 'Written by kubeadm-ha' "$CERTS_D"/{"$registry","${registry/:/_}_"}/hosts.toml || true) ]] || return 0
+  if timeout 40 ctr -n k8s.io content fetch-object --hosts-dir "$CERTS_D" "$2" &>/dev/null; then printf '%s\n' "$2"; fi
 }
 
 used_apis() {

@@ -1,0 +1,12 @@
+/** Why a host cannot get something, or why that is not known. */
+export interface Finding {
+  /** `source` is a server that fails as a whole. */
+  readonly kind: "source" | "package" | "conflict" | "image" | "archive" | "unchecked";
+  /** The same for all hosts and downloads that have this cause. */
+  readonly problem: string;
+}
+
+/** The finding about something that could not be checked. */
+export function unchecked(problem: string): Finding {
+  return { kind: "unchecked", problem };
+}

@@ -1,0 +1,187 @@
+// Whether a node can pull an image with the mirrors, CAs and logins that the stack file has now. containerd cannot be asked: a new
+// host has none, and a member's has the settings of the last run.
+import {
+  defaultMirrorApis,
+  apiOf,
+  entryFor,
+  mirrorApisOf,
+  originOf,
+  splitUrl,
+  type ImageSources,
+} from "../../config/facts/registries";
+import { readCaFile } from "../../config/sources/caFile";
+import type { RegistryPasswords } from "../../config/sources/registryPasswords";
+import { unchecked, type Finding } from "./finding";
+import type { Answer, HostProbe } from "./hostProbe";
+
+/** Why a node cannot pull an image. */
+export interface ImageFinding extends Finding {
+  /** The image exists, but only for other processors. */
+  readonly isForOthers?: true;
+  /** A server asks for a login that the stack file does not have. Pods may bring their own. */
+  readonly needsLogin?: boolean;
+}
+
+/** What is read of a manifest, an index, an image's configuration or a token service's answer. */
+interface Document {
+  readonly manifests?: readonly { digest: string; platform?: { architecture?: string } }[];
+  readonly config?: { readonly digest: string };
+  readonly architecture?: string;
+  readonly token?: string;
+  readonly access_token?: string;
+}
+
+/** The parts of an image's name, and that name as containerd lists it. */
+export function partsOf(image: string): Record<"registry" | "path" | "reference" | "full", string> {
+  const [, registry = "docker.io", name = "", tag = "latest", digest] =
+    /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/.exec(image) ?? [];
+  const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
+  const full = `${registry}/${path}${digest === undefined ? `:${tag}` : `@${digest}`}`;
+  return { registry, path, reference: digest ?? tag, full };
+}
+
+/** Asks registries from one node. It fetches manifests, and no layers. */
+export class ImageCheck {
+  private readonly servers = new Map<string, Promise<ImageFinding | undefined>>();
+
+  /** @param passwords a registry whose password is not among them counts as not checked. */
+  constructor(
+    private readonly host: HostProbe,
+    private readonly architecture: string,
+    private readonly sources: ImageSources,
+    private readonly passwords: RegistryPasswords,
+  ) {}
+
+  /** What is wrong with the mirrors, and with the registries that have a CA or a login, whichever images they have. */
+  async ofServers(): Promise<ImageFinding[]> {
+    const { mirror, registries } = this.sources;
+    const apis = registries.flatMap(({ host, mirrors = [], caFile, username }) => [
+      ...mirrors.map(apiOf),
+      ...((caFile ?? username) === undefined ? [] : [`${originOf(host)}/v2`]),
+    ]);
+    const all = [...defaultMirrorApis(mirror.images).slice(-1), ...apis];
+    const found = await Promise.all(all.map((api) => this.ofServer(api)));
+    return found.flatMap((one) => (one === undefined || one.needsLogin ? [] : one));
+  }
+
+  /** Why each of these images cannot be pulled. The others are left out. */
+  async ofImages(images: readonly string[]): Promise<Map<string, ImageFinding>> {
+    const all = await Promise.all(images.map((image) => this.ofImage(image)));
+    const failed = images.flatMap((image, i) => (all[i] ? [[image, all[i]] as const] : []));
+    // The user may have given containerd a mirror or a login that the stack file does not know.
+    const items = failed.flatMap(([image, { isForOthers }]) => {
+      const { registry, full } = partsOf(image);
+      const isOurs =
+        mirrorApisOf(registry, this.sources).length > 0 ||
+        this.sources.registries.some(({ host }) => host === registry);
+      return isForOthers ? [] : `${full} ${isOurs ? "own" : "any"}`;
+    });
+    const found = items.length === 0 ? [] : await this.host.ask("images", items);
+    return new Map(failed.filter(([image]) => !found.includes(partsOf(image).full)));
+  }
+
+  /** Like containerd, this asks the mirrors in their order, and then the registry itself. */
+  private async ofImage(image: string): Promise<ImageFinding | undefined> {
+    const { registry } = partsOf(image);
+    const findings: ImageFinding[] = [];
+    for (const api of [...mirrorApisOf(registry, this.sources), `${originOf(registry)}/v2`]) {
+      const finding = (await this.ofServer(api)) ?? (await this.at(api, image));
+      if (finding === undefined || finding.isForOthers) return finding;
+      findings.push(finding);
+    }
+    return findings.find(({ kind }) => kind === "unchecked") ?? findings[0];
+  }
+
+  private async at(api: string, image: string): Promise<ImageFinding | undefined> {
+    const { path, reference } = partsOf(image);
+    const { architecture } = this;
+    const [server] = splitUrl(api);
+    const scope = `repository:${`${api}/${path}`.replace(/^.+?\/v2\//, "")}:pull`;
+    const get = (what: string): Promise<Answer> => this.get(`${api}/${path}/${what}`, scope);
+    const top = await get(`manifests/${reference}`);
+    if (top.status === 0 || top.status === 429 || top.status >= 500) return unusable(server, top);
+    const { manifests, config } = documentIn(top);
+    if (top.status !== 200) {
+      const problem = `the image ${image} is missing at ${server} (${top.reason})`;
+      return { kind: "image", problem, needsLogin: isRefusal(top) && !this.userAt(api) };
+    }
+    const problem = `the image ${image} at ${server} lacks the architecture ${architecture}`;
+    const own = manifests?.find(({ platform }) => platform?.architecture === architecture);
+    if (manifests && !own) return { kind: "image", problem, isForOthers: true };
+    const part = own ? `manifests/${own.digest}` : config && `blobs/${config.digest}`;
+    const answer = part === undefined ? top : await get(part);
+    // A copy of an index may have left out the images that it lists.
+    if (own && answer.status === 404) return { kind: "image", problem };
+    if (own && answer.status === 200) return undefined;
+    const found = documentIn(answer).architecture;
+    if (found === undefined) return unchecked(`the architecture of ${image} (${answer.reason})`);
+    return found === architecture ? undefined : { kind: "image", problem, isForOthers: true };
+  }
+
+  private ofServer(api: string): Promise<ImageFinding | undefined> {
+    const root = api.replace(/^(\w+:\/\/.+?\/v2)\/.*$/, "$1");
+    const finding = this.servers.get(root) ?? this.tryServer(root);
+    this.servers.set(root, finding);
+    return finding;
+  }
+
+  private async tryServer(root: string): Promise<ImageFinding | undefined> {
+    const [[server], user] = [splitUrl(root), this.userAt(root)];
+    const answer = await this.get(`${root}/`);
+    if (answer.status === 0 || answer.status >= 500) return unusable(server, answer);
+    if (!isRefusal(answer)) return undefined;
+    // Some token services answer only for a repository.
+    if (user === undefined && !/^basic/i.test(answer.header("www-authenticate") ?? "")) return;
+    if (user === undefined)
+      return { kind: "source", problem: `${server} asks for a login`, needsLogin: true };
+    if (this.loginAt(root) === undefined)
+      return unchecked(`${server} and its images, because only the run can send its password`);
+    return { kind: "source", problem: `${server} refuses the password of ${user}` };
+  }
+
+  /** Sends the login, and then a token if the server wants one. */
+  private async get(url: string, scope?: string): Promise<Answer> {
+    const { caFile } = entryFor(url, this.sources.registries) ?? {};
+    const access = { ca: caFile && readCaFile(caFile), authorization: this.loginAt(url) };
+    const answer = await this.host.get(url, access);
+    const challenge = (answer.status === 401 && answer.header("www-authenticate")) || "";
+    const realm = /^bearer .*realm="(https?:[^"]+)"/i.exec(challenge)?.[1] ?? "";
+    if (!URL.canParse(realm)) return answer;
+    const service = new URL(realm);
+    service.searchParams.set("service", /service="([^"]*)"/.exec(challenge)?.[1] ?? "");
+    if (scope !== undefined) service.searchParams.set("scope", scope);
+    const granted = await this.host.get(service.href, service.protocol === "https:" ? access : {});
+    const { access_token: other, token = other } = documentIn(granted);
+    if (token === undefined) return granted.status === 0 ? granted : answer;
+    return this.host.get(url, { ...access, authorization: `Bearer ${token}` });
+  }
+
+  private userAt(url: string): string | undefined {
+    return entryFor(url, this.sources.registries)?.username;
+  }
+
+  private loginAt(url: string): string | undefined {
+    const { host = "", username } = entryFor(url, this.sources.registries) ?? {};
+    const password = this.passwords[host];
+    if (username === undefined || password === undefined) return undefined;
+    return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
+  }
+}
+
+function unusable(server: string, { reason }: Answer): Finding {
+  if (reason.startsWith("openssl ")) return unchecked(`${server} and its images: ${reason}`);
+  return { kind: "source", problem: `${server} cannot be used: ${reason}` };
+}
+
+function isRefusal({ status }: Answer): boolean {
+  return status === 401 || status === 403;
+}
+
+/** openssl may add a message when the server closes the connection. */
+function documentIn({ body }: Answer): Document {
+  try {
+    return JSON.parse(/\{.*\}/.exec(body)?.[0] ?? "{}") as Document;
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,61 @@
+// Which hosts a run makes download something. `kubeadm-ha plan --live` asks them whether they can.
+import { isKubernetesNode, type HostEntry } from "../../config/facts/topology";
+import type { Spec } from "../../config/schema/spec";
+import { prepareParameters } from "../hosts/preparation";
+import { pendingIntermediate } from "./intermediateEtcd";
+import type { Situation } from "./situation";
+import type { Parameters } from "./state";
+import type { Unfinished } from "./unfinished";
+
+/** The names of the hosts that download something in a run. */
+export interface Downloaders {
+  /** The hosts that get other packages, images or archives, or get them from another source. */
+  readonly prepared: readonly string[];
+  /** The nodes on which pods of add-ons may start whose images they lack. */
+  readonly withNewPods: readonly string[];
+  /** The release that etcd gets before the wanted one. */
+  readonly intermediate?: string | undefined;
+}
+
+/** The parameters of a preparation that decide what it downloads, and from where. */
+const decisive = [
+  ...["APT_SOURCE", "APT_KEY", "PACKAGES", "CONTAINERD_PACKAGE", "KUBERNETES_VERSION"],
+  ...["CLUSTER_VERSION", "REGISTRY_MIRROR", "IMAGES", "KUBEADM_CONFIG", "SANDBOX_IMAGE"],
+  ...["ETCD_VERSION", "ETCD_SOURCE"],
+];
+
+/**
+ * Compares each host's last preparation with the next.
+ *
+ * @param startsPods whether the run changes an add-on or the pod network, or drains a node.
+ * @returns `undefined` for a stack without a mirror, and for a run that downloads nothing.
+ */
+export function downloadersOf(
+  { state, wanted, kept, added, replaced }: Situation,
+  { repeated }: Unfinished,
+  startsPods: boolean,
+): Downloaders | undefined {
+  if (!hasMirror(wanted.spec)) return undefined;
+  const changes = (entry: HostEntry): boolean => {
+    const { name } = entry.host;
+    const before = state.applied(`${name}-prepare`) ?? {};
+    const after: Parameters = prepareParameters({ ...entry, config: wanted, clusterId: "" }).inputs;
+    const files = state.applied(`${name}-registries`)?.["FILES"] ?? "";
+    return (
+      repeated.has(name) ||
+      decisive.some((key) => before[key] !== after[key]) ||
+      (isKubernetesNode(entry.role) && files !== (wanted.registryFiles ?? files))
+    );
+  };
+  const fresh = [...added, ...replaced];
+  const prepared = [...kept.filter(changes), ...fresh].map(({ host }) => host.name);
+  const withNewPods = [...(startsPods ? kept : []), ...fresh]
+    .filter(({ role }) => isKubernetesNode(role))
+    .map(({ host }) => host.name);
+  if (prepared.length + withNewPods.length === 0) return undefined;
+  return { prepared, withNewPods, intermediate: pendingIntermediate(state, wanted.spec) };
+}
+
+function hasMirror({ mirror: { apt, images, files }, registries }: Spec): boolean {
+  return (apt ?? images ?? files) !== undefined || registries.some((one) => one.mirrors?.length);
+}

@@ -1,0 +1,57 @@
+# What apt would get from a package source, for the step read-route. The rules of debian.sh apply. All that apt writes goes into a
+# temporary folder. The step brings this file, so hosts do not have it.
+
+# open_sources FOLDER ENTRIES [own]: reads the lists of these entries of apt's source list, and with `own` those of the host's entries
+# as a preparation does. It prints apt's complaints, each after the word `source`. The mirror's entry is checked with APT_KEY, because
+# the host may have a former key. The others are not checked, because a run fetches their keys anew.
+open_sources() {
+  local folder=$1 APT_SOURCES=$1/sources REPOSITORIES
+  mkdir -p "$folder"/{lists,archives}/partial
+  chmod 0755 "$folder"
+  printf '%s\n' "$APT_KEY" >"$folder/key.asc"
+  REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$2")$'\n'
+  if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
+  # The host's own hooks are left out, because they take an update for one of the host's own lists.
+  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
+  APT_TRIAL=(-c "$folder/apt.conf" -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$APT_SOURCES"
+    -o "Dir::State::lists=$folder/lists" -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder/archives" -o "Dir::Log=$folder"
+    -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true)
+  apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
+  # The first lines have the cause. The folder's name differs between hosts that have the same complaint.
+  sed -nE "s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | grep -v 'Some index files' | sed -n 1,2p | cut -c 1-400
+}
+
+# offered_packages NAME...: prints `name version` for each version that the open sources have, with the version of its program.
+offered_packages() {
+  { apt-cache "${APT_TRIAL[@]}" madison "$@" 2>/dev/null || true; } | awk -F ' *[|] *' '{ sub(/^ */, ""); sub(/-.*/, "", $2); print $1, $2 }'
+}
+
+# try_installation REMOVABLE PACKAGE...: works out the installation of install_packages from the open sources. It prints `lacks PACKAGE`
+# for each that they lack. For the others it prints `file URL SIZE` for each download, or apt's reasons after the word `refused`.
+# REMOVABLE is a regular expression for the packages that may be removed, and may be empty.
+try_installation() {
+  local package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
+  [[ -n $1 ]] || options+=(--no-remove)
+  for package in $(missing_packages "${@:2}" | sed 's/-\*$//'); do
+    offered=$(offered_packages "${package%%=*}" | tr ' ' =)
+    if grep -qxF "$package" <<<"$offered" || [[ $package != *=* && -n $offered ]]; then
+      found+=("$package")
+    else
+      printf 'lacks %s\n' "$package"
+    fi
+  done
+  ((${#found[@]} > 0)) || return 0
+  mapfile -t found < <(missing_packages "${found[@]}")
+  if said=$(apt-get -q -y "${APT_TRIAL[@]}" install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
+    sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$said"
+    apt_removed <<<"$said" | grep -vxE "$1" | sed 's/^/refused it would remove /' || true
+  else
+    apt_removed <<<"$said" | sed 's/^/refused it would remove /'
+    sed -nE '/^The following packages have unmet/,/^[^ ]/ s/^ +/refused /p; s/^E: /refused /p' <<<"$said" | cut -c 1-300
+  fi
+}
+
+# apt_removed < OUTPUT: prints the packages that apt lists for removal, one a line.
+apt_removed() {
+  sed -nE '/^The following packages will be REMOVED/,/^[^ ]/ s/^ +//p' | xargs -rn 1
+}
