@@ -15,7 +15,8 @@ export async function check(folder: string, options: SourceOptions): Promise<boo
   const manifest = readManifest(folder);
   const damage = await withProgress("checking the files", damageIn(folder, manifest));
   const report = (heading: string, lines: readonly string[], fix: string): void => {
-    if (lines.length > 0) print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((one) => `  ${one}`));
+    if (lines.length > 0)
+      print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((one) => `  ${one}`));
   };
   report(`${folder} is damaged`, damageLines(damage, manifest), copyAgain);
   if (damage.size === 0) print(`${folder} is whole. It is for ${purposeOf(manifest)}.`);

@@ -27,7 +27,13 @@ export function contentsOf(manifest: Manifest): string {
     `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${layout.apt}/${apt.suite}/key.asc has signed this bundle's index. Its private part no longer exists.`,
     table(
       ["package", "version", "architecture", "origin", "SHA-256"],
-      apt.packages.map((one) => [one.name, one.version, one.architecture, one.origin, sum(one.file)]),
+      apt.packages.map((one) => [
+        one.name,
+        one.version,
+        one.architecture,
+        one.origin,
+        sum(one.file),
+      ]),
     ),
     "## Images",
     table(

@@ -142,7 +142,9 @@ function open(folder: string): Manifest | undefined {
   mkdirSync(folder, { recursive: true });
   if (readLocalFile(path.join(folder, layout.contents))?.startsWith(`${title}\n`) !== true) {
     // The top of a disk has these.
-    const [other] = readdirSync(folder).filter((name) => !/^(\.|lost\+found$|System Vol)/.test(name));
+    const [other] = readdirSync(folder).filter(
+      (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
+    );
     if (other !== undefined) {
       throw new Failure(
         `${folder} is no bundle, and has ${other}; nothing was changed\n  fix: name a new or an empty folder`,

@@ -24,7 +24,10 @@ export async function writeWhole(
 
 /** Writes texts by their paths in the folder. On a full disk it replaces none of them. */
 export function writeTexts(folder: string, texts: Readonly<Record<string, string>>): void {
-  const files = Object.entries(texts).map(([name, text]) => ({ at: path.join(folder, name), text }));
+  const files = Object.entries(texts).map(([name, text]) => ({
+    at: path.join(folder, name),
+    text,
+  }));
   try {
     for (const { at, text } of files) fs.writeFileSync(`${at}.part`, text);
     for (const { at } of files) fs.renameSync(`${at}.part`, at);

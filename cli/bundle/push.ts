@@ -36,7 +36,10 @@ export async function push(folder: string, options: PushOptions): Promise<void> 
 
   const { suite } = manifest.apt;
   const keyFile = `mirror-${suite}.asc`;
-  writeFileSync(absolutePath(keyFile), readFileSync(path.join(folder, layout.apt, suite, "key.asc")));
+  writeFileSync(
+    absolutePath(keyFile),
+    readFileSync(path.join(folder, layout.apt, suite, "key.asc")),
+  );
   const apt = { url: `${web}/apt`, suite: `${suite}/`, keyFile };
   const notes = [
     `Images pushed: ${pushed}; already there: ${present}. The packages' key is in ${keyFile}.`,

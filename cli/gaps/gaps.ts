@@ -85,11 +85,17 @@ export async function findGaps(site: Site): Promise<Gap[]> {
 
   async function askHost(entry: HostEntry): Promise<void> {
     const { name } = entry.host;
-    const [probe, needs] = [new HostProbe(name, spec, site.hosts), needsOf(entry, spec, site.intermediate)];
+    const [probe, needs] = [
+      new HostProbe(name, spec, site.hosts),
+      needsOf(entry, spec, site.intermediate),
+    ];
     const isPrepared = prepared.includes(name);
     const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
     for (const finding of packageFindings(lines, spec)) add(finding, [name]);
-    const [architecture = "", has] = [linesAfter("architecture", lines)[0], linesAfter("has", lines)];
+    const [architecture = "", has] = [
+      linesAfter("architecture", lines)[0],
+      linesAfter("has", lines),
+    ];
     const lacks = (image: string): boolean => !has.includes(partsOf(image).full);
     answers.set(entry, {
       probe,
@@ -99,7 +105,8 @@ export async function findGaps(site: Site): Promise<Gap[]> {
       images: isPrepared ? needs.images.filter(lacks) : [],
       podImages: withNewPods.includes(name) ? site.podImages.filter(lacks) : [],
       archives: needs.archives.filter(
-        (url) => url.endsWith(`-${architecture}.tar.gz`) && !has.includes(url.split("/").at(-2) ?? ""),
+        (url) =>
+          url.endsWith(`-${architecture}.tar.gz`) && !has.includes(url.split("/").at(-2) ?? ""),
       ),
     });
   }
@@ -127,7 +134,9 @@ export async function findGaps(site: Site): Promise<Gap[]> {
     const all = new Set([...own, ...nodes.flatMap(({ podImages }) => podImages)]);
     for (const [image, finding] of await check.ofImages([...all])) {
       const { kind, problem } = finding;
-      const hosts = namesOf(nodes.filter((one) => [...one.images, ...one.podImages].includes(image)));
+      const hosts = namesOf(
+        nodes.filter((one) => [...one.images, ...one.podImages].includes(image)),
+      );
       if (own.has(image)) add(finding, hosts);
       else if (finding.isForOthers)
         foreign.set(image, [...(foreign.get(image) ?? []), { kind, problem, hosts }]);
@@ -164,12 +173,17 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): F
       kind: "package" as const,
       problem: `the package ${name.replace("=", " ")} is missing in ${source}`,
     })),
-    ...(reasons ? [{ kind: "conflict" as const, problem: `apt refuses the installation: ${reasons}` }] : []),
+    ...(reasons
+      ? [{ kind: "conflict" as const, problem: `apt refuses the installation: ${reasons}` }]
+      : []),
   ];
   // Without a mirror, a host may have sources that the run does not need.
   if (complaint !== undefined && (apt !== undefined || findings.length > 0)) {
     const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
     return [{ kind: "source", problem: `apt cannot use ${source}${key}: ${complaint}` }];
   }
-  return [...findings, ...linesAfter("unchecked", lines).map((why) => unchecked(`packages, because ${why}`))];
+  return [
+    ...findings,
+    ...linesAfter("unchecked", lines).map((why) => unchecked(`packages, because ${why}`)),
+  ];
 }

@@ -11,6 +11,7 @@ import {
 } from "../../config/facts/registries";
 import { readCaFile } from "../../config/sources/caFile";
 import type { RegistryPasswords } from "../../config/sources/registryPasswords";
+import { parseReference } from "../images/reference";
 import { unchecked, type Finding } from "./finding";
 import type { Answer, HostProbe } from "./hostProbe";
 
@@ -33,9 +34,7 @@ interface Document {
 
 /** The parts of an image's name, and that name as containerd lists it. */
 export function partsOf(image: string): Record<"registry" | "path" | "reference" | "full", string> {
-  const [, registry = "docker.io", name = "", tag = "latest", digest] =
-    /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/.exec(image) ?? [];
-  const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
+  const { registry, path, tag = "latest", digest } = parseReference(image);
   const full = `${registry}/${path}${digest === undefined ? `:${tag}` : `@${digest}`}`;
   return { registry, path, reference: digest ?? tag, full };
 }

@@ -4,7 +4,7 @@ import { listed } from "../../components/plan/words";
 import { hostEntriesOf } from "../../config/facts/topology";
 import { settingsIn } from "../../config/sources/settingsRecord";
 import { Failure } from "../failure";
-import { renderedIn } from "../images/command";
+import { shownCharts } from "../images/charts";
 import { downloadsOf } from "../images/downloads";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -15,7 +15,10 @@ import { needsOf } from "./needs";
 type Access = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
 
 /** @returns `undefined`, without contacting a host, if the stack has no mirror or the run downloads nothing. @throws Failure */
-export async function gapsOf(run: WrittenPlan["run"], options: StackOptions): Promise<Gaps | undefined> {
+export async function gapsOf(
+  run: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<Gaps | undefined> {
   const { downloads } = run;
   if (downloads === undefined) return undefined;
   const stack = await accessOf(run, options);
@@ -29,15 +32,17 @@ export async function gapsOf(run: WrittenPlan["run"], options: StackOptions): Pr
   const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
   if (downloads.unknown.length > 0)
     notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
-  const pulled = new Set(hostEntriesOf(spec).flatMap((one) => needsOf(one, spec, undefined).images));
-  const all = downloads.withNewPods.length > 0 ? downloadsOf(spec, undefined, renderedIn(stack)).images : [];
+  const pulled = new Set(
+    hostEntriesOf(spec).flatMap((one) => needsOf(one, spec, undefined).images),
+  );
+  const all = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
   const found = await findGaps({
     spec,
     hosts: new StackHosts(stack),
     intermediate: downloads.intermediate,
     prepared: downloads.prepared.filter(isKnown),
     withNewPods: downloads.withNewPods.filter(isKnown),
-    podImages: all.map(({ source }) => source).filter((image) => !pulled.has(image)),
+    podImages: all.filter((image) => !pulled.has(image)),
     // Only a run trusts a new host key, and pins it.
     passwordsFor: (host) =>
       ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined ? {} : stack.registryPasswords,
@@ -45,8 +50,16 @@ export async function gapsOf(run: WrittenPlan["run"], options: StackOptions): Pr
   return merged([...found, ...notes]);
 }
 
+function imagesOf({ name, settings: { spec }, registryPasswords }: Access): string[] {
+  const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
+  return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
+}
+
 /** The state has a program's arguments only as the last run had them, and its SSH key only after a run. */
-async function accessOf({ component, downloads }: WrittenPlan["run"], options: StackOptions): Promise<Access> {
+async function accessOf(
+  { component, downloads }: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<Access> {
   if (downloads?.settings === undefined) return readStack(options);
   const settings = settingsIn(downloads.settings);
   if (settings === undefined) throw new Failure("the settings of the preview cannot be read");

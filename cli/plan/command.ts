@@ -56,7 +56,10 @@ export function createCommand(): Command {
   })
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
     .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
-    .option("--live", "add what the running cluster says about applications and volumes, and what a mirror lacks")
+    .option(
+      "--live",
+      "add what the running cluster says about applications and volumes, and what a mirror lacks",
+    )
     .option("--json", "print the plan as JSON")
     .addOption(new Option("--markdown", "print the plan as Markdown").conflicts("json"))
     .action(run);
@@ -73,7 +76,10 @@ async function run(options: Options): Promise<void> {
   const asText = (plan: ShownPlan): string =>
     [
       isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),
-      ...sectionsOf(plan).flatMap(([heading, lines]) => [heading, ...lines.map((line) => `  ${line}`)]),
+      ...sectionsOf(plan).flatMap(([heading, lines]) => [
+        heading,
+        ...lines.map((line) => `  ${line}`),
+      ]),
       ...plan.warnings.map((warning) => `warning: ${objectionText(warning)}`),
     ].join("\n");
   const asMarkdown = (plan: ShownPlan): string =>
@@ -85,7 +91,10 @@ async function run(options: Options): Promise<void> {
     ? JSON.stringify({ version: 1, plans }, undefined, 2)
     : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
   process.stdout.write(`${text}\n`);
-  const stops = plans.some((plan) => isRefused(plan) || (plan.live && isBlocked(plan.live)) || plan.downloads?.missing.length);
+  const stops = plans.some(
+    (plan) =>
+      isRefused(plan) || (plan.live && isBlocked(plan.live)) || plan.downloads?.missing.length,
+  );
   process.exitCode = exitStatus[stops ? "refused" : "accepted"];
 }
 

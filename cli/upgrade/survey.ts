@@ -108,8 +108,13 @@ export class Survey {
   }
 
   private async missingImages(images: readonly Download[]): Promise<Download[]> {
-    const { probe, lines } = await this.first(this.spec.controlPlanes, (one) => one.ask("host", []));
-    const [[architecture = ""], has] = [linesAfter("architecture", lines), linesAfter("has", lines)];
+    const { probe, lines } = await this.first(this.spec.controlPlanes, (one) =>
+      one.ask("host", []),
+    );
+    const [[architecture = ""], has] = [
+      linesAfter("architecture", lines),
+      linesAfter("has", lines),
+    ];
     const findings = await new ImageCheck(probe, architecture, this.spec, this.passwords).ofImages(
       images.map(({ source }) => source).filter((image) => !has.includes(partsOf(image).full)),
     );
@@ -122,7 +127,9 @@ export class Survey {
     archives: readonly Download[],
   ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
     if (archives.length === 0) return { architecture: "", noArchives: [] };
-    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (one) => one.ask("host", []));
+    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (one) =>
+      one.ask("host", []),
+    );
     const [architecture = ""] = linesAfter("architecture", lines);
     const own = archives.filter(({ source }) => source.endsWith(`-${architecture}.tar.gz`));
     const findings = await Promise.all(

@@ -127,7 +127,11 @@ async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
     missing,
     // An upgrade that has begun has passed this check, and the API may be waiting for its end.
     removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
-    warnings: [...remarksOn(from, legs), ...(missing.packages.length > 0 ? offer.complaints : []), ...survey.causes],
+    warnings: [
+      ...remarksOn(from, legs),
+      ...(missing.packages.length > 0 ? offer.complaints : []),
+      ...survey.causes,
+    ],
   };
 }
 
@@ -162,11 +166,14 @@ async function plansFor(text: string, file: StackFile, { stack }: StackOptions):
   }
 }
 
-/** The survey has asked one host about the whole route. This is what each host says about the first run. */
+/**
+ * The survey has asked one host about the whole route. This is what each host says about the first run. Only a package
+ * is certain to stop that run: an add-on may never use an image, and containerd does without a mirror that is down.
+ */
 function refuseGaps(gaps: Gaps | undefined): void {
   if (gaps === undefined || gaps.missing.length + gaps.unchecked.length === 0) return;
   const lines = gapLines(gaps);
-  if (gaps.missing.length === 0) {
+  if (!gaps.missing.some(({ kind }) => kind === "package" || kind === "conflict")) {
     process.stderr.write(lines.map((line) => `warning: ${line}\n`).join(""));
     return;
   }

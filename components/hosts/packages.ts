@@ -54,7 +54,9 @@ export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES
   ];
   const packages = new Set([
     ...rolePackages[role],
-    ...(hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined ? optionalPackages.repository : []),
+    ...(hasEtcd(role, spec) && backup.enabled && backup.repository !== undefined
+      ? optionalPackages.repository
+      : []),
     ...(balancer === undefined ? [] : balancerPackages),
     ...(balancer?.kind === "nginx" ? optionalPackages.nginx : []),
     ...(balancer?.virtualIp === undefined ? [] : optionalPackages.virtualIp),

@@ -59,7 +59,14 @@ export async function announcePlan(
   const plan = JSON.parse(withStandInsNamed(JSON.stringify(planned))) as Plan;
 
   const file = process.env[planFileVariable];
-  const written: WrittenPlan = { ...plan, run: { component: name, rollout, ...(downloaders && { downloads: withAccess(downloaders, config) }) } };
+  const written: WrittenPlan = {
+    ...plan,
+    run: {
+      component: name,
+      rollout,
+      ...(downloaders && { downloads: withAccess(downloaders, config) }),
+    },
+  };
   if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
   if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
   if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));

@@ -40,7 +40,11 @@ export function planOf(
   state: StackState,
   wanted: Wanted,
   unfinished: Unfinished,
-): { readonly plan: Plan; readonly rollout: Rollout; readonly downloaders: Downloaders | undefined } {
+): {
+  readonly plan: Plan;
+  readonly rollout: Rollout;
+  readonly downloaders: Downloaders | undefined;
+} {
   const situation = situationOf(state, wanted);
   const [ofHosts, ofNodes] = [hostActions(situation), nodeActions(situation)];
   const inCluster = inClusterActions(situation);
@@ -102,7 +106,9 @@ export function planOf(
   const startsPods =
     ofAddons.some(({ kind }) => kind !== "delete") ||
     rollout.turns.some(({ kind }) => kind === "drain") ||
-    actions.some(({ restarts, mayRestart }) => [...restarts, ...mayRestart].some(({ service }) => service === "pod-network"));
+    actions.some(({ restarts, mayRestart }) =>
+      [...restarts, ...mayRestart].some(({ service }) => service === "pod-network"),
+    );
   return { plan, rollout, downloaders: downloadersOf(situation, unfinished, startsPods) };
 }
 

@@ -66,7 +66,13 @@ export async function beginRun(
   state: State,
   file: any,
   { secrets, preview = true }: { secrets?: Record<string, string>; preview?: boolean } = {},
-): Promise<{ plan: Plan; rollout: Rollout; downloads: WrittenPlan["run"]["downloads"]; next?: Unfinished["next"]; error?: Error }> {
+): Promise<{
+  plan: Plan;
+  rollout: Rollout;
+  downloads: WrittenPlan["run"]["downloads"];
+  next?: Unfinished["next"];
+  error?: Error;
+}> {
   setConfig(file, secrets);
   process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
   const outputsInState = Object.fromEntries(

@@ -10,6 +10,7 @@ open_sources() {
   chmod 0755 "$folder"
   printf '%s\n' "$APT_KEY" >"$folder/key.asc"
   REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$2")$'\n'
+  [[ -n $APT_SOURCE || $CONTAINERD_PACKAGE != containerd.io ]] || REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
   if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
   # The host's own hooks are left out, because they take an update for one of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
@@ -18,7 +19,7 @@ open_sources() {
     -o Dir::Cache::pkgcache=pkgcache.bin -o Dir::Cache::srcpkgcache= -o Debug::NoLocking=true)
   apt-get -q "${APT_TRIAL[@]}" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 update --error-on=any >"$folder/said" 2>&1 && return
   # The first lines have the cause. The folder's name differs between hosts that have the same complaint.
-  sed -nE "s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | grep -v 'Some index files' | sed -n 1,2p | cut -c 1-400
+  sed -nE "/Some index files/d; s|$folder/||g; s/^(E: |W: (GPG|OpenPGP))/source \2/p" "$folder/said" | sed -n 1,2p | cut -c 1-400
 }
 
 # offered_packages NAME...: prints `name version` for each version that the open sources have, with the version of its program.

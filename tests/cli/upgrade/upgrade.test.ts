@@ -21,6 +21,7 @@ jest.mock("../../../cli/upgrade/runs", () => ({
   pulumiUp: jest.fn(),
 }));
 jest.mock("../../../cli/stackHosts", () => ({
+  ...jest.requireActual("../../../cli/stackHosts"),
   StackHosts: class {
     lock = async (operation: string) => ({
       holder: `${operation} by ada`,

@@ -27,7 +27,10 @@ it("names only a new worker", async () => {
 });
 
 it("names the nodes for another version, another registry or a new add-on", async () => {
-  expect(await after((one) => (one.kubernetes.version = "1.37.3"))).toEqual([nodes, expect.anything()]);
+  expect(await after((one) => (one.kubernetes.version = "1.37.3"))).toEqual([
+    nodes,
+    expect.anything(),
+  ]);
   const registries = [{ host: "quay.io", mirrors: ["https://q.example"] }];
   expect(await after((one) => (one.registries = registries))).toEqual([nodes, []]);
   expect(await after((one) => (one.metricsServer = true))).toContainEqual(nodes);

@@ -134,6 +134,12 @@ it("a release brings a control plane every function that it calls", () => {
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
+it("the questions about downloads bring every function that they call, once", () => {
+  const { defines, calls } = parse(broughtProgram("read-route", "control-plane"));
+  expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
+  expect(twice(defines)).toEqual([]);
+});
+
 it("the comparison of objects brings every function that it calls, once", () => {
   const { defines, calls } = parse(broughtProgram("compare-objects", "control-plane"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
@@ -173,5 +179,5 @@ it("only the files of Debian in os/ run apt or dpkg", () => {
       .filter(([, file]) => ofDebian(file))
       .map(([name]) => name)
       .sort(),
-  ).toEqual(["debian", "debian-updates"]);
+  ).toEqual(["debian", "debian-trial", "debian-updates"]);
 });

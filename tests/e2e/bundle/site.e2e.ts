@@ -256,7 +256,10 @@ describe("at the site", () => {
 
   it("a worker joins after the mirror's host has rebooted", async () => {
     await rebooted(hosts, ["lb"]);
-    const hostKey = await hosts.outputOf("w1", "cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub");
+    const hostKey = await hosts.outputOf(
+      "w1",
+      "cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub",
+    );
     editStack((config) => {
       config["workers"] = [{ name: "w1", address: `${network}.21`, ssh: { hostKey } }];
     });
@@ -320,6 +323,8 @@ describe("at the site", () => {
     await hosts.kubectl("-n web rollout status daemonset/web --timeout=100s");
     const digest = byDigest.split("@")[1] ?? "";
     const requests = await privateRegistryLog();
-    expect(requests).toMatch(new RegExp(`/v2/${project}/pause/manifests/${digest}.* 200 .*containerd`));
+    expect(requests).toMatch(
+      new RegExp(`/v2/${project}/pause/manifests/${digest}.* 200 .*containerd`),
+    );
   });
 });

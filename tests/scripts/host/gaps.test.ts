@@ -31,13 +31,22 @@ let questions: string[];
 /** Has every image for both processors, but for those whose names say otherwise. */
 const mirror: RequestListener = ({ url = "", headers }, response) => {
   const json = (value: object): unknown => response.end(JSON.stringify(value, undefined, 2));
-  if (/absent|v3\.6\.1\b/.test(url) || /sparse.*sha256:arm64/.test(url)) response.writeHead(404).end();
-  else if (/\.(deb|gz)$/.test(url)) response.writeHead(206, { "Content-Range": "bytes 0-0/7" }).end("x");
-  else if (url.includes("/blobs/")) response.writeHead(307, { location: `http://${plain}/config` }).end();
+  if (/absent|v3\.6\.1\b/.test(url) || /sparse.*sha256:arm64/.test(url))
+    response.writeHead(404).end();
+  else if (/\.(deb|gz)$/.test(url))
+    response.writeHead(206, { "Content-Range": "bytes 0-0/7" }).end("x");
+  else if (url.includes("/blobs/"))
+    response.writeHead(307, { location: `http://${plain}/config` }).end();
   else if (url === "/config") json({ architecture: headers.authorization ?? "amd64" });
   else if (!headers.accept?.includes("oci.image.index")) response.writeHead(404).end();
   else if (url.includes("single")) json({ config: { digest: "sha256:c" } });
-  else json({ manifests: ["amd64", "arm64"].map((one) => ({ digest: `sha256:${one}`, platform: { architecture: one } })) });
+  else
+    json({
+      manifests: ["amd64", "arm64"].map((one) => ({
+        digest: `sha256:${one}`,
+        platform: { architecture: one },
+      })),
+    });
 };
 
 async function listen(server: Server): Promise<string> {
@@ -53,7 +62,8 @@ beforeAll(async () => {
   plain = await listen(createServer(mirror));
   withLogin = await listen(
     createTlsServer({ cert, key }, (request, response) => {
-      if (request.headers.authorization === `Basic ${btoa(`me:${password}`)}`) mirror(request, response);
+      if (request.headers.authorization === `Basic ${btoa(`me:${password}`)}`)
+        mirror(request, response);
       else response.writeHead(401, { "WWW-Authenticate": 'Basic realm="x"' }).end();
     }),
   );
@@ -87,7 +97,10 @@ const readRoute: Site["hosts"]["readRoute"] = async (parameters) => {
 
 async function gaps(settings: object, site: Partial<Site> = {}, shape = {}): Promise<string[]> {
   const spec = { ...specOf(stackFile({ controlPlanes: 1, ...shape })), ...settings };
-  const passwordsFor = (): Record<string, string> => ({ [withLogin]: password, [tokens.host]: password });
+  const passwordsFor = (): Record<string, string> => ({
+    [withLogin]: password,
+    [tokens.host]: password,
+  });
   const all = { prepared: [], withNewPods: ["cp1", "w1", "w2"], podImages: [], passwordsFor };
   return gapLines(merged(await findGaps({ spec, hosts: { readRoute }, ...all, ...site })));
 }
@@ -102,11 +115,15 @@ it("finds nothing in a whole mirror, and asks one host for the images of all", a
   expect(await gaps(privately(withLogin), site)).toEqual(nothing);
   expect(questions.filter((one) => !one.startsWith("cp1 "))).toEqual(["w1 host", "w2 host"]);
   expect(questions.length).toBeLessThan(10);
-  expect(await gaps(privately(tokens.host), { podImages: ["quay.io/a/b@sha256:1"] })).toEqual(nothing);
+  expect(await gaps(privately(tokens.host), { podImages: ["quay.io/a/b@sha256:1"] })).toEqual(
+    nothing,
+  );
 });
 
 it("names all that is missing at once, with the hosts that lack it", async () => {
-  const files = ["absent.deb 7", "cut.deb 9", "whole.deb 7"].map((one) => `file http://${plain}/${one}`);
+  const files = ["absent.deb 7", "cut.deb 9", "whole.deb 7"].map(
+    (one) => `file http://${plain}/${one}`,
+  );
   says = {
     cp1: "has docker.io/library/absent:1\nlacks kubeadm=1.37.2",
     w1: `lacks kubeadm=1.37.2\n${files.join("\n")}`,
@@ -129,13 +146,17 @@ it("says a cause once, and not for each image or package", async () => {
   const site = { podImages: ["a:1", "b:1"] };
   const all = "cp1, w1 and w2:";
   for (const url of [`http://${closed}`, `https://${closed}`])
-    expect(await gaps({ mirror: { images: url } }, site)).toEqual([`${all} ${url} cannot be used: Connection refused`]);
+    expect(await gaps({ mirror: { images: url } }, site)).toEqual([
+      `${all} ${url} cannot be used: Connection refused`,
+    ]);
   expect(await gaps(privately(withLogin, {}), site)).toEqual([
     expect.stringContaining("cannot be used: its certificate is not trusted: "),
   ]);
   for (const host of [withLogin, tokens.host]) {
     const wrong = { ...site, passwordsFor: () => ({ [host]: "hunter2" }) };
-    expect(await gaps(privately(host), wrong)).toEqual([`${all} https://${host} refuses the password of me`]);
+    expect(await gaps(privately(host), wrong)).toEqual([
+      `${all} https://${host} refuses the password of me`,
+    ]);
   }
   says = { w1: "source GPG error: NO_PUBKEY\nlacks a\nlacks b" };
   const apt = { url: "http://m/apt", suite: "s/", components: [], keyFile: "new.asc" };
@@ -145,14 +166,18 @@ it("says a cause once, and not for each image or package", async () => {
 });
 
 it("does not count a registry as fine whose password it does not have", async () => {
-  expect(await gaps(privately(withLogin), { podImages: ["a:1"], passwordsFor: () => ({}) })).toEqual([
-    expect.stringMatching(/^not checked: .* only the run can send its password$/),
-  ]);
+  expect(
+    await gaps(privately(withLogin), { podImages: ["a:1"], passwordsFor: () => ({}) }),
+  ).toEqual([expect.stringMatching(/^not checked: .* only the run can send its password$/)]);
 });
 
 it("finds an image without a node's architecture, unless another node can run the add-on", async () => {
-  const [settings, site] = [{ mirror: { images: `http://${plain}` } }, { podImages: ["single:1", "sparse:1"] }];
-  const lacks = (image: string): string => `the image ${image} at http://${plain} lacks the architecture arm64`;
+  const [settings, site] = [
+    { mirror: { images: `http://${plain}` } },
+    { podImages: ["single:1", "sparse:1"] },
+  ];
+  const lacks = (image: string): string =>
+    `the image ${image} at http://${plain} lacks the architecture arm64`;
   says = { w1: "architecture arm64" };
   expect(await gaps(settings, site)).toEqual([`w1: ${lacks("sparse:1")}`]);
   says = { cp1: "architecture arm64", w1: "architecture arm64", w2: "architecture arm64" };

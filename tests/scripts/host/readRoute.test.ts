@@ -16,9 +16,14 @@ afterEach(() => machine.remove());
 
 type Parameters = StepParameters["read-route"];
 
-function askWith(QUESTION: Parameters["QUESTION"], items: string[], more: Partial<Parameters>): string[] {
+function askWith(
+  QUESTION: Parameters["QUESTION"],
+  items: string[],
+  more: Partial<Parameters>,
+): string[] {
   const parameters = { HOST_NAME: "cp1", QUESTION, ITEMS: items.join("\n"), PROXY_EXCEPTIONS: "x" };
-  const input = assignments({ ...parameters, ...more }) + broughtProgram("read-route", "control-plane");
+  const input =
+    assignments({ ...parameters, ...more }) + broughtProgram("read-route", "control-plane");
   const { code, stdout, stderr } = machine.run(["bash", "-s"], input);
   expect([code, stderr]).toEqual([0, ""]);
   return stdout.split("\n").filter(Boolean);
@@ -34,7 +39,11 @@ const installed = (name: string, version: string): string =>
 describe("with the real apt", () => {
   const home = mkdtempSync(join(tmpdir(), "kubeadm-ha-keys-"));
   const gpg = (line: string, input = ""): string =>
-    execFileSync("gpg", ["--homedir", home, "--batch", "-qa", ...line.split(" ")], { input, encoding: "utf8", stdio: "pipe" });
+    execFileSync("gpg", ["--homedir", home, "--batch", "-qa", ...line.split(" ")], {
+      input,
+      encoding: "utf8",
+      stdio: "pipe",
+    });
   const then = "--faked-system-time 20200101T000000!";
   beforeAll(() => {
     for (const [name, lasts] of Object.entries({ right: "never", wrong: "never", expired: "1d" }))
@@ -72,39 +81,61 @@ describe("with the real apt", () => {
       "kubeadm 1.31.4",
       "kubelet 1.32.3",
     ]);
-    expect([machine.has("/hooked"), machine.has("/var/lib/apt"), machine.list("/tmp")]).toEqual([false, false, []]);
+    expect([machine.has("/hooked"), machine.has("/var/lib/apt"), machine.list("/tmp")]).toEqual([
+      false,
+      false,
+      [],
+    ]);
   });
 
   it("names each package that the mirror lacks, and the files of the others", () => {
-    machine.write("/var/lib/dpkg/status", installed("curl", "1-1") + installed("kubelet", "1.1.0-1"));
-    const index = entry("kubeadm", "1.2.0-1", "Depends: lib\n") + entry("lib", "1-1") + entry("kubelet", "1.1.0-1");
+    machine.write(
+      "/var/lib/dpkg/status",
+      installed("curl", "1-1") + installed("kubelet", "1.1.0-1"),
+    );
+    const index =
+      entry("kubeadm", "1.2.0-1", "Depends: lib\n") +
+      entry("lib", "1-1") +
+      entry("kubelet", "1.1.0-1");
     const wanted = ["curl", "jq", "kubeadm=1.2.0", "kubelet=1.2.0"];
-    expect(askWith("host", wanted, { ...mirror(index), CONTAINERD_PACKAGE: "containerd" })).toEqual([
-      "architecture arm64",
-      "lacks jq",
-      "lacks kubelet=1.2.0",
-      "lacks containerd",
-      "file copy:/apt/lib.deb 1",
-      "file copy:/apt/kubeadm.deb 1",
-    ]);
-    expect(["/hooked", "/var/lib/apt", "/var/cache", "/var/lib/kubeadm-ha"].filter((one) => machine.has(one))).toEqual([]);
+    expect(askWith("host", wanted, { ...mirror(index), CONTAINERD_PACKAGE: "containerd" })).toEqual(
+      [
+        "architecture arm64",
+        "lacks jq",
+        "lacks kubelet=1.2.0",
+        "lacks containerd",
+        "file copy:/apt/lib.deb 1",
+        "file copy:/apt/kubeadm.deb 1",
+      ],
+    );
+    expect(
+      ["/hooked", "/var/lib/apt", "/var/cache", "/var/lib/kubeadm-ha"].filter((one) =>
+        machine.has(one),
+      ),
+    ).toEqual([]);
     expect([machine.list("/tmp"), machine.list("/var/log")]).toEqual([[], []]);
   });
 
   it("gives apt's reason for a missing dependency, and for a conflict", () => {
     machine.write("/var/lib/dpkg/status", installed("mine", "1-1"));
-    const sources = mirror(entry("a", "1-1", "Depends: lib\n") + entry("b", "1-1", "Conflicts: mine\n"));
-    expect(askWith("host", ["a"], sources)).toContain("refused a : Depends: lib but it is not installable");
+    const sources = mirror(
+      entry("a", "1-1", "Depends: lib\n") + entry("b", "1-1", "Conflicts: mine\n"),
+    );
+    expect(askWith("host", ["a"], sources)).toContain(
+      "refused a : Depends: lib but it is not installable",
+    );
     expect(askWith("host", ["b"], sources)).toContain("refused it would remove mine");
   });
 
   it("lets the other package of containerd replace the first, but nothing else", () => {
-    machine.write("/var/lib/dpkg/status", installed("containerd", "1-1") + installed("mine", "1-1"));
+    machine.write(
+      "/var/lib/dpkg/status",
+      installed("containerd", "1-1") + installed("mine", "1-1"),
+    );
     const sources = mirror(entry("containerd.io", "2-1", "Conflicts: containerd, mine\n"));
-    expect(askWith("host", ["mine"], { ...sources, CONTAINERD_PACKAGE: "containerd.io" }).slice(1)).toEqual([
-      "file copy:/apt/containerd.io.deb 1",
-      "refused it would remove mine",
-    ]);
+    expect(
+      askWith("host", ["mine"], { ...sources, CONTAINERD_PACKAGE: "containerd.io" }).slice(1),
+    ).toEqual(["lacks containerd", "file copy:/apt/containerd.io.deb 1", "refused it would remove mine"]);
   });
 
   it.each([
@@ -122,7 +153,13 @@ it("says what the host has, and asks containerd only where the stack file does n
   expect(ask("host").slice(1)).toEqual(["has r/here:1", "has v3.6.1"]);
   machine.write("/etc/containerd/certs.d/users/hosts.toml", "");
   machine.write("/etc/containerd/certs.d/ours/hosts.toml", "# Written by kubeadm-ha.");
-  const items = ["r/there any", "r/missing any", "r/there:2 own", "ours/there own", "users/there own"];
+  const items = [
+    "r/there any",
+    "r/missing any",
+    "r/there:2 own",
+    "ours/there own",
+    "users/there own",
+  ];
   expect(ask("images", ...items)).toEqual(["r/there", "users/there"]);
   expect(machine.calls("ctr").filter((call) => call.includes("pull"))).toEqual([]);
 });

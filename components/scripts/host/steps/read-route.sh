@@ -35,14 +35,21 @@ try_packages() {
   [[ -n $ITEMS ]] || return 0
   [[ -z $CONTAINERD_PACKAGE ]] || runtime=$(present_containerd)
   # shellcheck disable=SC2086 # lists of names
-  if dpkg_interrupted; then
+  if [[ -n $(unfinished_updates) ]]; then
     echo "unchecked an installation is unfinished there"
+  elif [[ -z $APT_SOURCE && -n $SOURCES ]] && ! is_installed ca-certificates; then
+    echo "unchecked the run first installs ca-certificates there"
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
-    [[ -n $APT_SOURCE || $CONTAINERD_PACKAGE != containerd.io ]] || SOURCES+=$'\n'"deb $(apt_docker_repository)"
     open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" own
     try_installation '' $ITEMS $runtime
-    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
+    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_containerd_change "$runtime"
   fi
+}
+
+# try_containerd_change PRESENT: a preparation also downloads the present package, as the way back (containerd-package.sh).
+try_containerd_change() {
+  [[ -n $(offered_packages "$1") ]] || printf 'lacks %s\n' "$1"
+  try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
 }
 
 # for_each_item FUNCTION: calls it with the number and the words of each line. Several calls run at a time, because each may wait for a
