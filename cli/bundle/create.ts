@@ -1,5 +1,4 @@
 // `kubeadm-ha bundle create`: fills a folder with all that a site without internet access needs.
-import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 
@@ -17,11 +16,12 @@ import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/rout
 import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";
-import { listFiles, prune, writeTexts } from "./files";
+import { listFiles, prune, sha256Of, writeTexts } from "./files";
 import { gatherImages } from "./images/gather";
 import { layout, readManifest, type Manifest } from "./manifest";
 import { needsOf } from "./needs";
-import { gatherPackages, kubeadmImagesOf, offeredReleases } from "./packages/gather";
+import { gatherPackages, packagePrograms } from "./packages/gather";
+import { kubeadmImagesOf, offeredReleases } from "./packages/kubernetes";
 import { isDiskFull, requirePrograms } from "./programs";
 import { gatherForPulumi } from "./pulumiMachine";
 import { serveFiles, servePackages } from "./serve/files";
@@ -47,10 +47,7 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
       "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder; for a cluster that has no stack file yet, use --settings",
     );
   }
-  requirePrograms([
-    ...(["apt-get", "apt-cache", "apt-ftparchive", "dpkg-deb", "gpg", "gpgconf"] as const),
-    ...(["curl", "skopeo", "tar"] as const),
-  ]);
+  requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
   try {
     const manifest = await fill(path.resolve(folder), source, options);
     const { apt, images, charts, pulumi } = manifest;
@@ -94,7 +91,11 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   }
   const logins = { registries: spec.registries, passwords };
   const { images, files: ofImages } = await gatherImages(
-    ...([folder, [...sources], architectures, logins, previous?.images ?? []] as const),
+    folder,
+    [...sources],
+    architectures,
+    logins,
+    previous?.images ?? [],
   );
   const archives = await gatherArchives(folder, needs.archives, spec);
   const charts = await gatherCharts(folder, source);
@@ -133,7 +134,7 @@ async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions):
   requireOnTheWay(via, upgradeTo);
   const position = { verified: from, begun: undefined };
   const minors = minorsBetween(position, upgradeTo);
-  const offered = minors.length === 0 ? [] : await offeredReleases(minors);
+  const offered = await offeredReleases(minors);
   return [from, ...versionsOnRoute(position, upgradeTo, { via, offered })];
 }
 
@@ -159,7 +160,7 @@ function open(folder: string): Manifest | undefined {
 function finish(folder: string, begun: Manifest, texts: Record<string, string>): Manifest {
   const entryOf = (text: string): Manifest["files"][string] => ({
     bytes: Buffer.byteLength(text),
-    sha256: createHash("sha256").update(text).digest("hex"),
+    sha256: sha256Of(text),
   });
   const entriesOf = (all: Record<string, string>): Manifest["files"] =>
     Object.fromEntries(Object.entries(all).map(([name, text]) => [name, entryOf(text)]));

@@ -36,8 +36,13 @@ export function writeTexts(folder: string, texts: Readonly<Record<string, string
   }
 }
 
+/** A text's SHA-256, in hexadecimal digits. */
+export function sha256Of(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
 /** A file's SHA-256, in hexadecimal digits. */
-export async function sha256Of(file: string): Promise<string> {
+export async function sha256OfFile(file: string): Promise<string> {
   const hash = createHash("sha256");
   await pipeline(fs.createReadStream(file, { highWaterMark: 1024 ** 2 }), hash);
   return hash.digest("hex");
@@ -63,10 +68,16 @@ export async function listFiles(
   const files: Manifest["files"] = {};
   for (const name of [...new Set(names)].sort()) {
     const { size: bytes, mtimeMs } = fs.statSync(path.join(folder, name));
+    // A layer of an image is named after its digest.
+    const [, sha256] = /^images\/.*\/([\da-f]{64})$/.exec(name) ?? [];
+    if (sha256 !== undefined) {
+      files[name] = { bytes, sha256 };
+      continue;
+    }
     const known = previous[name];
     // Some file systems round times down to two seconds.
     const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;
-    files[name] = isKnown ? known : { bytes, sha256: await sha256Of(path.join(folder, name)) };
+    files[name] = isKnown ? known : { bytes, sha256: await sha256OfFile(path.join(folder, name)) };
   }
   return files;
 }
@@ -99,7 +110,7 @@ export async function damageIn(
     const size = sizeOf(file);
     if (size === undefined) damage.set(name, "is missing");
     else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
-    else if ((await sha256Of(file).catch(() => "")) !== sha256) damage.set(name, "is damaged");
+    else if ((await sha256OfFile(file).catch(() => "")) !== sha256) damage.set(name, "is damaged");
   }
   return damage;
 }

@@ -8,7 +8,6 @@ import { Failure } from "../failure";
 /** The Debian or Ubuntu package of each program. */
 const packageOf = {
   "apt-cache": "apt",
-  "apt-ftparchive": "apt-utils",
   "apt-get": "apt",
   curl: "curl",
   "dpkg-deb": "dpkg",

@@ -18,6 +18,8 @@ const packages = [
   "ipset",
   // Measures the memory of `kubeadm-ha bundle create`.
   "time",
+  // Copy a bundle's images, and stand in for their origins and mirrors.
+  ...["skopeo", "docker-registry"],
 ];
 
 /** Those that contain a service, with its program. */
@@ -26,6 +28,7 @@ const services = {
   nginx: "/usr/sbin/nginx",
   keepalived: "/usr/sbin/keepalived",
   prometheus: "/usr/bin/prometheus",
+  "docker-registry": "/usr/bin/docker-registry",
 };
 
 /** Debian's policy for services: while this file exits with 101, no package starts one. */

@@ -1,5 +1,4 @@
 // Runs this machine's apt for another system: without root, and without this machine's sources, preferences, hooks and packages.
-import { createHash } from "node:crypto";
 import fs from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import path from "node:path";
@@ -7,6 +6,7 @@ import path from "node:path";
 import type { Architecture } from "../../../config/facts/etcdReleases";
 import { Failure } from "../../failure";
 import { withProgress } from "../../progress";
+import { sha256Of } from "../files";
 import { isDiskFull, ProgramFailed, run } from "../programs";
 
 /** A repository of packages. */
@@ -32,11 +32,6 @@ export interface Apt {
 export function bundleCache(): string {
   const caches = process.env["XDG_CACHE_HOME"] || path.join(homedir(), ".cache");
   return path.resolve(caches, "kubeadm-ha-bundle");
-}
-
-/** The SHA-256 of a text, in hexadecimal digits. */
-export function sha256Of(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }
 
 /** @throws Failure if a source does not answer, or has a wrong signature. */

@@ -27,6 +27,7 @@ import { eventually } from "../support/eventually";
 import { rebooted } from "../support/faults/reboots";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { Project, settingsOf } from "../support/suite/project";
+import { kubernetes } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 
 const [from, to] = ["1.33.4", "1.34.3"];
@@ -123,7 +124,7 @@ function publishChart() {
 }
 
 beforeAll(async () => {
-  hosts.writeStackFile();
+  hosts.writeStackFile(kubernetes({ version: from }));
   hosts.writeMachines({ default: { system: "ubuntu-like" } });
   await hosts.freshHosts();
   await startMirror(await parts());
@@ -153,10 +154,10 @@ describe("on the machine with internet access, `bundle create`", () => {
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     server.unref();
     const repository = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const { kubernetes, containerd } = settingsOf(hosts);
+    const lab = settingsOf(hosts);
     const chart = { repository, name: "test", version: "1.0.0", digest };
     const settings = {
-      ...{ kubernetes: { ...kubernetes, version: from }, containerd },
+      ...{ kubernetes: lab["kubernetes"], containerd: lab["containerd"] },
       network: { cni: { plugin: "flannel" } },
       addons: [{ name: "web", namespace: "web", wait: true, chart }],
     };
