@@ -135,7 +135,11 @@ describe("with the real apt", () => {
     const sources = mirror(entry("containerd.io", "2-1", "Conflicts: containerd, mine\n"));
     expect(
       askWith("host", ["mine"], { ...sources, CONTAINERD_PACKAGE: "containerd.io" }).slice(1),
-    ).toEqual(["lacks containerd", "file copy:/apt/containerd.io.deb 1", "refused it would remove mine"]);
+    ).toEqual([
+      "lacks containerd",
+      "file copy:/apt/containerd.io.deb 1",
+      "refused it would remove mine",
+    ]);
   });
 
   it.each([

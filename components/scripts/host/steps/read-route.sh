@@ -27,7 +27,10 @@ main() {
 
 describe_stock() {
   uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/; s/^/architecture /'
-  { timeout 20 ctr -n k8s.io images ls -q || true; ls /opt/etcd || true; } 2>/dev/null | sed 's/^/has /'
+  {
+    timeout 20 ctr -n k8s.io images ls -q || true
+    ls /opt/etcd || true
+  } 2>/dev/null | sed 's/^/has /'
 }
 
 try_packages() {
