@@ -22,9 +22,9 @@ it("the manual names the tarball that `npm pack` makes", () => {
   expect(named.filter((line) => !line.endsWith(`:kubeadm-ha-${version}.tgz`))).toEqual([]);
 });
 
-it("only --version and the support archive read the version, so a release changes no resource", () => {
+it("only --version, a bundle and the support archive read the version, so a release changes no resource", () => {
   const reads = String.raw`packageVersion|npm_package_version|(from |require\()"[./]*package\.json"`;
   expect(gitGrep("-lE", reads, "--", "index.ts", "cli", "components", "config", "library")).toEqual(
-    ["cli/packageFolder.ts", "cli/program.ts", "cli/support/collect.ts"],
+    ["cli/bundle/create.ts", "cli/packageFolder.ts", "cli/program.ts", "cli/support/collect.ts"],
   );
 });

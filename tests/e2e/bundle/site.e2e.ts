@@ -49,6 +49,7 @@ const site = new Project({
   ...{ KUBEADM_HA_CHART_CACHE: undefined, XDG_CACHE_HOME: undefined },
 });
 const stackFile = "Pulumi.prod.yaml";
+const complete = "no package, image or archive is missing";
 let byDigest: string;
 
 const parts = () => ensureArtefacts(lines(), { kubernetes: [from, to], extras: ["ubuntu-like"] });
@@ -210,6 +211,7 @@ describe("at the site", () => {
       commands("start/air-gapped.md", "Create the cluster at the site"),
     );
     console.log(printed);
+    expect(printed).toContain(complete);
     expect(printed).toMatch(/^prod is healthy /m);
     expect(await mirrorStatus()).toBe("absent");
     expect(await hosts.kubectl("-n web get pods -o jsonpath={..phase}")).toBe("Running");
@@ -264,7 +266,10 @@ describe("at the site", () => {
     editStack((config) => {
       config["workers"] = [{ name: "w1", address: `${network}.21`, ssh: { hostKey } }];
     });
-    expect(await site.kubeadmHa(["plan", "--live"])).toMatchObject({ code: 0 });
+    expect(await site.kubeadmHa(["plan", "--live"])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(complete),
+    });
     await up();
     await hosts.kubectl("-n web rollout status daemonset/web --timeout=100s");
     expect(await hosts.kubectl("-n web get pods -o jsonpath={..phase}")).toBe("Running Running");
@@ -290,12 +295,8 @@ describe("at the site", () => {
     expect(manifest().kubernetes).toEqual([from, to]);
     await carry();
 
-    await followIn(site, later.slice(0, -2));
+    await followIn(site, later.slice(0, -1));
     editStack((config) => Object.assign(config, yaml.load(site.read("mirror.yaml"))));
-    const processes = "pgrep -x 'containerd|kubelet|kube-apiserver|etcd|haproxy'";
-    const before = await hosts.outputOf("cp1", processes);
-    await followIn(site, later.slice(-2, -1));
-    expect(await hosts.outputOf("cp1", processes)).toBe(before);
     console.log(await followIn(site, later.slice(-1)));
     expect(await hosts.kubectl("get nodes -o jsonpath={..kubeletVersion}")).toBe(`v${to} v${to}`);
     expect(await mirrorStatus()).toBe("absent");
@@ -318,7 +319,10 @@ describe("at the site", () => {
     ]);
     editStack((config) => Object.assign(config, yaml.load(site.read("mirror.yaml"))));
     await hosts.outputOf("lb", "systemctl stop kubeadm-ha-mirror-registry");
+    const processes = "pgrep -x 'containerd|kubelet|kube-apiserver|etcd|haproxy'";
+    const before = await hosts.outputOf("cp1", processes);
     await up();
+    expect(await hosts.outputOf("cp1", processes)).toBe(before);
 
     await hosts.kubectl("-n web delete pods --all");
     await hosts.kubectl("-n web rollout status daemonset/web --timeout=100s");
