@@ -5,6 +5,7 @@ import path from "node:path";
 
 import { readLocalFile } from "../config/sources/readLocalFile";
 import { Failure } from "./failure";
+import { jsonIn } from "./json";
 import { isMapping, readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */
@@ -49,7 +50,7 @@ export function projectAt(folder: string): Project | undefined {
 }
 
 function firstFileIn(folder: string): string | undefined {
-  const { main } = jsonIn(path.join(folder, "package.json"));
+  const { main } = mappingIn(path.join(folder, "package.json"));
   return [...(typeof main === "string" ? [main] : []), "index.ts", "index.js"]
     .map((name) => readLocalFile(path.resolve(folder, name)))
     .find((text) => text !== undefined);
@@ -91,17 +92,13 @@ export function selectedStack({ file, name }: Project): string | undefined {
   if (named) return named;
   const digest = createHash("sha1").update(realpathSync(file)).digest("hex");
   const folder = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
-  const { stack, stacks } = jsonIn(path.join(folder, `${name}-${digest}-workspace.json`));
+  const { stack, stacks } = mappingIn(path.join(folder, `${name}-${digest}-workspace.json`));
   const [first, ...others] = isMapping(stacks) ? new Set(Object.values(stacks)) : [stack];
   return typeof first === "string" && others.length === 0 ? first : undefined;
 }
 
 /** A file that is missing or damaged has no keys. */
-function jsonIn(file: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(readLocalFile(file) ?? "");
-    return isMapping(value) ? value : {};
-  } catch {
-    return {};
-  }
+function mappingIn(file: string): Readonly<Record<string, unknown>> {
+  const value = jsonIn(readLocalFile(file) ?? "");
+  return isMapping(value) ? value : {};
 }

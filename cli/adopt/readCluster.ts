@@ -1,5 +1,6 @@
 import { isTree, type Tree } from "../../components/text/merge";
 import { Failure } from "../failure";
+import { jsonIn } from "../json";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";
@@ -151,13 +152,4 @@ export function apiOf(host: FoundHost): FoundCluster["get"] {
     answers.set(path, answer);
     return answer;
   };
-}
-
-/** The value in a text; `undefined` if it is no JSON. The parser's message would quote the text. */
-export function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,11 +1,11 @@
 import { z } from "zod";
 
 import { etcdPorts } from "../../config/facts/ports";
+import { jsonIn } from "../json";
 import type { Describer, Finding } from "./description";
 import { obstacle, unchecked } from "./findings";
 import { joinControlPlane, removeNode } from "./fixes";
 import type { FoundHost } from "./foundCluster";
-import { jsonIn } from "./readCluster";
 import { isStacked } from "./record";
 
 /** etcd's gateway leaves out what is empty or false, and prints ids in decimal. */

@@ -13,7 +13,7 @@ import { layout, type Manifest } from "./manifest";
 import { isDiskFull, ProgramFailed, run } from "./programs";
 
 /**
- * Gets each archive and its release's SHA256SUMS, unless the folder has them. The checksum in `etcd.checksumsFile` counts first.
+ * Gets each archive and its release's SHA256SUMS, unless the folder has them. A checksum in `etcd.checksumsFile` must fit, too.
  *
  * @throws Failure
  */
@@ -33,15 +33,20 @@ export async function gatherArchives(
   for (const url of urls) {
     const [, release = "", of = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
     const architecture = of as Architecture;
-    const sums = readFileSync(await fetched(url.replace(/[^/]*$/, "SHA256SUMS")), "utf8");
-    const own = etcdChecksumsOf(spec, release)[architecture];
+    const sums = await fetched(url.replace(/[^/]*$/, "SHA256SUMS"));
     const file = await fetched(url);
-    if ((await sha256OfFile(file)) === (own ?? parseChecksums(sums, release)[architecture]))
-      continue;
-    rmSync(file);
-    throw new Failure(
-      `the copy of ${url} did not have the checksum in ${own ? "etcd.checksumsFile" : "its SHA256SUMS"}, and was deleted\n  fix: run this command again; if that happens again, find out who changes the archive`,
-    );
+    const found = await sha256OfFile(file);
+    if (found !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
+      for (const damaged of [sums, file]) rmSync(damaged);
+      throw new Failure(
+        `the copy of ${url} did not fit its SHA256SUMS, so both were deleted\n  fix: run this command again; if that happens again, find out who changes the archive`,
+      );
+    }
+    if (found !== (etcdChecksumsOf(spec, release)[architecture] ?? found)) {
+      throw new Failure(
+        `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum\n  fix: find out which of the two has changed before you trust the archive`,
+      );
+    }
   }
   return [...gathered].map(([origin, file]) => ({ origin, file }));
 }

@@ -1,5 +1,5 @@
 // Carries the archives of charts from one machine's cache to another's.
-import { copyFileSync, readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { archiveOf, cachedArchive, digestOf } from "../../config/charts/archive";
@@ -36,7 +36,9 @@ export async function gatherCharts(folder: string, { spec, passwords }: Source):
       if (present !== undefined && digestOf(present) === chart.digest) continue;
       const logins = { registries: spec.registries, passwords };
       const archive = archiveOf(helm, { ...chart, repository }, logins);
-      await writeWhole(path.join(folder, file), (to) => copyFileSync(archive.path, to));
+      await writeWhole(path.join(folder, file), (to) =>
+        writeFileSync(to, readFileSync(archive.path)),
+      );
     }
     return charts;
   } catch (error) {

@@ -20,9 +20,9 @@ export function contentsOf(manifest: Manifest): string {
   const sum = (file: string): string => files[file]?.sha256 ?? "";
   const sections = [
     title,
-    `kubeadm-ha ${manifest.createdBy} has made this folder for ${purposeOf(manifest)}. It has ${sizeText(manifest)}, and no secret. ${layout.manifest} has the same facts for programs, and \`sha256sum --check ${layout.sums}\` checks every file.`,
+    `kubeadm-ha ${manifest.createdBy} has made this folder for ${purposeOf(manifest)}. It has ${sizeText(manifest)}, and neither a state nor a stack's secrets. ${layout.manifest} has the same facts for programs, and \`sha256sum --check ${layout.sums}\` checks every file.`,
     "## How to use it",
-    `The machine that runs Pulumi must be ${pulumi.platform}, and needs: ${pulumi.needs.join("; ")}. There, run \`tar -xzf FOLDER/${pulumi.project}\` in the project's folder, and follow node_modules/kubeadm-ha/docs/start/air-gapped.md.`,
+    `The machine that runs Pulumi must be ${pulumi.platform}, and needs: ${pulumi.needs.join("; ")}. There, run \`tar -xzf FOLDER/${pulumi.project}\` in the project's folder, and follow docs/start/air-gapped.md of kubeadm-ha.`,
     "## Packages",
     `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${layout.apt}/${apt.suite}/key.asc has signed this bundle's index. Its private part no longer exists.`,
     table(

@@ -16,7 +16,7 @@ import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/rout
 import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";
-import { listFiles, prune, sha256Of, writeTexts } from "./files";
+import { listFiles, prune, sha256Of, sumsOf, writeTexts } from "./files";
 import { gatherImages } from "./images/gather";
 import { layout, readManifest, type Manifest } from "./manifest";
 import { needsOf } from "./needs";
@@ -44,7 +44,7 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
   const source = await readSource(options);
   if (source === undefined) {
     throw new Failure(
-      "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder; for a cluster that has no stack file yet, use --settings",
+      "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder, or copy Pulumi.yaml, index.js and the stack file here; for a cluster that has no stack file yet, use --settings",
     );
   }
   requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
@@ -70,22 +70,27 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
 async function fill(folder: string, source: Source, options: CreateOptions): Promise<Manifest> {
   const begin = Date.now();
   const { spec, passwords, planned } = source;
-  const architectures = [...new Set<Architecture>(options.architecture ?? ["amd64"])].sort();
+  const previous = open(folder);
+  const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
+  const architectures = [...new Set(wanted)].sort();
+  const further = {
+    images: [...(options.image ?? previous?.further.images ?? [])],
+    packages: [...(options.package ?? previous?.further.packages ?? [])],
+  };
   const kubernetes = await versionsOf(spec.kubernetes.version, options);
   const needs = needsOf(source, kubernetes, architectures);
-  const previous = open(folder);
 
   const { repository, files: ofPackages } = await gatherPackages(
     folder,
     {
       ...{ system: options.system, architectures, kubernetes, kubelets: needs.kubelets },
-      names: [...new Set([...needs.packages, ...servePackages, ...(options.package ?? [])])],
+      names: [...new Set([...needs.packages, ...servePackages, ...further.packages])],
       ...(options.archive !== undefined && { archive: options.archive }),
       ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
     },
     previous?.apt,
   );
-  const sources = new Set([...needs.images, ...(options.image ?? [])]);
+  const sources = new Set([...needs.images, ...further.images]);
   for (const version of kubernetes.filter((one) => !areImagesKnown(one))) {
     for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
   }
@@ -99,11 +104,11 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   );
   const archives = await gatherArchives(folder, needs.archives, spec);
   const charts = await gatherCharts(folder, source);
-  const pulumi = await gatherForPulumi(folder, chartsOf(spec).length > 0, previous?.files ?? {});
+  const pulumi = await gatherForPulumi(folder, chartsOf(spec).length > 0, previous);
 
   const contents = {
     ...{ version: 1 as const, createdBy: packageVersion(), system: options.system, architectures },
-    ...{ kubernetes, apt: repository, images, archives, charts, pulumi },
+    ...{ kubernetes, further, apt: repository, images, archives, charts, pulumi },
   };
   const own = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
   const names = [...ofPackages, ...ofImages, ...own, pulumi.project];
@@ -158,20 +163,15 @@ function open(folder: string): Manifest | undefined {
 
 /** Writes these texts and the lists of all files, and deletes what only an earlier bundle in this folder needed. */
 function finish(folder: string, begun: Manifest, texts: Record<string, string>): Manifest {
-  const entryOf = (text: string): Manifest["files"][string] => ({
-    bytes: Buffer.byteLength(text),
-    sha256: sha256Of(text),
-  });
-  const entriesOf = (all: Record<string, string>): Manifest["files"] =>
-    Object.fromEntries(Object.entries(all).map(([name, text]) => [name, entryOf(text)]));
-  const manifest = { ...begun, files: { ...begun.files, ...entriesOf(texts) } };
-  const lists = {
+  const added = Object.entries(texts).map(
+    ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,
+  );
+  const manifest = { ...begun, files: { ...begun.files, ...Object.fromEntries(added) } };
+  const lists: Record<string, string> = {
     [layout.contents]: contentsOf(manifest),
     [layout.manifest]: `${JSON.stringify(manifest, undefined, 2)}\n`,
   };
-  const sums = Object.entries({ ...manifest.files, ...entriesOf(lists) })
-    .map(([name, { sha256 }]) => `${sha256}  ${name}\n`)
-    .join("");
+  const sums = sumsOf(manifest, (name) => lists[name] ?? "");
   writeTexts(folder, { ...texts, [layout.sums]: sums, ...lists });
   prune(folder, manifest);
   return manifest;

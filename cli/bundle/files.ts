@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import path from "node:path";
 import { pipeline } from "node:stream/promises";
 
+import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
 import { layout, type Manifest } from "./manifest";
@@ -82,35 +83,53 @@ export async function listFiles(
   return files;
 }
 
-/** Deletes what the bundle's own folders have beside the files of the manifest. */
+/** The paths of the files that `bundle create` makes, also while they are unfinished. */
+const ownFile =
+  /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
+
+/** Deletes the files that an earlier or an interrupted run has made, and the manifest does not list. A folder may be a link to another disk. */
 export function prune(folder: string, { files }: Manifest): void {
   const visit = (name: string): void => {
     const at = path.join(folder, name);
-    const found = fs.lstatSync(at, { throwIfNoEntry: false });
-    if (found?.isDirectory()) {
+    if (fs.statSync(at, { throwIfNoEntry: false })?.isDirectory()) {
       for (const inner of fs.readdirSync(at)) visit(`${name}/${inner}`);
-      if (fs.readdirSync(at).length === 0) fs.rmdirSync(at);
-    } else if (!Object.hasOwn(files, name)) {
+      const isEmpty = fs.lstatSync(at).isDirectory() && fs.readdirSync(at).length === 0;
+      if (isEmpty && ownFile.test(name)) fs.rmdirSync(at);
+    } else if (ownFile.test(name) && !Object.hasOwn(files, name)) {
       fs.rmSync(at, { force: true });
     }
   };
   [layout.web, layout.images, layout.charts, layout.pulumi, layout.settings].forEach(visit);
 }
 
+/** The text of SHA256SUMS. @param read gives the text of the manifest and of CONTENTS.md. */
+export function sumsOf({ files }: Manifest, read: (name: string) => string): string {
+  return [
+    ...Object.entries(files).map(([name, { sha256 }]) => `${sha256}  ${name}\n`),
+    ...[layout.contents, layout.manifest].map((name) => `${sha256Of(read(name))}  ${name}\n`),
+  ].join("");
+}
+
 /** What is wrong with each missing or damaged file, by its path. @param below only files whose paths begin with one of these. */
 export async function damageIn(
   folder: string,
-  { files }: Manifest,
+  manifest: Manifest,
   below: readonly string[] = [""],
 ): Promise<Map<string, string>> {
   const damage = new Map<string, string>();
-  for (const [name, { bytes, sha256 }] of Object.entries(files)) {
+  const read = (name: string): string => readLocalFile(path.resolve(folder, name)) ?? "";
+  if (read(layout.sums) !== sumsOf(manifest, read))
+    damage.set(layout.sums, `does not fit ${layout.manifest} and ${layout.contents}`);
+  for (const [name, { bytes, sha256 }] of Object.entries(manifest.files)) {
     if (!below.some((start) => name.startsWith(start))) continue;
     const file = path.join(folder, name);
     const size = sizeOf(file);
     if (size === undefined) damage.set(name, "is missing");
     else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
-    else if ((await sha256OfFile(file).catch(() => "")) !== sha256) damage.set(name, "is damaged");
+    else {
+      const found = await sha256OfFile(file).catch(() => undefined);
+      if (found !== sha256) damage.set(name, found ? "is damaged" : "cannot be read");
+    }
   }
   return damage;
 }

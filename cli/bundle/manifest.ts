@@ -5,6 +5,7 @@ import { z } from "zod";
 
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { jsonIn } from "../json";
 
 /** The files and folders of a bundle. */
 export const layout = {
@@ -71,6 +72,8 @@ const schema = z.object({
   architectures: z.array(architecture),
   /** The stack's version of Kubernetes, and then those of an upgrade's route. */
   kubernetes: z.array(z.string()).min(1),
+  /** Those of `--image` and `--package`. A later run in the same folder keeps them, unless it names others. */
+  further: z.object({ images: z.array(z.string()), packages: z.array(z.string()) }),
   apt: repository,
   images: z.array(image),
   archives: z.array(z.object({ origin: z.string(), file: inside })),
@@ -82,6 +85,8 @@ const schema = z.object({
     platform: z.string(),
     /** The archive with package.json and node_modules. */
     project: inside,
+    /** Changes with each installation that changes a package. */
+    installation: sha256,
     packages: z.array(z.object({ name: z.string(), version: z.string() })),
     plugins: z.array(z.object({ name: z.string(), version: z.string(), file: inside })),
     /** The programs that Pulumi's machine needs beside these. */
@@ -120,12 +125,4 @@ export function readManifest(folder: string): Manifest {
   const [issue] = error.issues;
   const why = value === undefined ? "it is not JSON" : `${issue?.path.join(".")} ${issue?.message}`;
   throw new Failure(`${file} is damaged: ${why}\n  fix: copy the file again`);
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -23,7 +23,6 @@ export type Program = keyof typeof packageOf;
 
 /** How to run a program. */
 export interface RunOptions {
-  readonly cwd?: string;
   /** Variables that are added to its environment. */
   readonly env?: Readonly<Record<string, string>>;
   /** Its standard input. */
@@ -53,9 +52,9 @@ export function requirePrograms(programs: readonly Program[]): void {
 export function run(
   program: string,
   args: readonly string[],
-  { cwd, env, input = "" }: RunOptions = {},
+  { env, input = "" }: RunOptions = {},
 ): Promise<string> {
-  const options = { cwd, env: { ...process.env, LC_ALL: "C", ...env }, maxBuffer: 256 * 1024 ** 2 };
+  const options = { env: { ...process.env, LC_ALL: "C", ...env }, maxBuffer: 256 * 1024 ** 2 };
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);

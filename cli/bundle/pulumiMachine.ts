@@ -45,12 +45,16 @@ type NpmPackage = z.output<typeof npmPackage>;
 export async function gatherForPulumi(
   folder: string,
   hasCharts: boolean,
-  previous: Manifest["files"],
+  previous: Manifest | undefined,
 ): Promise<Manifest["pulumi"]> {
-  const pack = async (name: string, args: () => Promise<string[]>): Promise<void> => {
+  const pack = async (
+    name: string,
+    isStale: boolean,
+    args: () => Promise<string[]>,
+  ): Promise<void> => {
     const file = path.resolve(folder, name);
     const size = sizeOf(file);
-    if (size !== undefined && size === (previous[name]?.bytes ?? size)) return;
+    if (!isStale && size !== undefined && size === (previous?.files[name]?.bytes ?? size)) return;
     const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
     const packing = writeWhole(file, async (to) =>
       run("tar", ["-czf", to, ...anonymous, ...(await args())]),
@@ -58,23 +62,31 @@ export async function gatherForPulumi(
     await withProgress(`packing ${name}`, packing);
   };
   const root = projectRoot();
-  const members = lists.filter((name) => existsSync(path.join(root, name)));
-  const project = `${layout.pulumi}/project-${digestOf(root).slice(0, 12)}.tar.gz`;
-  await pack(project, () =>
-    Promise.resolve(["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]),
-  );
+  const installation = digestOf(root);
   const packages = packagesIn(path.join(root, "node_modules"));
   const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
   for (const { pulumi, ...own } of packages) {
     if (pulumi?.resource !== true) continue;
     const { name = own.name.replace(/.*\//, ""), version = own.version, server } = pulumi;
     const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
-    await pack(file, async () => ["-h", "-C", await pluginFolder(name, version, server), "."]);
+    await pack(file, false, async () => [
+      "-h",
+      "-C",
+      await pluginFolder(name, version, server),
+      ".",
+    ]);
     plugins.set(file, { name, version, file });
   }
+  // This comes last, because it replaces a file of the earlier bundle.
+  const members = lists.filter((name) => existsSync(path.join(root, name)));
+  const project = `${layout.pulumi}/project.tar.gz`;
+  await pack(project, installation !== previous?.pulumi.installation, () =>
+    Promise.resolve(["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]),
+  );
   return {
     platform,
     project,
+    installation,
     packages: packages.map(({ name, version }) => ({ name, version })),
     plugins: [...plugins.values()],
     needs: [
@@ -83,7 +95,7 @@ export async function gatherForPulumi(
       "OpenSSH's client",
       "kubectl",
       ...(hasCharts ? ["Helm 4"] : []),
-      ...(root === packageFolder ? ["your clone of kubeadm-ha"] : []),
+      ...(root === packageFolder ? ["your clone of kubeadm-ha, which is the project"] : []),
       "skopeo, if the site has its own registry",
     ],
   };

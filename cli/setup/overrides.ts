@@ -23,7 +23,9 @@ export class Overrides {
    */
   constructor(files: readonly string[] = [], assignments: readonly string[] = []) {
     for (const file of files) {
-      for (const [key, value] of settingsIn(file)) this.entries.push([[key], value]);
+      for (const [key, value] of settingsIn(file)) {
+        this.entries.push([[key], key === "registries" ? joined(this.valueAt(key), value) : value]);
+      }
     }
     for (const text of assignments) this.entries.push(parseAssignment(text));
     const secret = secretKeys.find((key) => this.entries.some(([[first]]) => first === key));
@@ -76,6 +78,13 @@ export class Overrides {
     const plain = this.entries.filter(([keys]) => keys.every((key) => typeof key === "string"));
     return valueAt(applied({}, plain), path) ?? undefined;
   }
+}
+
+/** The registries of two files. A mirror's file has an entry of its own, which must not take the place of the user's. */
+function joined(earlier: unknown, later: unknown): unknown {
+  if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
+  const all = [earlier, later].flat() as unknown[];
+  return [...new Map(all.map((entry) => [valueAt(entry, "host") ?? entry, entry])).values()];
 }
 
 function applied(settings: Tree, entries: readonly (readonly [Path, unknown])[]): Tree {

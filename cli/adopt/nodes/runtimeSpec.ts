@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isTree, type Tree } from "../../../components/text/merge";
 import { valueAt, without } from "../../../config/schema/fragments/tree";
 import { containerd } from "../../../config/schema/kubernetes";
-import { jsonIn } from "../readCluster";
+import { jsonIn } from "../../json";
 import { listAt } from "../record";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";

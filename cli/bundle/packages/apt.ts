@@ -136,6 +136,9 @@ async function writeSources(
 function explained(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
-    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${fix}`);
+    const advice = error.message.includes("Signature Packet v3")
+      ? "this machine's apt refuses the old signature of that repository; make the bundle in a container with Debian 12"
+      : fix;
+    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${advice}`);
   };
 }

@@ -7,7 +7,7 @@ import { list } from "tar";
 
 import { check } from "../../../cli/bundle/check";
 import { create } from "../../../cli/bundle/create";
-import { listFiles, prune, sha256Of } from "../../../cli/bundle/files";
+import { listFiles, prune, sha256Of, sumsOf } from "../../../cli/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/bundle/manifest";
 import { needsOf } from "../../../cli/bundle/needs";
 import { gatherForPulumi, installPlugins, platform } from "../../../cli/bundle/pulumiMachine";
@@ -65,15 +65,25 @@ async function bundleFor(settings: string): Promise<Manifest> {
   const digest = `sha256:${"0".repeat(64)}`;
   const manifest = {
     ...{ version: 1, createdBy: "0.9.0", system: "debian-12", architectures: ["amd64"] },
-    ...{ kubernetes: [version], archives: [], charts: [] },
+    ...{ kubernetes: [version], further: { images: [], packages: [] }, archives: [], charts: [] },
     apt: { suite: "debian-12-0", fingerprint: "0", packages },
     images: needs.images.map((one) => ({
       ...{ source: one, digest, architectures: ["amd64"], folder: "images/a" },
     })),
-    pulumi: { platform, project: names[2], packages: [], plugins: [], needs: [] },
+    pulumi: {
+      platform,
+      project: names[2],
+      installation: sha256Of(""),
+      packages: [],
+      plugins: [],
+      needs: [],
+    },
     files: await listFiles("bundle", names, {}, Date.now()),
   };
   write("bundle/manifest.json", JSON.stringify(manifest));
+  write("bundle/CONTENTS.md", "");
+  const read = (name: string) => fs.readFileSync(`bundle/${name}`, "utf8");
+  write("bundle/SHA256SUMS", sumsOf(readManifest("bundle"), read));
   return readManifest("bundle");
 }
 
@@ -134,6 +144,14 @@ describe("what a bundle needs", () => {
     expect(kubelets).toEqual(["1.34.3"]);
   });
 
+  it("has the registries of both the user's file and the mirror's", async () => {
+    write("site.yaml", "registries: [{ host: a.example }, { host: b.example, caFile: old }]");
+    write("mirror.yaml", "registries: [{ host: b.example, caFile: new }]");
+    expect((await readSource({ settings: ["site.yaml", "mirror.yaml"] }))?.spec.registries).toEqual(
+      [{ host: "a.example" }, { host: "b.example", caFile: "new" }],
+    );
+  });
+
   it("is not guessed if an add-on's file is missing", async () => {
     await expect(planned("addons: [{ name: shop, file: shop.yaml }]")).rejects.toThrow(
       /addons\[0\]\.file: cannot read the file shop\.yaml/,
@@ -155,11 +173,13 @@ describe("`bundle check`", () => {
     write("bundle/web/apt/pool/a.deb", "wrong");
     write("bundle/images/a/manifest.json", "cut");
     fs.rmSync("bundle/pulumi/project.tar.gz");
+    write("bundle/CONTENTS.md", "edited");
     write("site.yaml", "metricsServer: true\netcd: { topology: external }");
     expect(await check("bundle", settings)).toBe(false);
     for (const line of [
       /web\/apt\/pool\/a\.deb is damaged/,
       /images\/a\/manifest\.json, a part of the image \S+, has 3 bytes instead of 5/,
+      /SHA256SUMS does not fit/,
       /pulumi\/project\.tar\.gz is missing/,
       /the package kubelet 1\.37\.2/,
       /the image \S+metrics-server:/,
@@ -196,15 +216,17 @@ describe("a bundle's folder", () => {
     expect(fs.readdirSync(".", { recursive: true })).toHaveLength(3);
   });
 
-  it("loses what only an earlier bundle needed, and keeps the user's notes", async () => {
+  it("loses what only an earlier bundle needed, and keeps the user's files and links", async () => {
     const manifest = await bundleFor("{}");
-    for (const name of ["images/old.partial/layer", "web/apt/pool/old.deb", "notes.txt"]) {
-      write(`bundle/${name}`, "old");
-    }
+    fs.renameSync("bundle/images", "disk");
+    fs.symlinkSync("../disk", "bundle/images");
+    const old = [`images/${sha256Of("")}.partial/layer`, "web/apt/pool/old.deb"];
+    const kept = ["pulumi/pulumi", "charts/own.tgz", "images/own.tar"];
+    for (const name of [...old, ...kept]) write(`bundle/${name}`, "text");
     prune("bundle", manifest);
-    const left = fs.readdirSync("bundle", { recursive: true }).join(" ");
-    expect(left).not.toContain("old");
-    expect(left).toMatch(/notes\.txt.*a\.deb/);
+    const isThere = (name: string) => fs.existsSync(`bundle/${name}`);
+    expect([...old, ...kept].filter(isThere)).toEqual(kept);
+    expect(Object.keys(manifest.files).every(isThere)).toBe(true);
   });
 
   it("does not take later damage for the right content", async () => {
@@ -227,22 +249,28 @@ describe("for Pulumi's machine", () => {
     write("node_modules/@a/b/node_modules/c/package.json", '{ "name": "c", "version": "2.0.0" }');
     write(".npmrc", "_authToken=secret");
     write("Pulumi.prod.yaml", "config: {}");
-    const { project: file, packages } = await gatherForPulumi("bundle", false, {});
+    const pulumi = await gatherForPulumi("bundle", false, undefined);
+    const { project: file, packages } = pulumi;
     expect(packages.map(({ name }) => name)).toEqual(["c", "kubeadm-ha"]);
     const members: string[] = [];
     list({ file: `bundle/${file}`, sync: true, onReadEntry: (one) => members.push(one.path) });
     expect(members.filter((one) => !one.startsWith("node_modules/"))).toEqual(["package.json"]);
 
-    const { ino } = fs.statSync(`bundle/${file}`);
-    expect((await gatherForPulumi("bundle", false, {})).project).toBe(file);
-    expect(fs.statSync(`bundle/${file}`).ino).toBe(ino);
+    const packedAgain = async () => {
+      const { ino } = fs.statSync(`bundle/${file}`);
+      await gatherForPulumi("bundle", false, { pulumi, files: {} } as Manifest);
+      return fs.statSync(`bundle/${file}`).ino !== ino;
+    };
+    expect(await packedAgain()).toBe(false);
     write("package-lock.json", "{}");
-    expect((await gatherForPulumi("bundle", false, {})).project).not.toBe(file);
+    expect(await packedAgain()).toBe(true);
   });
 
   it("a lock file with a login is refused", async () => {
     write("package-lock.json", '{ "resolved": "git+https://token@git.example.com/a.git" }');
-    await expect(gatherForPulumi("bundle", false, {})).rejects.toThrow(/has a URL with a login/);
+    await expect(gatherForPulumi("bundle", false, undefined)).rejects.toThrow(
+      /has a URL with a login/,
+    );
   });
 
   it("plugins of another platform are refused", async () => {

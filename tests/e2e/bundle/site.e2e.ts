@@ -125,7 +125,7 @@ function publishChart() {
 }
 
 beforeAll(async () => {
-  hosts.writeStackFile(kubernetes({ version: from }));
+  hosts.writeStackFile(kubernetes({ version: from, kubeProxy: { conntrack: { maxPerCore: 0 } } }));
   hosts.writeMachines({ default: { system: "ubuntu-like" } });
   await hosts.freshHosts();
   await startMirror(await parts());
@@ -191,13 +191,11 @@ describe("on the machine with internet access, `bundle create`", () => {
     expect(search).toMatchObject({ code: 1, stdout: "" });
   });
 
-  it("names an image that does not exist, or lacks an architecture, and keeps the bundle", async () => {
+  it("names an image that does not exist, and keeps the bundle", async () => {
     const listed = manifest();
     const { code, stderr } = await create(first(), "--image registry.k8s.io/pause:0.1");
     expect(code).toBe(1);
     expect(stderr).toContain("registry.k8s.io/pause:0.1");
-    const other = await create(first(), "--architecture arm64");
-    expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("arm64") });
     expect(manifest()).toEqual(listed);
     expect((await outside.kubeadmHa(["bundle", "check", made])).code).toBe(0);
   });

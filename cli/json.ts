@@ -1,0 +1,8 @@
+/** The value in a text; `undefined` if it is no JSON. The parser's message would quote the text. */
+export function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
