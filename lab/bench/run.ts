@@ -22,7 +22,7 @@ interface Options {
   readonly chartsInto?: string;
 }
 
-const withoutHosts: readonly PartName[] = ["scale", "manyCharts", "judgement"];
+const withoutHosts: readonly PartName[] = ["scale", "manyCharts", "bundle", "judgement"];
 
 function counts(text: string): number[] {
   if (!/^[1-9]\d{0,2}(,[1-9]\d{0,2})*$/.test(text)) {

@@ -16,8 +16,6 @@ const packages = [
   ...["util-linux", "iproute2", "perl-base", "procps", "jq", "iptables", "nftables"],
   // Creates the IP sets that a teardown must remove.
   "ipset",
-  // Measures the memory of `kubeadm-ha bundle create`.
-  "time",
   // Copy a bundle's images, and stand in for their origins and mirrors.
   ...["skopeo", "docker-registry"],
 ];

@@ -1,5 +1,6 @@
 import type { Progress } from "../../output";
 import type { PartResult } from "../report";
+import { bundle } from "./bundle";
 import { charts } from "./charts";
 import { create } from "./create";
 import { gaps } from "./gaps";
@@ -27,6 +28,7 @@ export const parts = {
   setting: { title: "A kubelet setting, beside the last release", run: setting },
   charts: { title: "Nine charts", run: charts },
   manyCharts: { title: "Ninety charts", run: manyCharts },
+  bundle: { title: "An offline bundle", run: bundle },
   judgement: { title: "Judging the applications of a large cluster", run: judgement },
 } as const satisfies Record<string, Part>;
 

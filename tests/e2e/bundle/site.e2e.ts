@@ -27,8 +27,8 @@ import { eventually } from "../support/eventually";
 import { rebooted } from "../support/faults/reboots";
 import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { Project, settingsOf } from "../support/suite/project";
-import { kubernetes } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
+import { kubernetesVersion } from "../support/upgrade";
 
 const [from, to] = ["1.33.4", "1.34.3"];
 const hosts = suite("pair");
@@ -70,14 +70,11 @@ function commands(page: string, heading: string): string[] {
   );
 }
 
-/** Runs a `bundle create` of a page on the machine with internet access, and measures it. */
+/** Runs a `bundle create` of a page on the machine with internet access. */
 async function create(command: string, more = "") {
-  const measured = path.join(outside.home, "time");
   const line = `${command} --keyring ${await labArchiveKey()} --image ${byDigest} ${more}`;
-  const timed = ["-f", "%e %M", "-o", measured, "bash", "-c", line];
-  const result = await outside.attempt(...(await inLabInternet("/usr/bin/time", timed)));
-  const [seconds, kilobytes] = fs.readFileSync(measured, "utf8").trim().split(/\s+/).slice(-2);
-  console.log(`${line}\n${result.stderr}${result.stdout}${seconds} s, ${kilobytes} kB`);
+  const result = await outside.attempt(...(await inLabInternet("bash", ["-c", line])));
+  console.log(`${line}\n${result.stderr.replace(/^downloading .*\n/gm, "")}${result.stdout}`);
   return result;
 }
 
@@ -125,7 +122,7 @@ function publishChart() {
 }
 
 beforeAll(async () => {
-  hosts.writeStackFile(kubernetes({ version: from, kubeProxy: { conntrack: { maxPerCore: 0 } } }));
+  hosts.writeStackFile(kubernetesVersion(from));
   hosts.writeMachines({ default: { system: "ubuntu-like" } });
   await hosts.freshHosts();
   await startMirror(await parts());
@@ -208,7 +205,6 @@ describe("at the site", () => {
       site,
       commands("start/air-gapped.md", "Create the cluster at the site"),
     );
-    console.log(printed);
     expect(printed).toContain(complete);
     expect(printed).toMatch(/^prod is healthy /m);
     expect(await mirrorStatus()).toBe("absent");
@@ -246,7 +242,6 @@ describe("at the site", () => {
       await site.kubeadmHa(["plan", "--live"]),
     ];
     site.write(stackFile, kept);
-    console.log(checked.stdout, planned.stdout, planned.stderr);
     for (const { code, stdout } of [checked, planned]) {
       expect(code).toBe(1);
       for (const piece of ["metrics-server:", `kube-apiserver:v${to}`, "kubeadm"]) {
@@ -295,7 +290,7 @@ describe("at the site", () => {
 
     await followIn(site, later.slice(0, -1));
     editStack((config) => Object.assign(config, yaml.load(site.read("mirror.yaml"))));
-    console.log(await followIn(site, later.slice(-1)));
+    await followIn(site, later.slice(-1));
     expect(await hosts.kubectl("get nodes -o jsonpath={..kubeletVersion}")).toBe(`v${to} v${to}`);
     expect(await mirrorStatus()).toBe("absent");
     await hosts.outputOf("cp1", `curl -fs http://${spare}/apt/${earlier}/InRelease`);
