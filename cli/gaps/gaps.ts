@@ -1,4 +1,6 @@
 // Asks the hosts for everything that a planned run would download, and collects what they cannot get.
+import { satisfies } from "semver";
+
 import type { Downloaders } from "../../components/plan/downloads";
 import { groupBy } from "../../components/plan/groupBy";
 import { areImagesKnown } from "../../config/facts/kubeadmImages";
@@ -11,7 +13,7 @@ import type { StackHosts } from "../stackHosts";
 import { archiveFinding, packageFileFinding } from "./files";
 import { unchecked, type Finding } from "./finding";
 import { HostProbe, linesAfter } from "./hostProbe";
-import { ImageCheck, partsOf } from "./images";
+import { ImageCheck, isAbsent } from "./images";
 import { needsOf, type Needs } from "./needs";
 
 /** A finding, and the hosts that it concerns. It has none if it concerns the whole run. */
@@ -40,6 +42,8 @@ interface Asked extends Pick<Needs, "images" | "archives"> {
   readonly probe: HostProbe;
   readonly architecture: string;
   readonly isNode: boolean;
+  /** Its version; empty on a new host. */
+  readonly containerd: string;
   readonly podImages: readonly string[];
   /** The URL and the size of each package that it would download. */
   readonly files: readonly string[];
@@ -96,11 +100,12 @@ export async function findGaps(site: Site): Promise<Gap[]> {
       linesAfter("architecture", lines)[0],
       linesAfter("has", lines),
     ];
-    const lacks = (image: string): boolean => !has.includes(partsOf(image).full);
+    const lacks = (image: string): boolean => isAbsent(image, has);
     answers.set(entry, {
       probe,
       architecture,
       isNode: isKubernetesNode(entry.role),
+      containerd: linesAfter("containerd", lines)[0] ?? "",
       files: linesAfter("file", lines),
       images: isPrepared ? needs.images.filter(lacks) : [],
       podImages: withNewPods.includes(name) ? site.podImages.filter(lacks) : [],
@@ -114,22 +119,24 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   async function askFiles(
     group: readonly Asked[],
     list: "files" | "archives",
-    findingOf: typeof archiveFinding,
+    findingOf: typeof packageFileFinding,
   ): Promise<void> {
     const first = group.find((one) => one[list].length > 0);
     if (first === undefined) return;
     const all = [...new Set(group.flatMap((one) => one[list]))];
-    const findings = await Promise.all(all.map((file) => findingOf(first.probe, file)));
+    const findings = await Promise.all(all.map((file) => findingOf(first.probe, file, spec)));
     for (const [i, file] of all.entries())
       add(findings[i], namesOf(group.filter((one) => one[list].includes(file))));
   }
 
   async function askImages(nodes: readonly Asked[]): Promise<void> {
     const passwordsOf = ({ probe }: Asked): RegistryPasswords => site.passwordsFor(probe.name);
-    const first = nodes.find((one) => Object.keys(passwordsOf(one)).length > 0) ?? nodes[0];
+    const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
+    const first = ranked.find((one) => Object.keys(passwordsOf(one)).length > 0) ?? ranked[0];
     if (first === undefined) return;
     const check = new ImageCheck(first.probe, first.architecture, spec, passwordsOf(first));
-    for (const finding of await check.ofServers()) add(finding, namesOf(nodes));
+    const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
+    for (const finding of await check.ofServers(getsTokens)) add(finding, namesOf(nodes));
     const own = new Set(nodes.flatMap(({ images }) => images));
     const all = new Set([...own, ...nodes.flatMap(({ podImages }) => podImages)]);
     for (const [image, finding] of await check.ofImages([...all])) {
@@ -149,7 +156,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
 /** Says each cause once, with all its hosts. */
 export function merged(gaps: readonly Gap[]): Gaps {
   const all = groupBy(gaps, ({ problem }) => problem).map(([problem, same]) => ({
-    kind: same[0]?.kind ?? "unchecked",
+    kind: same.find(({ kind }) => kind !== "unchecked")?.kind ?? "unchecked",
     problem,
     hosts: [...new Set(same.flatMap(({ hosts }) => hosts))].sort(),
   }));
@@ -163,7 +170,7 @@ function namesOf(group: readonly Asked[]): string[] {
   return group.map(({ probe }) => probe.name);
 }
 
-/** What the step has printed about an installation. A source that fails explains all else. */
+/** What the step has printed about an installation. A mirror that fails explains all else. */
 function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): Finding[] {
   const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
   const [complaint] = linesAfter("source", lines);
@@ -177,13 +184,13 @@ function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): F
       ? [{ kind: "conflict" as const, problem: `apt refuses the installation: ${reasons}` }]
       : []),
   ];
-  // Without a mirror, a host may have sources that the run does not need.
-  if (complaint !== undefined && (apt !== undefined || findings.length > 0)) {
+  const doubts = linesAfter("unchecked", lines).map((why) => `packages, because ${why}`);
+  if (complaint !== undefined) {
     const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
-    return [{ kind: "source", problem: `apt cannot use ${source}${key}: ${complaint}` }];
+    const problem = `apt cannot use ${source}${key}: ${complaint}`;
+    if (apt && findings.length > 0) return [{ kind: "package", problem }];
+    // Without a mirror, a host may have sources that the run does not need.
+    if (apt || findings.length > 0) doubts.push(problem);
   }
-  return [
-    ...findings,
-    ...linesAfter("unchecked", lines).map((why) => unchecked(`packages, because ${why}`)),
-  ];
+  return [...findings, ...doubts.map(unchecked)];
 }

@@ -9,6 +9,11 @@ type Parameters = StepParameters["read-route"];
 
 /** What a server has answered. */
 export interface Answer {
+  /** Where the answer comes from, after redirects. */
+  readonly url: string;
+  /** Whether the run may get another answer: the server is busy, or the host lacks a program for the request. */
+  readonly isDoubtful: boolean;
+  readonly isUntrusted: boolean;
   /** 0 if no server has answered. */
   readonly status: number;
   /** The status, or why there is none. */
@@ -18,10 +23,11 @@ export interface Answer {
   header(name: string): string | undefined;
 }
 
-/** What a request brings to a server. Neither part follows a redirect to another server. */
+/** What a request brings to a server. */
 export interface Access {
   /** Certificates that are trusted besides the host's own. */
   readonly ca?: string | undefined;
+  /** It does not follow a redirect to another server. */
   readonly authorization?: string | undefined;
 }
 
@@ -65,12 +71,13 @@ export class HostProbe {
     const number = items.push([new URL(url).href, ...encoded].join(" ")) - 1;
     const line = (await lines).find((one) => one.split(" ")[0] === String(number));
     if (line === undefined) throw new Failure(`${this.name}: could not ask for ${url}`);
-    const answer = answerIn(Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
+    const answer = answerIn(url, Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
     const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
     if (!location || redirects === 0 || !URL.canParse(location, url)) return answer;
     const next = new URL(location, url);
-    if (!/^https?:$/.test(next.protocol)) return answer;
-    return this.get(next.href, next.origin === new URL(url).origin ? access : {}, redirects - 1);
+    if (!/^https?:$/.test(next.protocol) || next.username || next.password) return answer;
+    const kept = next.origin === new URL(url).origin ? access : { ca: access.ca };
+    return this.get(next.href, kept, redirects - 1);
   }
 
   private nextBatch(): NonNullable<HostProbe["batch"]> {
@@ -83,19 +90,22 @@ export class HostProbe {
   }
 }
 
-/** The text may also have the messages of openssl or bash. */
-function answerIn(text: string): Answer {
+/** The text may also have the messages of openssl, curl or bash. */
+function answerIn(url: string, text: string): Answer {
   const [, status = "0", head = "", body = ""] =
     /^HTTP\/1\.[01] (\d{3})(.*(?:\n.+)*)\n*([^]*)/m.exec(text) ?? [];
   const header = (name: string): string | undefined =>
     new RegExp(`^${name}: *(.*)`, "im").exec(head)?.[1];
   const isChunked = header("transfer-encoding") === "chunked";
-  const untrusted = /verify error:num=\d+:(.*)/.exec(text)?.[1];
+  const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
   const fault = /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text);
   const silence = untrusted
     ? `its certificate is not trusted: ${untrusted}`
     : (fault?.[1] ?? fault?.[2]?.trim() ?? "no answer in 15 s");
   return {
+    url,
+    isDoubtful: /^(3..|407|408|429|5..)$/.test(status) || /^\w+ is not installed/.test(text),
+    isUntrusted: status === "0" && untrusted !== undefined,
     status: Number(status),
     reason: status === "0" ? silence : `status ${status}`,
     body: (isChunked ? body.replaceAll(/^[0-9a-f]{1,6}$/gim, "") : body).replaceAll("\n", ""),

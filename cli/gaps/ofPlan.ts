@@ -22,7 +22,7 @@ export async function gapsOf(
   const { downloads } = run;
   if (downloads === undefined) return undefined;
   const stack = await accessOf(run, options);
-  const { spec, logins } = stack.settings;
+  const { spec } = stack.settings;
   const { ssh } = spec;
   if (!ssh.agent && (stack.sshPrivateKey ?? ssh.privateKeyFile) === undefined) {
     const why = "all downloads, because only your program has the SSH key before the first run";
@@ -43,11 +43,19 @@ export async function gapsOf(
     prepared: downloads.prepared.filter(isKnown),
     withNewPods: downloads.withNewPods.filter(isKnown),
     podImages: all.filter((image) => !pulled.has(image)),
-    // Only a run trusts a new host key, and pins it.
-    passwordsFor: (host) =>
-      ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined ? {} : stack.registryPasswords,
+    passwordsFor: (host) => passwordsFor(stack, host),
   });
   return merged([...found, ...notes]);
+}
+
+/** The passwords of `registries` that may be sent to a host. Only a run trusts a new host key, and pins it. */
+export function passwordsFor(
+  { settings: { spec, logins }, registryPasswords }: Access,
+  host: string,
+): Stack["registryPasswords"] {
+  return spec.ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined
+    ? {}
+    : registryPasswords;
 }
 
 function imagesOf({ name, settings: { spec }, registryPasswords }: Access): string[] {

@@ -24,7 +24,10 @@ export function imagesIn(value: unknown, isInCustom = false): string[] {
     .map(([, one]) => (isTree(one) ? joined(one) : one))
     .filter((one) => typeof one === "string" && reference.test(one));
   return [
-    ...[...ofPod, ...named].filter((image) => typeof image === "string"),
+    // Istio's webhook replaces `auto` when a pod is created.
+    ...[...ofPod, ...named].flatMap((one) =>
+      typeof one === "string" && one !== "auto" ? one : [],
+    ),
     ...Object.entries(value).flatMap(([key, one]) =>
       imagesIn(one, isCustomPart && key !== "metadata"),
     ),

@@ -2,6 +2,8 @@
 import { addChecksumsCommand } from "../../config/facts/etcdReleases";
 import type { Spec } from "../../config/schema/spec";
 import { shellPath } from "../../config/sources/shellPath";
+import type { Gaps } from "../gaps/gaps";
+import { gapLines } from "../gaps/ofPlan";
 import type { Download } from "../images/downloads";
 import { table } from "../table";
 import type { Missing } from "./survey";
@@ -23,17 +25,22 @@ export interface Report {
   /** A sentence for each API that clients have used, and that a version on the route has removed. */
   readonly removedApis: readonly string[];
   readonly warnings: readonly string[];
+  /** What each host says about the first run. Only if the stack has a mirror, and nothing else stands against the route. */
+  readonly downloads?: Gaps | undefined;
 }
 
-/** Whether nothing stands against the route. */
-export function isClear({ missing, removedApis }: Report): boolean {
+/** Whether nothing stands against the route. Of `downloads`, only a package is certain to stop a run: an add-on may never use an image. */
+export function isClear({ missing, removedApis, downloads }: Report): boolean {
   const { checksums, packages, images, archives } = missing;
-  return [checksums, packages, images, archives, removedApis].every(({ length }) => length === 0);
+  return (
+    [checksums, packages, images, archives, removedApis].every(({ length }) => length === 0) &&
+    !downloads?.missing.some(({ kind }) => kind === "package" || kind === "conflict")
+  );
 }
 
 /** The runs, what is missing for them, and the warnings. */
 export function reportText(report: Report, spec: Spec & { readonly name: string }): string {
-  const { from, runs, missing, removedApis, warnings } = report;
+  const { from, runs, missing, removedApis, warnings, downloads } = report;
   const count = runs.length === 1 ? "one run" : `${runs.length} runs`;
   const rows = runs.map(({ kubernetes, etcd, intermediateEtcd }, i) => [
     `${i + 1}.`,
@@ -44,7 +51,11 @@ export function reportText(report: Report, spec: Spec & { readonly name: string 
   const places = (all: readonly Download[]): string =>
     table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
   const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
-  const isComplete = isClear({ ...report, removedApis: [] });
+  const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
+  const isComplete =
+    isClear({ ...report, removedApis: [] }) &&
+    !hasGaps &&
+    !warnings.some((warning) => warning.startsWith("not checked"));
   return [
     section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
     section(
@@ -57,6 +68,7 @@ export function reportText(report: Report, spec: Spec & { readonly name: string 
     ),
     section("The nodes cannot pull these images:", places(missing.images)),
     section("etcd's hosts cannot fetch these archives:", places(missing.archives)),
+    hasGaps ? section("Downloads of the first run:", lines(gapLines(downloads))) : "",
     isComplete ? "No checksum, package or image is missing.\n" : "",
     section("Clients use APIs that the route removes:", lines(removedApis)),
     ...warnings.map((warning) => `warning: ${warning}\n`),

@@ -2,6 +2,7 @@
 import { minor, valid } from "semver";
 
 import { kubernetesRepository, mirrorSource } from "../../components/hosts/render/apt";
+import type { StackState } from "../../components/plan/state";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
 import type { Architecture } from "../../config/facts/etcdReleases";
 import { etcdMembersOf } from "../../config/facts/topology";
@@ -9,8 +10,9 @@ import type { HostSpec, Spec } from "../../config/schema/spec";
 import type { RegistryPasswords } from "../../config/sources/registryPasswords";
 import { onFirst } from "../firstHost";
 import { archiveFinding } from "../gaps/files";
+import type { Finding } from "../gaps/finding";
 import { HostProbe, linesAfter } from "../gaps/hostProbe";
-import { ImageCheck, partsOf } from "../gaps/images";
+import { ImageCheck, isAbsent } from "../gaps/images";
 import { aptKeyOf } from "../gaps/needs";
 import { releaseDownloads, type Download } from "../images/downloads";
 import type { StackHosts } from "../stackHosts";
@@ -39,13 +41,14 @@ const packageNames = ["kubeadm", "kubectl", "kubelet"];
 
 /** One control plane answers for all nodes, and one etcd host for all of those. */
 export class Survey {
-  /** Why images or archives are missing, where that is more than their absence. */
+  /** Why images or archives are missing, where that is more than their absence, and what could not be checked. */
   readonly causes = new Set<string>();
 
   constructor(
     private readonly spec: Spec,
     private readonly hosts: Pick<StackHosts, "readRoute">,
-    private readonly passwords: RegistryPasswords,
+    private readonly passwordsFor: (host: string) => RegistryPasswords,
+    private readonly state: Pick<StackState, "applied">,
   ) {}
 
   /** @param minors such as 34. */
@@ -115,12 +118,11 @@ export class Survey {
       linesAfter("architecture", lines),
       linesAfter("has", lines),
     ];
-    const findings = await new ImageCheck(probe, architecture, this.spec, this.passwords).ofImages(
-      images.map(({ source }) => source).filter((image) => !has.includes(partsOf(image).full)),
+    const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
+    const findings = await check.ofImages(
+      images.map(({ source }) => source).filter((image) => isAbsent(image, has)),
     );
-    for (const { problem } of findings.values())
-      if (!problem.endsWith("(status 404)")) this.causes.add(problem);
-    return images.filter(({ source }) => findings.has(source));
+    return images.filter(({ source }) => this.isGap(findings.get(source)));
   }
 
   private async missingArchives(
@@ -135,18 +137,27 @@ export class Survey {
     const findings = await Promise.all(
       own.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
     );
-    for (const one of findings) if (one && one.kind !== "archive") this.causes.add(one.problem);
-    return { architecture, noArchives: own.filter((_, i) => findings[i] !== undefined) };
+    return { architecture, noArchives: own.filter((_, i) => this.isGap(findings[i])) };
   }
 
-  /** The first of these hosts that answers a question, and its answer. */
+  /** Whether a finding is certain. Its cause is kept for a warning. */
+  private isGap(finding: Finding | undefined): boolean {
+    if (finding === undefined) return false;
+    const { kind, problem } = finding;
+    if (!problem.endsWith("(status 404)") || kind === "unchecked")
+      this.causes.add(kind === "unchecked" ? `not checked: ${problem}` : problem);
+    return kind !== "unchecked";
+  }
+
+  /** The first of these hosts that answers a question, and its answer. New hosts come last, because they have no containerd. */
   private async first(
     hosts: readonly HostSpec[],
     ask: (probe: HostProbe) => Promise<string[]>,
   ): Promise<{ readonly probe: HostProbe; readonly lines: string[] }> {
     const probeOf = ({ name }: HostSpec): HostProbe => new HostProbe(name, this.spec, this.hosts);
+    const isNew = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
     const { host, printed } = await onFirst(
-      hosts.filter(({ maintenance }) => !maintenance),
+      hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => isNew(a) - isNew(b)),
       async (one) => (await ask(probeOf(one))).join("\n"),
     );
     return { probe: probeOf(host), lines: printed.split("\n").filter(Boolean) };

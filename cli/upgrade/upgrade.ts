@@ -16,7 +16,7 @@ import { readConfiguration } from "../configuration";
 import { isConfirmed } from "../confirm";
 import { Failure } from "../failure";
 import type { Gaps } from "../gaps/gaps";
-import { gapLines, gapsOf } from "../gaps/ofPlan";
+import { gapsOf, passwordsFor } from "../gaps/ofPlan";
 import { plansOf } from "../plan/command";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
@@ -67,18 +67,25 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   }
 
   const hosts = new StackHosts(stack);
-  const survey = new Survey(spec, hosts, stack.registryPasswords);
+  const survey = new Survey(spec, hosts, (host) => passwordsFor(stack, host), state);
   const asked = { target, via: options.via ?? [], position, stackFile, state };
-  const report = await withProgress("asking the hosts", reportOf(asked, survey));
-  print(options.json ? jsonOf(report) : reportText(report, spec));
+  let report = await withProgress("asking the hosts", reportOf(asked, survey));
+  const versions = report.runs.map(({ kubernetes }) => kubernetes);
+  let plans: Plan[] = [];
+  try {
+    if (isClear(report)) {
+      const text = file.textWith(versions[0] ?? target);
+      const first = await withProgress("running the preview", firstRunOf(text, stackFile, options));
+      [plans, report] = [first.plans, { ...report, downloads: first.downloads }];
+    }
+  } finally {
+    print(options.json ? jsonOf(report) : reportText(report, spec));
+  }
   if (!isClear(report)) {
     throw new Failure(
       "the route is not clear; nothing was changed\n  fix: provide or correct what is listed above, and run this command again",
     );
   }
-  const versions = report.runs.map(({ kubernetes }) => kubernetes);
-  const text = file.textWith(versions[0] ?? target);
-  const plans = await withProgress("running the preview", plansFor(text, stackFile, options));
   const refused = plans.filter(({ refusals }) => refusals.length > 0);
   if (refused.length > 0) throw new Failure(refused.map(refusalText).join("\n"));
   if (!options.json) print(plans.map(firstRunText).join(""));
@@ -151,35 +158,24 @@ function hasEnded({ component, resources }: ClusterState): boolean {
   return recordOf("begun") === recordOf("ended");
 }
 
-/** The plans for another text of the stack file. They also show the user's other edits, which the first run applies. */
-async function plansFor(text: string, file: StackFile, { stack }: StackOptions): Promise<Plan[]> {
+/** The plans for another text of the stack file, and what hosts would miss for them. They also show the user's other edits. */
+async function firstRunOf(
+  text: string,
+  file: StackFile,
+  { stack }: StackOptions,
+): Promise<{ plans: Plan[]; downloads: Gaps | undefined }> {
   const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
   const configFile = path.join(folder, path.basename(file.fileName));
   try {
     writeFileSync(configFile, text);
     const plans = await plansOf({ stack, configFile });
+    let downloads: Gaps | undefined;
     for (const { run, refusals } of plans)
-      if (run && refusals.length === 0) refuseGaps(await gapsOf(run, { stack, configFile }));
-    return plans;
+      if (run && refusals.length === 0) downloads ??= await gapsOf(run, { stack, configFile });
+    return { plans, downloads };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-/**
- * The survey has asked one host about the whole route. This is what each host says about the first run. Only a package
- * is certain to stop that run: an add-on may never use an image, and containerd does without a mirror that is down.
- */
-function refuseGaps(gaps: Gaps | undefined): void {
-  if (gaps === undefined || gaps.missing.length + gaps.unchecked.length === 0) return;
-  const lines = gapLines(gaps);
-  if (!gaps.missing.some(({ kind }) => kind === "package" || kind === "conflict")) {
-    process.stderr.write(lines.map((line) => `warning: ${line}\n`).join(""));
-    return;
-  }
-  throw new Failure(
-    `the first run would miss something; nothing was changed:\n  ${lines.join("\n  ")}\n  fix: provide or correct that, and run this command again`,
-  );
 }
 
 function firstRunText(plan: Plan): string {

@@ -14,7 +14,7 @@ ask_registry() {
   ANSWER=$(
     add_proxy_options "$host" "$port"
     printf '%s\r\n' "GET ${1#"https://$server"} HTTP/1.1" "Host: $server" "User-Agent: kubeadm-ha" "Connection: close" ${3:+"Authorization: $3"} \
-      "${@:4}" "" | timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | tr -d '\0\r' || true
+      "${@:4}" "" | timeout 15 openssl s_client "${options[@]}" 3<<<"$2" 2>&1 | head -c 262144 | tr -d '\0\r' || true
   )
   STATUS=$(sed -nE '\|^HTTP/1\.[01] [0-9]{3}| { s/^\S+ (...).*/\1/p; q }' <<<"$ANSWER")
 }
@@ -26,7 +26,7 @@ add_proxy_options() {
   for exception in "${exceptions[@]}"; do
     exception=${exception#\*}
     exception=${exception%":$2"}
-    if [[ .$1 == *".${exception#.}" || ,$no_proxy, == *,\*,* ]]; then return; fi
+    if [[ .$1 == *".${exception#.}" || ,$no_proxy, == *,\*,* ]] || is_in_range "$1" "$exception"; then return; fi
   done
   [[ ${https_proxy:-} =~ ^(http://)?(([^:]*):(.*)@)?([^@/]+)/?$ ]] || return 0
   options+=(-proxy "${BASH_REMATCH[5]}")
@@ -34,6 +34,14 @@ add_proxy_options() {
   printf -v password %b "${BASH_REMATCH[4]//%/\\x}"
   export PROXY_PASSWORD=$password
   options+=(-proxy_user "${BASH_REMATCH[3]}" -proxy_pass env:PROXY_PASSWORD)
+}
+
+# is_in_range HOST CIDR: fails unless both are of IPv4.
+is_in_range() {
+  local four='([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)' i difference=0
+  [[ "$1 $2" =~ ^$four\ $four/([0-9]+)$ ]] || return 1
+  for i in 1 2 3 4; do difference=$((difference << 8 | 10#${BASH_REMATCH[i]} ^ 10#${BASH_REMATCH[i + 4]})); done
+  ((difference >> (32 - 10#${BASH_REMATCH[9]}) == 0))
 }
 
 # token_service: prints the URL at which the registry of the last ANSWER gives out tokens; nothing if it has none.

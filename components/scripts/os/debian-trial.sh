@@ -10,7 +10,8 @@ open_sources() {
   chmod 0755 "$folder"
   printf '%s\n' "$APT_KEY" >"$folder/key.asc"
   REPOSITORIES=$(sed -E "s|signed-by=[^]]*|signed-by=$folder/key.asc|; s/^deb ([^[])/deb [trusted=yes] \1/" <<<"$2")$'\n'
-  [[ -n $APT_SOURCE || $CONTAINERD_PACKAGE != containerd.io ]] || REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
+  [[ -n $APT_SOURCE || -z $CONTAINERD_PACKAGE || "$CONTAINERD_PACKAGE $(present_containerd)" != *containerd.io* ]] ||
+    REPOSITORIES+="deb [trusted=yes] $(apt_docker_repository)"$'\n'
   if [[ -n ${3:-} ]]; then apt_write_sources; else APT_SOURCE=$2 apt_write_sources; fi
   # The host's own hooks are left out, because they take an update for one of the host's own lists.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$folder/apt.conf"
@@ -29,7 +30,8 @@ offered_packages() {
 
 # try_installation REMOVABLE PACKAGE...: works out the installation of install_packages from the open sources. It prints `lacks PACKAGE`
 # for each that they lack. For the others it prints `file URL SIZE` for each download, or apt's reasons after the word `refused`.
-# REMOVABLE is a regular expression for the packages that may be removed, and may be empty.
+# REMOVABLE is a regular expression for the packages that may be removed, and may be empty. A preparation downloads those too, as the
+# way back (containerd-package.sh).
 try_installation() {
   local package offered said found=() options=(--no-install-recommends --allow-downgrades --allow-change-held-packages)
   [[ -n $1 ]] || options+=(--no-remove)
@@ -45,7 +47,13 @@ try_installation() {
   mapfile -t found < <(missing_packages "${found[@]}")
   if said=$(apt-get -q -y "${APT_TRIAL[@]}" install --print-uris "${options[@]}" "${found[@]}" 2>&1); then
     sed -nE "s/^'([^']+)' \S+ ([0-9]+).*/file \1 \2/p" <<<"$said"
-    apt_removed <<<"$said" | grep -vxE "$1" | sed 's/^/refused it would remove /' || true
+    for package in $(apt_removed <<<"$said"); do
+      if [[ ! $package =~ ^($1)$ ]]; then
+        printf 'refused it would remove %s\n' "$package"
+      elif [[ -z $(offered_packages "$package") ]]; then
+        printf 'lacks %s\n' "$package"
+      fi
+    done
   else
     apt_removed <<<"$said" | sed 's/^/refused it would remove /'
     sed -nE '/^The following packages have unmet/,/^[^ ]/ s/^ +/refused /p; s/^E: /refused /p' <<<"$said" | cut -c 1-300

@@ -1,6 +1,7 @@
 import { Failure } from "../../../cli/failure";
 import { findGaps, type Site } from "../../../cli/gaps/gaps";
 import { gapLines, gapsOf } from "../../../cli/gaps/ofPlan";
+import { imagesIn } from "../../../cli/images/imagesIn";
 import { readStack } from "../../../cli/stack";
 import { loginsOf } from "../../../config/facts/logins";
 import { recordOf } from "../../../config/sources/settingsRecord";
@@ -41,6 +42,10 @@ it("takes a program's arguments from the preview, and asks no machine that does 
     withNewPods: ["w1"],
     podImages: [expect.stringContaining("metrics-server")],
   });
+});
+
+it("does not take Istio's placeholder for an image", () => {
+  expect(imagesIn({ containers: [{ image: "auto" }, { image: "nginx" }] })).toEqual(["nginx"]);
 });
 
 it("sends no password to a host whose key a run has yet to pin", async () => {

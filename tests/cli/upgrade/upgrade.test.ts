@@ -13,6 +13,7 @@ import { agent, stackFile } from "../../support/stackFile";
 
 /** What the hosts answer. */
 const answers: Record<string, (items: string[]) => string[]> = {};
+const asked = new Set<string>();
 
 jest.mock("../../../cli/pulumi");
 jest.mock("../../../cli/plan/command");
@@ -27,8 +28,10 @@ jest.mock("../../../cli/stackHosts", () => ({
       holder: `${operation} by ada`,
       confirm: async () => undefined,
     });
-    readRoute = async ({ QUESTION, ITEMS }: any) =>
-      (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
+    readRoute = async ({ HOST_NAME, QUESTION, ITEMS }: any) => {
+      asked.add(HOST_NAME);
+      return (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
+    };
   },
 }));
 process.env["SSH_AUTH_SOCK"] ??= "/nowhere";
@@ -72,6 +75,7 @@ function lack(missing: RegExp): void {
 
 beforeEach(() => {
   [applied, ran, printed] = [{}, [], ""];
+  asked.clear();
   for (const question of Object.keys(answers)) delete answers[question];
   offer("1.32.3", "1.32.13", "1.32.99", "1.33.4", "1.33.13", "1.34.3");
   answers["host"] = () => ["architecture amd64"];
@@ -257,7 +261,26 @@ Clients use APIs that the route removes:
     const run = { downloads: { prepared: ["w1"], withNewPods: [], unknown: [] } };
     jest.mocked(plansOf).mockResolvedValue([{ refusals: [], run } as any]);
     answers["host"] = () => ["architecture amd64", "refused it would remove mine"];
-    expect(await refusal("1.34.3 -y")).toContain("w1: apt refuses the installation: it would");
+    expect(await refusal("1.34.3 -y")).toContain("the route is not clear");
+    expect(printed).toContain("w1: apt refuses the installation: it would");
+    expect(printed).not.toContain("is missing.");
+    printed = "";
+    expect(await refusal("1.34.3 --dry-run --json")).toContain("the route is not clear");
+    expect(JSON.parse(printed).downloads.missing).toMatchObject([
+      { kind: "conflict", hosts: ["w1"] },
+    ]);
+  });
+
+  it("by --dry-run, which asks a member first, and only warns of a busy server", async () => {
+    applied = {};
+    apply("1.31.2", "cp2-prepare", "cp2-update", "verify");
+    answers["http"] = (items) => items.map((_, i) => `${i} ${btoa("HTTP/1.1 503\n\n")}`);
+    expect(await refusal("1.32.3 --dry-run")).toBeUndefined();
+    expect(printed).toContain(
+      "warning: not checked: https://registry.k8s.io and its images: status 503",
+    );
+    expect(printed).not.toContain("is missing.");
+    expect([...asked]).toEqual(["cp2"]);
   });
 
   it("if the plan refuses the first run", async () => {

@@ -130,16 +130,24 @@ describe("with the real apt", () => {
   it("lets the other package of containerd replace the first, but nothing else", () => {
     machine.write(
       "/var/lib/dpkg/status",
-      installed("containerd", "1-1") + installed("mine", "1-1"),
+      installed("containerd", "1-1") + installed("runc", "1-1") + installed("mine", "1-1"),
     );
-    const sources = mirror(entry("containerd.io", "2-1", "Conflicts: containerd, mine\n"));
+    const sources = mirror(
+      entry("containerd.io", "2-1", "Conflicts: containerd, runc, mine\n") +
+        entry("containerd", "1-1"),
+    );
     expect(
       askWith("host", ["mine"], { ...sources, CONTAINERD_PACKAGE: "containerd.io" }).slice(1),
-    ).toEqual([
-      "lacks containerd",
-      "file copy:/apt/containerd.io.deb 1",
-      "refused it would remove mine",
-    ]);
+    ).toEqual(["file copy:/apt/containerd.io.deb 1", "refused it would remove mine", "lacks runc"]);
+  });
+
+  it("reads Docker's repository for the way back to containerd.io", () => {
+    machine.write("/var/lib/dpkg/status", installed("containerd.io", "2-1"));
+    machine.write("/etc/os-release", "ID=debian\nVERSION_CODENAME=trixie\n");
+    machine.stub("apt-get", "cat /tmp/*/sources/kubeadm-ha.list >/sources");
+    machine.stub("apt-cache", "");
+    askWith("host", ["a"], { CONTAINERD_PACKAGE: "containerd" });
+    expect(machine.read("/sources")).toContain("download.docker.com/linux/debian trixie");
   });
 
   it.each([

@@ -1,7 +1,7 @@
 # Answers a question of `kubeadm-ha plan --live` or `kubeadm-ha upgrade` (cli/gaps/), and changes nothing. It brings its own program, so it
 # also works on a host that no run has prepared. ITEMS has a line for each thing that is asked about:
-# - `host`: packages. It prints the `architecture`, each image and release of etcd that the host `has`, and what try_installation says
-#   of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has that of a mirror;
+# - `host`: packages. It prints the `architecture`, the version of `containerd`, each image and release of etcd that the host `has`, and
+#   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has that of a mirror;
 # - `packages`: names. It prints `name version` for each that APT_SOURCE or SOURCES have;
 # - `http`: `URL CA AUTHORIZATION`, the last two in base64 or `-`. It prints the number of each line, and the answer in base64;
 # - `images`: `IMAGE any|own`. It prints those that containerd finds: with `own`, only by a file that the user has written;
@@ -27,6 +27,7 @@ main() {
 
 describe_stock() {
   uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/; s/^/architecture /'
+  containerd_version | sed 's/^/containerd /'
   {
     timeout 20 ctr -n k8s.io images ls -q || true
     ls /opt/etcd || true
@@ -45,14 +46,8 @@ try_packages() {
   elif [[ -n $APT_SOURCE || -n $(missing_packages $ITEMS $CONTAINERD_PACKAGE) ]]; then
     open_sources "$SCRATCH" "$APT_SOURCE$SOURCES" own
     try_installation '' $ITEMS $runtime
-    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_containerd_change "$runtime"
+    [[ $runtime == "$CONTAINERD_PACKAGE" ]] || try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
   fi
-}
-
-# try_containerd_change PRESENT: a preparation also downloads the present package, as the way back (containerd-package.sh).
-try_containerd_change() {
-  [[ -n $(offered_packages "$1") ]] || printf 'lacks %s\n' "$1"
-  try_installation 'containerd(\.io)?|runc' "$CONTAINERD_PACKAGE"
 }
 
 # for_each_item FUNCTION: calls it with the number and the words of each line. Several calls run at a time, because each may wait for a
@@ -80,7 +75,20 @@ answer_of() {
   elif command -v openssl >/dev/null; then
     ask_registry "$2" "$ca" "$authorization" "$header"
   fi
-  printf '%s %s\n' "$1" "$(printf %s "${ANSWER:0:262144}" | base64 -w 0)"
+  if [[ -n ${https_proxy:-}${http_proxy:-} && $'\n'$ANSWER != *$'\nHTTP/1.'* ]]; then
+    [[ $2 == https://* ]] || authorization=''
+    ANSWER=$(ask_with_curl "$2" "$ca" "$header" ${authorization:+"Authorization: $authorization"} 2>&1 | head -c 262144 | tr -d '\0\r' || true)
+  fi
+  printf '%s %s\n' "$1" "$(printf %s "$ANSWER" | base64 -w 0)"
+}
+
+# ask_with_curl URL CA HEADER...: prints the answer. Unlike openssl, curl can use a proxy with TLS or SOCKS.
+ask_with_curl() {
+  local ca=$SCRATCH/.ca-$BASHPID
+  command -v curl >/dev/null || { echo "curl is not installed, and the proxy may need it" && return; }
+  printf %s "$2" >"$ca"
+  printf 'header = "%s"\n' "${@:3}" |
+    curl -qsSig --http1.1 --raw --suppress-connect-headers -m 15 ${2:+--cacert "$ca" --capath /etc/ssl/certs} -K - -K <(printf 'url = "%s"\n' "$1")
 }
 
 # ask_without_tls URL HEADER: prints the answer. A host that is not prepared yet may have no curl.
