@@ -87,7 +87,7 @@ beforeEach(() => {
   jest.mocked(runPulumi).mockImplementation(async ([first]) => {
     const values = Object.entries(config()).map(([key, value]) => [
       `infra:${key}`,
-      { value: JSON.stringify(value) },
+      { value: JSON.stringify(value), secret: key === "registryPasswords" },
     ]);
     if (first === "config") return JSON.stringify(Object.fromEntries(values));
     const parent = "urn::cluster";
@@ -281,6 +281,23 @@ Clients use APIs that the route removes:
     );
     expect(printed).not.toContain("is missing.");
     expect([...asked]).toEqual(["cp2"]);
+  });
+
+  it("by --dry-run, which sends no password to a host whose key is not pinned", async () => {
+    const { ssh, controlPlanes } = stackFile({}, agent);
+    const more = {
+      ssh: { ...ssh, trustOnFirstUse: true },
+      controlPlanes: controlPlanes.map(({ name, address }) => ({ name, address })),
+      registries: [{ host: "registry.k8s.io", username: "me" }],
+      registryPasswords: { "registry.k8s.io": "secret" },
+    };
+    writeFileSync(file, textWith("1.31.2", "", more));
+    const logins = new Set<string | undefined>();
+    answers["http"] = (items) =>
+      items.map((item, i) => (logins.add(item.split(" ")[2]), `${i} ${btoa("HTTP/1.1 401\n\n")}`));
+    expect(await refusal("1.32.3 --dry-run")).toBeUndefined();
+    expect(printed).toContain("only the run can send its password");
+    expect([...logins]).toEqual(["-"]);
   });
 
   it("if the plan refuses the first run", async () => {

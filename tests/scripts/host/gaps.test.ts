@@ -33,6 +33,8 @@ let questions: string[];
 
 /** Has every image for both processors, but for those whose names say otherwise. */
 const mirror: RequestListener = ({ url = "", headers }, response) => {
+  // The registry with tokens passes this on. Without it, openssl waits for its time limit.
+  response.setHeader("Connection", "close");
   const json = (value: object): unknown => response.end(JSON.stringify(value, undefined, 2));
   if (url.includes("busy")) response.writeHead(429).end();
   else if (url.endsWith("/apt/s/InRelease")) response.end("SHA256:");
