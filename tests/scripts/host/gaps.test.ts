@@ -18,6 +18,9 @@ import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 import { tokenRegistry, type TokenRegistry } from "../../support/tokenRegistry";
 
+// Each question starts the real apt or openssl several times.
+jest.setTimeout(60_000);
+
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-gaps-"));
 const caFile = join(folder, "ca.crt");
 const password = `it's "$(secret)"`;
