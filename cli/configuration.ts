@@ -67,6 +67,34 @@ export async function readConfiguration(
   return { stackFile, text };
 }
 
+/** Which stack a command is for: its options. */
+export interface StackOptions {
+  /** Default: the selected stack. */
+  readonly stack?: string | undefined;
+  /** Default: `Pulumi.<stack>.yaml`. */
+  readonly configFile?: string | undefined;
+  /** The component's name. Default: that of the only cluster. */
+  readonly cluster?: string | undefined;
+}
+
+/** The stack that a command's options choose, before its settings are checked. */
+export interface ChosenStack {
+  readonly name: string;
+  /** Pulumi's options that choose it. */
+  readonly selected: readonly string[];
+  readonly stackFile: StackFile;
+  /** The text of its file. */
+  readonly text: string;
+}
+
+/** Asks Pulumi for the stack that these options choose. Pulumi has been started when this function returns. */
+export async function chooseStack({ stack, configFile }: StackOptions): Promise<ChosenStack> {
+  const selected = stack === undefined ? [] : ["--stack", stack];
+  // `--stack` may have an organization and a project in front of the name.
+  const name = stack?.split("/").pop() ?? (await runPulumi(["stack", "--show-name"])).trim();
+  return { name, selected, ...(await readConfiguration(name, selected, configFile)) };
+}
+
 /** If Pulumi's own is missing, one with the usual name in the current folder counts: the user may name it to Pulumi with `--config-file`. */
 function usualFile(project: Project | undefined, stack: string): string {
   const here = `Pulumi.${stack}.yaml`;

@@ -19,20 +19,12 @@ import {
   type StackSettings,
 } from "../config/sources/stackSettings";
 import type { StackFile } from "../config/sources/stackFile";
-import { readConfiguration } from "./configuration";
+import { chooseStack, type ChosenStack, type StackOptions } from "./configuration";
 import { Failure } from "./failure";
 import { runPulumi } from "./pulumi";
 import { clusterIn, type ClusterState, type StateResource } from "./state";
 
-/** Which stack a command is for: its options. */
-export interface StackOptions {
-  /** Default: the selected stack. */
-  readonly stack?: string | undefined;
-  /** Default: `Pulumi.<stack>.yaml`. */
-  readonly configFile?: string | undefined;
-  /** The component's name. Default: that of the only cluster. */
-  readonly cluster?: string | undefined;
-}
+export type { StackOptions };
 
 /** A stack, as Pulumi has it on this machine. */
 export interface Stack {
@@ -60,13 +52,15 @@ export interface Stack {
  * Reads and validates a stack. It contacts no host. The settings are those of the stack file, or those of the last run if a program
  * passes them as arguments.
  *
+ * @param chosen for a command that has asked Pulumi already.
  * @throws Failure if Pulumi does not know the stack, or if the stack file is invalid.
  */
-export async function readStack({ stack, configFile, cluster }: StackOptions): Promise<Stack> {
-  const selected = stack === undefined ? [] : ["--stack", stack];
-  // `--stack` may have an organization and a project in front of the name.
-  const name = stack?.split("/").pop() ?? (await runPulumi(["stack", "--show-name"])).trim();
-  const { stackFile, text } = await readConfiguration(name, selected, configFile);
+export async function readStack(
+  options: StackOptions,
+  chosen: Promise<ChosenStack> = chooseStack(options),
+): Promise<Stack> {
+  const { cluster } = options;
+  const { name, selected, stackFile, text } = await chosen;
 
   // Decrypting a large state takes seconds, so it is only read if it is needed.
   let reading: Promise<ClusterState | undefined> | undefined;

@@ -18,11 +18,8 @@ import type { Role } from "../config/facts/topology";
 import { missingSshAgent } from "../config/sources/sshAgent";
 import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
-import { attachSsh, runSsh } from "./sshClient";
+import { attachSsh, loginsAtOnce, runSsh } from "./sshClient";
 import type { Stack } from "./stack";
-
-/** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
-export const loginsAtOnce = 8;
 
 /** Groups of hosts that can be asked at the same time. */
 export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {

@@ -4,7 +4,7 @@ import { Failure } from "../failure";
 import { cannotConnect, type Access } from "../setup/connections";
 import { survey, surveyMore, type Context, type SurveyedHost } from "../setup/survey";
 import { parseTarget, targetText, type Target } from "../setup/target";
-import { loginsAtOnce } from "../stackHosts";
+import { loginsAtOnce } from "../sshClient";
 import type { FoundHost } from "./foundCluster";
 import { HostReader } from "./hostReader";
 

@@ -1,24 +1,11 @@
-import { styleText } from "node:util";
-
 import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
+import { chooseStack } from "../configuration";
 import { Failure } from "../failure";
-import { withProgress } from "../progress";
-import { loginsAtOnce, StackHosts } from "../stackHosts";
-import { readStack, type StackOptions } from "../stack";
+import { loginsAtOnce } from "../sshClient";
 import { secondsIn } from "../timeSpan";
-import { metricsOf } from "./metrics";
-import { picture } from "./picture";
-import { waitForHealth } from "./waitForHealth";
-
-interface Options extends StackOptions {
-  readonly allWorkers?: true;
-  readonly json?: true;
-  readonly metrics?: true;
-  readonly probe?: true;
-  readonly wait?: string;
-}
+import type * as Report from "./report";
 
 const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
 
@@ -52,25 +39,14 @@ export function createCommand(): Command {
     .action(run);
 }
 
-async function run(options: Options): Promise<void> {
+async function run(options: Report.StatusOptions): Promise<void> {
   if (options.json && options.metrics) throw new Failure("use either --json or --metrics");
   const wait = options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
-  const stack = await readStack(options);
-  const hosts = new StackHosts(stack);
-  const looking = waitForHealth(stack, hosts, Date.now() + wait, {
-    lastRun: true,
-    probe: options.probe === true,
-    waiting: { allWorkers: options.allWorkers === true },
-  });
-  // A plain look says nothing on standard error, because scheduled jobs report what is written there.
-  const what =
-    wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
-  const status = await (what === undefined ? looking : withProgress(what, looking));
-  const text = options.json
-    ? `${JSON.stringify(status, undefined, 2)}\n`
-    : options.metrics
-      ? metricsOf(status)
-      : picture(status, new Date(), (color, words) => styleText(color, words));
+  // Pulumi needs about as long to read the stack as Node.js needs to load the rest of this command, so both work at the same time.
+  const chosen = chooseStack(options);
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load it before Pulumi has started.
+  const { report } = require("./report") as typeof Report;
+  const { text, state } = await report(options, chosen, wait);
   // At once: a request to the internet may still be looking for its server.
-  process.stdout.write(text, () => process.exit(exitStatus[status.state]));
+  process.stdout.write(text, () => process.exit(exitStatus[state]));
 }

@@ -1,7 +1,8 @@
 import type { Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { maintainedHostsOf } from "../maintenance/hosts";
-import { groupsOf, loginsAtOnce, type StackHosts } from "../stackHosts";
+import { loginsAtOnce } from "../sshClient";
+import { groupsOf, type StackHosts } from "../stackHosts";
 import type { Cluster } from "./cluster";
 import { factsIn, type WaitingFacts } from "./facts";
 

@@ -28,11 +28,18 @@ placed_objects() {
 
 # release_objects WHAT ADDON: prints a chart's record, and the hooks that have or may have run. They are not pruned while the chart has them.
 release_objects() {
+  may_be_chart "$2" || return 0
   addon_objects "$1" "$2" '([.release.hooks // {} | del(.["pre-delete", "post-delete"])[]] | join("\n---\n"))' && release_record "$2"
+}
+
+# may_be_chart ADDON: fails for a plain manifest, which spares it many starts of jq.
+may_be_chart() {
+  [[ $1 == *'"release"'* ]]
 }
 
 # release_record ADDON: prints nothing unless it is a chart.
 release_record() {
+  may_be_chart "$1" || return 0
   jq -c --arg prefix "$RECORD_PREFIX" --slurpfile hooks <(uninstall_data "$1") 'select(.release) | {apiVersion: "v1", kind: "Secret",
     type: "kubeadm-ha/release", metadata: {name: ($prefix + .release.name), namespace}, data: ({revision: (.release.revision | @base64)} + $hooks[0])}' <<<"$1"
 }

@@ -2,21 +2,38 @@
 # the reading, or that it is slow if there is no answer within READ_SECONDS. After an error it prints nothing. They use curl, which starts
 # much faster than kubectl. Times are ages in seconds, by this host's clock.
 
-# read_lists READING FILTER PATH...: gives the items of all these lists to jq's FILTER. The key comes through a pipe and can only be read
-# once, so all requests share one connection.
+# read_lists READING FILTER PATH...: gives the items of all these lists to jq's FILTER.
 read_lists() {
-  local paths=("${@:3}") found
-  [[ -f $ADMIN_CONF ]] || return 0
-  found=$(
-    timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) \
-      --key <(admin_credential key) "${paths[@]/#/${SERVER:-https://$ADDRESS:6443}}" |
-      TZ=UTC jq -nrc 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end; [inputs.items[]] | '"$2" 2>>"$LOG" ||
-      exit $((PIPESTATUS[0] == 124 ? 124 : 1))
-  ) || {
-    (($? != 124)) || printf '{"slow":["%s"]}\n' "$1"
-    return 0
+  local input
+  [[ -v READINGS ]] || {
+    read_together read_lists "$@"
+    return
   }
-  printf '%s\n' "$found"
+  exec {input}< <(fetch_lists "${@:3}")
+  READ_INPUTS+=(--slurpfile "$1" "/dev/fd/$input")
+  READINGS+=", (\$$1 | reading(\"$1\"; $2))"
+}
+
+# read_together COMMAND...: the command's calls of read_lists ask at the same time, and share one jq, whose start takes longer than a request.
+read_together() (
+  READINGS=empty READ_INPUTS=()
+  "$@"
+  TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
+    def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
+    '"$READINGS" 2>>"$LOG" || true
+)
+
+# fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all requests
+# share one connection.
+fetch_lists() {
+  local found status=0
+  [[ -f $ADMIN_CONF ]] || return 0
+  found=$(timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) \
+    --key <(admin_credential key) "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
+  case $status in
+    0) printf '%s\n' "$found" ;;
+    124) echo '"slow"' ;;
+  esac
 }
 
 admin_credential() {

@@ -28,10 +28,18 @@ main() {
 }
 
 kubernetes() {
+  cat <(read_together cluster_lists) <(read_kubelets "$NODE_NAMES") <(read_pod_paths)
+}
+
+cluster_lists() {
   local lists
   mapfile -t lists < <(grep . <<<"$NETWORK_PODS" || true)
-  cat <(read_leases) <(read_system_pods "${lists[@]}") <(read_waiting_pods) <(read_kubelet_starts) <(read_kubelets "$NODE_NAMES") \
-    <(read_unapproved) <(read_unavailable_apis) <(read_pod_paths)
+  read_leases
+  read_system_pods "${lists[@]}"
+  read_waiting_pods
+  read_kubelet_starts
+  read_unapproved
+  read_unavailable_apis
 }
 
 # slow READING

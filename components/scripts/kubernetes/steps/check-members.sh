@@ -10,10 +10,9 @@ main() {
     warn_of_pods_after_restore
     return
   fi
-  wait_until 60 "the API" cluster_record clusterId || die "the Kubernetes API does not answer through the load balancer" \
-    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   local recorded id
-  id=$(cluster_record clusterId)
+  wait_until 60 "the API" read_cluster_id || die "the Kubernetes API does not answer through the load balancer" \
+    "bring back the load balancer and enough control planes for a majority of etcd, then $RUN_AGAIN; if they are lost: kubeadm-ha/docs/repair/disaster-recovery.md"
   [[ $id == "$CLUSTER_ID" ]] || die "another cluster answers at the endpoint (id $id)" \
     "see that the endpoint leads to this stack's load balancer; no node was changed"
   # A revocation must not wait for anything else to be in order.
@@ -52,6 +51,11 @@ main() {
   confirm_members "$recorded" "$in_stack_file"
   # The time makes later steps run again after each check, because a run that failed may have removed members that are wanted again.
   printf '%(%s)T' -1
+}
+
+# read_cluster_id: sets the caller's `id`.
+read_cluster_id() {
+  id=$(cluster_record clusterId)
 }
 
 # check_existing_etcd RECORDED NAMES: the user's etcd may have members on the nodes that leave. Their teardown ends those that are pods, and

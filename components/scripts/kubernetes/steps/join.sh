@@ -27,9 +27,13 @@ main() {
   rm -f "$JOIN_CONF"
   [[ $ROLE == worker ]] || start_user_pods
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
-  wait_until 90 "the kubelet to register its Node" own_node_uid ||
+  wait_until 90 "the kubelet to register its Node" read_node_uid ||
     die "the kubelet does not register its Node" "journalctl -u kubelet"
-  own_node_uid
+  printf %s "$NODE_UID"
+}
+
+read_node_uid() {
+  NODE_UID=$(own_node_uid)
 }
 
 # save_joined_node: what kubeadm has just written is the baseline until the next update, which is the step that can write it again.
