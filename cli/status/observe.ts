@@ -25,14 +25,20 @@ const limits = { first: 10, others: 4 };
 /** The limits of a second look, in seconds: for each reading, for a host, and for a host that has not even accepted the first login. */
 const patientLimits = { reading: 6, host: 20, silentHost: 6 };
 
-/** Asks all hosts but workers. @param ownNetwork see `ownNetworkOf`. */
+/**
+ * Asks all hosts but workers.
+ *
+ * @param ownNetwork see `ownNetworkOf`.
+ * @param withWaiting hosts also say what waits for a maintenance if they know that at once, which spares them a second login.
+ */
 export async function observe(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   ownNetwork: readonly NetworkDaemon[] = [],
+  withWaiting = false,
 ): Promise<Answers> {
   const answers = new Map<string, HostFacts | Failure>();
-  for (const group of groupsOf(parametersFor(spec, ownNetwork))) {
+  for (const group of groupsOf(parametersFor(spec, ownNetwork, withWaiting))) {
     const timeLimit = new AbortController();
     const begin = Date.now();
     const endIn = (seconds: number): NodeJS.Timeout =>
@@ -96,6 +102,7 @@ export async function observeAgain(
 function parametersFor(
   spec: Spec,
   ownNetwork: readonly NetworkDaemon[],
+  withWaiting = false,
 ): readonly StepParameters["observe"][] {
   const balancer = managedLoadBalancerOf(spec);
   const parts = new Map<HostSpec, string[]>();
@@ -106,6 +113,7 @@ function parametersFor(
   add("etcd", etcdMembersOf(spec));
   if (spec.etcd.topology === "existing") add("existing-etcd", spec.controlPlanes);
   if (spec.keys?.replace !== undefined) add("key-replacement", spec.controlPlanes);
+  if (withWaiting) add("waiting", [...parts.keys()]);
   const nodes = nodesOf(spec).flatMap(({ name, maintenance }) => (maintenance ? [] : [name]));
   const lists = ownNetwork.map(
     ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,

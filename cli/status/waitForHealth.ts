@@ -40,7 +40,7 @@ export async function waitForHealth(
   let reported = "";
   for (;;) {
     const [answers, newerPatch, lastRun] = await Promise.all([
-      observe(spec, hosts, daemons),
+      observe(spec, hosts, daemons, demands.waiting !== undefined),
       newer,
       demands.lastRun ? lastRunOf(stack) : undefined,
     ]);
@@ -64,7 +64,8 @@ export async function waitForHealth(
     }
     if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline)) {
       if (demands.waiting === undefined) return status;
-      const waiting = await waitingIn(spec, status, hosts, demands.waiting.allWorkers);
+      const { allWorkers } = demands.waiting;
+      const waiting = await waitingIn(spec, status, hosts, allWorkers, known.answers);
       return statusOf({ ...known, probe: status.probe ?? undefined, waiting });
     }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");

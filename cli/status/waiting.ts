@@ -3,8 +3,8 @@ import { Failure } from "../failure";
 import { maintainedHostsOf } from "../maintenance/hosts";
 import { loginsAtOnce } from "../sshClient";
 import { groupsOf, type StackHosts } from "../stackHosts";
-import type { Cluster } from "./cluster";
-import { factsIn, type WaitingFacts } from "./facts";
+import { factsOf, type Cluster } from "./cluster";
+import { factsIn, type Answers, type HostFacts, type WaitingFacts } from "./facts";
 
 /** What waits for `kubeadm-ha maintenance` on a host. */
 export interface HostWaiting extends WaitingFacts {
@@ -31,12 +31,14 @@ const limit = 6000;
  * known to be down.
  *
  * @param allWorkers otherwise only as many workers are asked as can be at once, so that the time does not grow with the cluster.
+ * @param looked the answers of that look. Hosts that have said there what waits are not asked again.
  */
 export async function waitingIn(
   spec: Spec,
   cluster: Cluster,
   hosts: Pick<StackHosts, "run">,
   allWorkers: boolean,
+  looked: Answers,
 ): Promise<Waiting> {
   const all = maintainedHostsOf(spec);
   const workers = all.filter(({ role }) => role === "worker");
@@ -52,11 +54,16 @@ export async function waitingIn(
       : [...loadBalancers, ...apiServers, ...etcd].some(
           (one) => one.name === name && one.state === "unknown",
         );
-  const answered: HostWaiting[] = [];
-  for (const group of groupsOf(wanted.filter(({ name, role }) => !isAway(name, role)))) {
-    const answers = await Promise.all(group.map(({ name, address }) => ask(hosts, name, address)));
-    answered.push(...answers.filter((answer) => answer !== undefined));
+  const present = wanted.filter(({ name, role }) => !isAway(name, role));
+  const facts = new Map(present.map(({ name }) => [name, factsOf(looked, name)]));
+  for (const group of groupsOf(present.filter(({ name }) => !facts.get(name)?.waiting))) {
+    await Promise.all(
+      group.map(async ({ name, address }) => facts.set(name, await ask(hosts, name, address))),
+    );
   }
+  const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
+    waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
+  );
   return {
     hosts: answered,
     unchecked: wanted
@@ -70,15 +77,13 @@ async function ask(
   hosts: Pick<StackHosts, "run">,
   name: string,
   address: string,
-): Promise<HostWaiting | undefined> {
+): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "waiting", ...unused };
   try {
-    const printed = await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit));
-    const { waiting, dropInProblem } = factsIn(printed);
-    return waiting && { name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) };
+    return factsIn(await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit)));
   } catch (error) {
-    if (error instanceof Failure) return undefined;
+    if (error instanceof Failure) return {};
     throw error;
   }
 }

@@ -79,7 +79,7 @@ export interface OperationSteps {
   observe: {
     HOST_NAME: string;
     ADDRESS: string;
-    /** What the host has: `load-balancer`, `control-plane`, `etcd`, `existing-etcd` and `key-replacement`, separated by spaces. Or only `waiting`, or only `kubelet`. */
+    /** What the host has: `load-balancer`, `control-plane`, `etcd`, `existing-etcd`, `key-replacement` and `waiting`, separated by spaces. Or only `kubelet`. */
     PARTS: string;
     /** The section of HAProxy's statistics; empty without HAProxy. */
     BACKEND: string;

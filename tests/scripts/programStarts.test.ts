@@ -166,6 +166,6 @@ testGoldens("programStarts", {
     (machine) => machine.verify(),
   ),
   "observe.txt": startsOf(observed, (machine) =>
-    machine.step("observe", { ...cp1, ...unused, PARTS: "control-plane etcd" }, "control-plane"),
+    machine.step("observe", { ...cp1, ...unused, PARTS: "control-plane etcd waiting" }, "control-plane"),
   ),
 });

@@ -1,7 +1,7 @@
 import type { Outcome, Sandbox } from "./sandbox";
 
 /** The programs whose start takes a host much longer than that of a small tool such as awk. */
-const programs = ["kubectl", "kubeadm", "jq", "openssl", "curl", "ctr", "apt-get", "apt-mark"];
+const programs = "kubectl kubeadm jq openssl curl ctr systemctl apt-get apt-mark".split(" ");
 
 /** A wrapper takes its folder out of PATH, so what a stub starts for its own answer does not count. */
 const wrapper = `#!/usr/bin/bash

@@ -1,4 +1,4 @@
-# Our drop-ins for containerd's systemd unit.
+# Our drop-ins for containerd's systemd unit. A reload of systemd is slow, so the caller causes one for all of them.
 
 CONTAINERD_UNIT=/etc/systemd/system/containerd.service.d
 # The limit has a file of its own, because a member only gets it when it is this node's turn to be updated (update-node.sh).
@@ -10,7 +10,7 @@ configure_containerd_start() {
   mkdir -p "$DROP_INS"
   # Earlier releases kept containerd from starting with this file.
   rm -f "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"
-  if write_file "$CONTAINERD_UNIT/kubeadm-ha-start.conf" 0644; then run_logged systemctl daemon-reload; fi <<<"# Written by kubeadm-ha.
+  write_if_changed "$CONTAINERD_UNIT/kubeadm-ha-start.conf" 0644 "# Written by kubeadm-ha.
 [Unit]
 RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd)
 [Service]
@@ -21,7 +21,7 @@ ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/containerd-version.sh && foll
 limit_open_files() {
   write_file "$CONTAINERD_LIMITS" 0644 <<<"# Written by kubeadm-ha.
 [Service]
-LimitNOFILE=$OPEN_FILES" && run_logged systemctl daemon-reload
+LimitNOFILE=$OPEN_FILES"
 }
 
 # allows_open_files: succeeds if containerd's unit has at least the wanted limit, as that of containerd 1.x has by itself.
@@ -44,5 +44,5 @@ RequiresMountsFor=/var/lib/containerd"
     settings+=$'\n[Service]\n'"EnvironmentFile=$STATE/proxy.env"
   fi
   if write_file "$CONTAINERD_UNIT/kubeadm-ha.conf" 0644 <<<"$settings"; then changed=yes; fi
-  [[ $changed == yes ]] && run_logged systemctl daemon-reload
+  [[ $changed == yes ]]
 }

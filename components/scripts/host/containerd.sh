@@ -42,6 +42,7 @@ configure_containerd() {
   # All hosts are prepared at once. One that is being taken over restarts containerd in its turn, with the new configuration.
   if configure_containerd_service && [[ -z ${ADOPT:-} || ! -f $WANTED_CONTAINERD_TOML ]]; then changed=yes; fi
   unmask containerd.service
+  # This also reloads systemd, even if the unit is enabled already.
   run_logged systemctl enable containerd
   service_to_baseline containerd
   if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi

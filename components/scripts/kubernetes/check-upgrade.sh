@@ -9,11 +9,11 @@ check_upgrade() {
   (($(minor_of "$recorded") <= $(minor_of "$KUBERNETES_VERSION"))) ||
     die "control planes have Kubernetes $recorded already, and cannot go back to an older minor version" \
       "set kubernetes.version to $recorded or later; no node was upgraded"
-  kubelets=$(kubelet_versions)
   if [[ $recorded == "$KUBERNETES_VERSION" ]]; then
     check_etcd_release
     return
   fi
+  kubelets=$(kubelet_versions)
   # An interrupted upgrade goes on without checks, because what is unhealthy may be waiting for it. This host can tell, because an upgrade
   # changes it first.
   if [[ -z $kubelets || $kubelets == "$KUBERNETES_VERSION" ]] || was_interrupted; then return; fi

@@ -96,9 +96,12 @@ write_fault() {
   cluster_fault "the API does not accept a write: $(tail -n 1 "$ANSWER" | cut -c 1-400)" "$advice"
 }
 
-# without_down LINES: prints the lines that do not begin with the name of a node that is down.
-without_down() {
-  except host name "$(nodes_down || true)" <<<"$1"
+# drop_down_nodes: takes the lines out of BEHIND that begin with the name of a node that is down. Kubernetes needs most of a minute to
+# notice such a node, so the API is asked at most every five seconds.
+drop_down_nodes() {
+  [[ -n $BEHIND ]] || return 0
+  ((SECONDS < ${DOWN_UNTIL:-0})) || DOWN_NODES=$(nodes_down || true) DOWN_UNTIL=$((SECONDS + 5))
+  BEHIND=$(except host name "$DOWN_NODES" <<<"$BEHIND")
 }
 
 # all_pass WHAT CHECK LINES: waits until the check has succeeded for each line, whose words are its arguments. A line begins with a node's
@@ -111,12 +114,14 @@ all_pass() {
 # none_is_behind CHECK: runs the check for the lines in BEHIND, 16 at a time, and leaves there those for which it fails.
 none_is_behind() {
   local words count=0
-  BEHIND=$(without_down "$BEHIND" | {
+  drop_down_nodes
+  BEHIND=$({
     while read -ra words; do
+      ((${#words[@]} > 0)) || continue
       { "$1" "${words[@]}" >&2 </dev/null || printf '%s\n' "${words[*]}"; } &
       ((++count % 16)) || wait
     done
     wait
-  } | sort)
+  } <<<"$BEHIND" | sort)
   [[ -z $BEHIND ]]
 }

@@ -88,6 +88,7 @@ apply_on_client() {
 # remove_former_keys MANAGER OBJECTS: the API moves a Secret's `stringData` to `data`, where a key would stay when it leaves the manifest.
 remove_former_keys() {
   local secrets changed
+  [[ $2 == *'"Secret"'* ]] || return 0
   secrets=$(jq -c 'select(.kind == "Secret" and .apiVersion == "v1")' <<<"$2") || return 1
   [[ -n $secrets ]] || return 0
   changed=$(installed_objects "$secrets" . | jq -c --arg manager "$1" --slurpfile wanted <(printf %s "$secrets") \

@@ -75,7 +75,16 @@ api_answers() {
 
 # kubeadm_images: prints the images of the wanted version.
 kubeadm_images() {
-  kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"
+  if [[ -n ${LISTED_IMAGES:-} ]]; then
+    printf '%s\n' "$LISTED_IMAGES"
+  else
+    kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"
+  fi
+}
+
+# remember_images: lets kubeadm_images answer without kubeadm, in a step that changes neither kubeadm nor KUBEADM_CONFIG from then on.
+remember_images() {
+  LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
 }
 
 # reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig

@@ -9,9 +9,9 @@ INSTALLS_CNI='def installs_cni: any(.volumes[]?.hostPath.path | values; test("^/
 # network_daemons: prints the installed DaemonSets that Services and the pod network need on each node, as NAMESPACE/NAME.
 network_daemons() {
   local daemon found
+  found=$(kube get daemonsets -A -o 'jsonpath={range .items[*]} {.metadata.namespace}/{.metadata.name}{end}') || return 1
   for daemon in kube-system/kube-proxy "${NETWORK_DAEMONS[@]}"; do
-    found=$(kube -n "${daemon%/*}" get daemonset "${daemon#*/}" --ignore-not-found -o name) || return 1
-    [[ -z $found ]] || is_left_to_user "$daemon" || printf '%s\n' "$daemon"
+    [[ " $found " != *" $daemon "* ]] || is_left_to_user "$daemon" || printf '%s\n' "$daemon"
   done
 }
 

@@ -16,7 +16,8 @@ read_lists() {
 
 # read_together COMMAND...: the command's calls of read_lists ask at the same time, and share one jq, whose start takes longer than a request.
 read_together() (
-  READINGS=empty READ_INPUTS=()
+  [[ -f $ADMIN_CONF ]] || return 0
+  READINGS=empty READ_INPUTS=() READ_CERTIFICATE=$(admin_credential certificate) READ_KEY=$(admin_credential key)
   "$@"
   TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
     def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
@@ -27,9 +28,8 @@ read_together() (
 # share one connection.
 fetch_lists() {
   local found status=0
-  [[ -f $ADMIN_CONF ]] || return 0
-  found=$(timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(admin_credential certificate) \
-    --key <(admin_credential key) "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
+  found=$(timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(echo "$READ_CERTIFICATE") \
+    --key <(echo "$READ_KEY") "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
   case $status in
     0) printf '%s\n' "$found" ;;
     124) echo '"slow"' ;;

@@ -78,7 +78,7 @@ probes_are_placed() {
 probes_are() {
   read_probes || return 1
   BEHIND=$(except host name "$(among test-pod state "$1" <<<"$PROBES" | pick test-pod node)" <<<"$2")
-  [[ -z $BEHIND ]] || BEHIND=$(without_down "$BEHIND")
+  drop_down_nodes
   [[ -z $BEHIND ]]
 }
 

@@ -7,9 +7,9 @@ SCHEDULED=$STATE/scheduled
 # schedule STEP CALENDAR PARAMETERS [TYPE]: installs a timer. A run that the host has missed follows at its next boot. A step that runs
 # for long has the type `exec`, because a boot is not complete until each `oneshot` has ended.
 schedule() {
-  local name=kubeadm-ha-$1 changed=no
+  local name=kubeadm-ha-$1
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
-  if write_file "$UNITS/$name.service" 0644; then changed=yes; fi <<EOF
+  write_file "$UNITS/$name.service" 0644 <<EOF || true
 # Written by kubeadm-ha.
 [Unit]
 Description=kubeadm-ha: $1
@@ -22,7 +22,7 @@ TimeoutStartSec=2h
 Nice=10
 IOSchedulingClass=idle
 EOF
-  if write_file "$UNITS/$name.timer" 0644; then changed=yes; fi <<EOF
+  write_file "$UNITS/$name.timer" 0644 <<EOF || true
 # Written by kubeadm-ha.
 [Unit]
 Description=kubeadm-ha: when to run $1
@@ -34,7 +34,7 @@ Persistent=true
 [Install]
 WantedBy=timers.target
 EOF
-  if [[ $changed == yes ]]; then run_logged systemctl daemon-reload; fi
+  # This reloads systemd before it starts the timer.
   run_logged systemctl enable --now "$name.timer"
   service_to_baseline "$name.timer"
 }

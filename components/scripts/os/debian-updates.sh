@@ -44,7 +44,7 @@ allow_automatic_updates() {
 }
 
 # exempted_updates SECONDS: prints the exempted packages that have an update in the host's package lists, one a line. The lists are not
-# refreshed. Fails if apt does not answer in time.
+# refreshed. Fails if apt does not answer in time. With 0 seconds, only an earlier answer of apt counts.
 exempted_updates() {
   local patterns names
   [[ -f $APT_EXEMPTIONS ]] || return 0
@@ -59,6 +59,7 @@ apt_upgradable() {
   local changed said
   changed=$(find /var/lib/dpkg/status /var/lib/apt/lists /etc/apt -printf '%C@\n' 2>/dev/null | sort -n | tail -n 1) || true
   if [[ ! -f $APT_ANSWER || $(head -n 1 "$APT_ANSWER") != "$changed" ]]; then
+    (($1 > 0)) || return 1
     said=$(timeout "$1" apt-get -q -o APT::Get::Upgrade-Allow-New=true upgrade --simulate 2>>"$LOG") || return 1
     write_if_changed "$APT_ANSWER" 0644 "$changed
 $(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$said" | sort)"

@@ -14,7 +14,7 @@ let asked: string[];
 
 async function look(
   answers: Readonly<Record<string, Partial<WaitingFacts> | string | Failure>>,
-  { workers = 2, allWorkers = false, down = [] as string[] } = {},
+  { workers = 2, allWorkers = false, down = [] as string[], told = [] as string[] } = {},
 ): Promise<Status> {
   const file = stackFile({ workers }, { backup: { enabled: false } });
   const spec = { ...specOf(file), name: "prod" };
@@ -27,6 +27,7 @@ async function look(
       ...facts,
       certificatesExpire: Date.now() / 1000 + 365 * 86_400,
       ...(seen && { nodes: seen }),
+      ...(told.includes(name) && { waiting: { ...nothing, reboot: true } }),
     };
   };
   const known = {
@@ -46,7 +47,7 @@ async function look(
   };
   return statusOf({
     ...known,
-    waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers),
+    waiting: await waitingIn(spec, statusOf(known), { run }, allWorkers, known.answers),
   });
 }
 
@@ -85,6 +86,12 @@ it("names hosts that do not answer or have older scripts, and gives them no metr
   const status = await look({ cp2: '{"certificatesExpire":1}\n', w1: new Failure("no answer") });
   expect([status.state, rowOf(status)]).toEqual(["healthy", ["cp2, w1: not checked for updates"]]);
   expect(metricsOf(status)).not.toMatch(/host="(cp2|w1)"/);
+});
+
+it("does not log in again where the look at the cluster has found what waits", async () => {
+  const status = await look({}, { told: ["cp1", "cp3", "lb1"] });
+  expect([asked, rowOf(status)[0]]).toEqual([["cp2", "w1", "w2"], "cp1, cp3, lb1: reboot"]);
+  expect(status.waiting?.unchecked).toEqual([]);
 });
 
 it("does not wait for hosts that are known to be down", async () => {

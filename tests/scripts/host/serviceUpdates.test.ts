@@ -116,9 +116,9 @@ describe("what is waiting on a worker", () => {
   afterEach(() => machine.remove());
 
   const host = { HOST_NAME: "w1", ADDRESS: "192.168.1.101" };
-  const observed = (): WaitingFacts | undefined => {
+  const observed = (PARTS = "waiting"): WaitingFacts | undefined => {
     const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-    const outcome = machine.step("observe", { ...host, ...unused, PARTS: "waiting" }, "worker");
+    const outcome = machine.step("observe", { ...host, ...unused, PARTS }, "worker");
     expect([outcome.code, outcome.stderr]).toEqual([0, ""]);
     return factsIn(outcome.stdout).waiting;
   };
@@ -154,6 +154,13 @@ describe("what is waiting on a worker", () => {
     offerUpdates(machine, ["runc"]);
     expect(observed()?.updates).toEqual(["runc"]);
     expect(machine.calls("apt-get")).toEqual(Array(2).fill(expect.stringMatching(/ --simulate$/)));
+  });
+
+  it("comes with the other parts only while apt need not be asked", () => {
+    expect([observed("load-balancer waiting"), machine.calls("apt-get")]).toEqual([undefined, []]);
+    offerUpdates(machine, ["runc"]);
+    observed();
+    expect(observed("load-balancer waiting")?.updates).toEqual(["runc"]);
   });
 
   it("are no updates if the system installs them", () => {

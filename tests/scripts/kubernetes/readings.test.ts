@@ -123,6 +123,14 @@ it("no pods are reported if one of their lists is missing", () => {
   ]);
 });
 
+it("a list that is slow or has unexpected items leaves the others whole", () => {
+  machine.extendStub("curl", "[[ $* != */leases ]] || exit 124");
+  list("apiservices", { status: { conditions: [{ type: "Available", lastTransitionTime: "no" }] } });
+  const facts = observed();
+  expect(facts).toMatchObject({ slow: ["leases"], pods: [], waitingPods: [], kubeletStarts: {} });
+  expect(facts).not.toHaveProperty("unavailableApis");
+});
+
 it("the APIServices that are not available are read, with a reason that is safe to print", () => {
   const service = (name: string, status: string): object => ({
     metadata: { name },

@@ -154,6 +154,9 @@ case "$namespace $*" in
   *' get nodes -o jsonpath='*)
     for node in /cluster/nodes/*; do printf '%s %s\n' "${node##*/}" "$(<"$node/ready")"; done
     ;;
+  *' get daemonsets -A -o jsonpath='*)
+    for daemon in /cluster/daemons/*/*; do [[ ! -e $daemon ]] || printf ' %s' "${daemon#/cluster/daemons/}"; done
+    ;;
   *' get daemonset '*'--ignore-not-found -o name')
     [[ ! -e /cluster/daemons/$namespace/$3 ]] || echo "daemonset.apps/$3"
     ;;

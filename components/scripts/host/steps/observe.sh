@@ -1,8 +1,9 @@
 # Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
 # A part that refuses or fails has no line. All are asked at the same time and have READ_SECONDS, so that this host answers in any case.
 # A part that runs, but has not answered in that time, is named as slow.
-# PARTS are load-balancer, control-plane, etcd, existing-etcd and key-replacement, separated by spaces. Or PARTS is `waiting`: then this host,
-# which may be a worker, only says what waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd.
+# PARTS are load-balancer, control-plane, etcd, existing-etcd, key-replacement and waiting, separated by spaces. The part `waiting` says what
+# waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd. Beside other parts it is missing if apt would have
+# to be asked. If it is the only part, this host may be a worker, and says nothing else.
 # Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
@@ -15,7 +16,7 @@ export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
 
 main() {
   if [[ $PARTS == waiting ]]; then
-    cat <(waiting) <(wrong_drop_ins)
+    cat <(waiting 3) <(wrong_drop_ins)
     return
   fi
   if [[ $PARTS == kubelet ]]; then
@@ -24,7 +25,8 @@ main() {
   fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
-    <(for_part existing-etcd apart_from_etcd) <(for_part key-replacement read_key_replacement)
+    <(for_part existing-etcd apart_from_etcd) <(for_part key-replacement read_key_replacement) \
+    <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins)
 }
 
 kubernetes() {
@@ -54,10 +56,10 @@ changes() {
   fi
 }
 
-# waiting: prints nothing unless all is known.
+# waiting SECONDS: prints nothing unless all is known. apt gets so much time.
 waiting() {
   local updates restarts reboot=false
-  updates=$(exempted_updates 3) && restarts=$(outdated_services) || return 0
+  updates=$(exempted_updates "$1") && restarts=$(outdated_services) || return 0
   if reboot_needed; then reboot=true; fi
   printf '{"waiting":{"updates":%s,"restarts":%s,"reboot":%s}}\n' "$(json_list "$updates")" "$(json_list "$restarts")" "$reboot"
 }
@@ -76,9 +78,9 @@ wrong_drop_ins() {
   [[ -z $problem ]] || jq -nc --arg text "$problem" '{dropInProblem: ($text | gsub("[^ -~]"; " ")[:1000])}'
 }
 
-# for_part NAME COMMAND: runs the command if this host has that part.
+# for_part NAME COMMAND...: runs the command if this host has that part.
 for_part() {
-  [[ " $PARTS " != *" $1 "* ]] || "$2"
+  [[ " $PARTS " != *" $1 "* ]] || "${@:2}"
 }
 
 load_balancer() {

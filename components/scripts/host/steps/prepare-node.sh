@@ -21,14 +21,16 @@ main() {
   # kubeadm only sets the mode of a folder that it creates, not that of a data disk.
   if [[ $HAS_ETCD == yes && -d /var/lib/etcd ]]; then chmod 0700 /var/lib/etcd; fi
   install_kubernetes
+  remember_images
   record_containerd_source
   # A member's kubelet gets new arguments when it is this node's turn to be updated (update-node.sh), whose baseline has them.
   joined_before || DRAFT='' write_kubelet_arguments
-  write_registry_mirror
-  configure_containerd
   unmask kubelet.service
-  run_logged systemctl enable kubelet
+  run_logged systemctl enable --no-reload kubelet
   to_baseline enabled kubelet
+  write_registry_mirror
+  # This reloads systemd, also for the changes of the kubelet's unit.
+  configure_containerd
   if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
   schedule_approvals
   pull_images
@@ -38,8 +40,7 @@ main() {
 # wait_for_disks: makes the kubelet wait for its disks, which a boot does not do where /etc/fstab has `nofail`. The same drop-in raises
 # the limits of inotify after a boot.
 wait_for_disks() {
-  mkdir -p "${KUBELET_MOUNTS%/*}"
-  if write_file "$KUBELET_MOUNTS" 0644; then run_logged systemctl daemon-reload; fi <<<"# Written by kubeadm-ha.
+  write_if_changed "$KUBELET_MOUNTS" 0644 "# Written by kubeadm-ha.
 [Unit]
 RequiresMountsFor=$(realpath -m /var/lib/{etcd,kubelet} | xargs)
 [Service]

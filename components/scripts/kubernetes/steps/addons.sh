@@ -9,6 +9,7 @@ FORMER_KUBE_PROXY_CONFIG=$STATE/former-kube-proxy-config
 main() {
   run_logged kube apply -f - <<<"$DRAIN_RBAC"
   allow_node_proofs
+  remember_images
   update_kube_proxy
   update_coredns
   [[ -z $CNI_MANIFEST ]] || install_pod_network

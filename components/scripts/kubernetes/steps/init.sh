@@ -83,7 +83,7 @@ initialize_cluster() {
   [[ $ETCD_TOPOLOGY != stacked ]] || create_etcd_data
   # The kubelet must not start at boot yet. If this host loses power now, another control plane may initialize the cluster, and this one
   # would come back with a second one.
-  run_logged systemctl disable kubelet
+  run_logged systemctl disable --no-reload kubelet
   note "kubeadm init"
   local advice='' helpers=(with_one_reconnection)
   if [[ $BALANCER == existing ]]; then advice="if it got no answer from $ENDPOINT: $HAIRPIN"; fi
@@ -104,13 +104,14 @@ with_one_reconnection() {
 }
 
 # create_etcd_data: creates the first member's data before kubeadm runs. The static pod is set up to only join a cluster, so that it never
-# starts a second one if its disk is replaced (docs/develop/design.md).
+# starts a second one if its disk is replaced (docs/develop/design.md). The member is alone, so its election need not wait for peers.
 create_etcd_data() {
   local unit=kubeadm-ha-create-etcd url=https://$ADDRESS:2380
   # An interrupted run may have left it running.
   systemctl stop "$unit" 2>>"$LOG" || true
   run_logged systemd-run --collect --unit="$unit" --service-type=notify --property=PrivateNetwork=yes --property=RuntimeMaxSec=60 \
-    "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url"
+    "$LIBRARY/etcd" --data-dir="$ETCD_DATA" --name="$HOST_NAME" --initial-advertise-peer-urls="$url" --initial-cluster="$HOST_NAME=$url" \
+    --heartbeat-interval=10 --election-timeout=100
   run_logged systemctl stop "$unit"
   : >"$COMPLETE_DATA"
 }

@@ -105,8 +105,8 @@ join_cluster() {
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"
-  # After an interrupted `kubeadm init` it is disabled.
-  run_logged systemctl enable kubelet
+  # After an interrupted `kubeadm init` it is disabled. kubeadm reloads systemd.
+  run_logged systemctl enable --no-reload kubelet
   note "kubeadm join"
   if said=$(kubeadm_join 2>&1); then
     note "kubeadm join has ended"
