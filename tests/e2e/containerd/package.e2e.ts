@@ -5,8 +5,8 @@ import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { expectUpgraded } from "../support/upgrade";
 
-const cluster = suite("small");
-const hosts = ["lb", "cp1", "w1", "w2"];
+const cluster = suite("pair");
+const hosts = ["lb", "cp1", "w1"];
 
 const workload = `apiVersion: apps/v1
 kind: Deployment
@@ -43,9 +43,17 @@ const docker: Edit = ({ config }) => {
 };
 const newest = kubernetes({ version: "1.38.0" });
 
+/** Writes the stack file with these edits. The control plane takes the Deployment's pods while the worker is drained. */
+function write(...edits: Edit[]): void {
+  cluster.writeStackFile((stack) => {
+    for (const entry of stack.config["kubeadm-ha:controlPlanes"]) entry["schedulable"] = true;
+    for (const edit of edits) edit(stack);
+  });
+}
+
 /** Runs `pulumi up` with these edits, while cp1 asks the Deployment twice a second. */
 async function upWhileAsking(what: string, ...edits: Edit[]): Promise<void> {
-  cluster.writeStackFile((stack) => edits.forEach((edit) => edit(stack)));
+  write(...edits);
   await cluster.addHosts();
   const address = await cluster.kubectl("get service web -o jsonpath={.spec.clusterIP}");
   const ask = `for ((i = 0; i < 4000; i++)); do curl -sf -m 2 -o /dev/null ${address} && echo $EPOCHREALTIME; sleep 0.5; done >/run/answers`;
@@ -73,7 +81,7 @@ const runtimes = async (): Promise<string[]> =>
   (await cluster.kubectl("get nodes -o jsonpath={..containerRuntimeVersion}")).split(" ");
 
 beforeAll(async () => {
-  cluster.writeStackFile();
+  write();
   await cluster.freshHosts();
   await cluster.pulumiUp();
   await cluster.kubectl("apply -f -", { input: workload });
@@ -86,7 +94,7 @@ afterAll(async () => {
 
 describe("a cluster with Kubernetes 1.37 and Debian's containerd 1", () => {
   it("is refused 1.38, with the way out", async () => {
-    cluster.writeStackFile(newest);
+    write(newest);
     expect(await cluster.failingUp()).toMatch(
       /gets containerd 1\.6.*set containerd\.package: containerd\.io/,
     );
@@ -95,7 +103,7 @@ describe("a cluster with Kubernetes 1.37 and Debian's containerd 1", () => {
 
   it("changes to containerd.io while its Deployment answers", async () => {
     await upWhileAsking("containerd.io", docker);
-    expect(await runtimes()).toEqual(Array(3).fill("containerd://2.4.3"));
+    expect(await runtimes()).toEqual(Array(2).fill("containerd://2.4.3"));
     await expectUpgraded(cluster, "1.37.2");
     await expectNoDrift(cluster, hosts);
   });
