@@ -16,7 +16,7 @@ const adoption = new Adoption(cluster);
 const { stack } = adoption;
 
 const controlPlanes = ["cp1", "cp2", "cp3"];
-const hosts = ["lb", ...controlPlanes, "w1", "w2"];
+const hosts = ["lb", ...controlPlanes, "w1"];
 const flagOfAll = "--event-ttl=2h";
 const flagOfCp2 = "--max-requests-inflight=555";
 
@@ -32,6 +32,14 @@ const ofTheCluster: readonly Allowed[] = [
   { line: /file \/run\/sudo(\/\S+)? appeared.*/, why: "sudo's own folder, in memory" },
 ];
 
+/** The lab's stack file with this version of Kubernetes, and with one worker. */
+function writeStackFile(version: string): void {
+  cluster.writeStackFile((stack) => {
+    kubernetesVersion(version)(stack);
+    stack.config["kubeadm-ha:workers"].splice(1);
+  });
+}
+
 /** Edits the API servers' manifests, and the settings of one kubelet. */
 async function editByHand(): Promise<void> {
   const edits = controlPlanes.map((name) => {
@@ -45,7 +53,7 @@ async function editByHand(): Promise<void> {
     );
   });
   const kubelet = "echo 'maxPods: 77' >>/var/lib/kubelet/config.yaml && systemctl restart kubelet";
-  await Promise.all([...edits, cluster.outputOf("w2", kubelet)]);
+  await Promise.all([...edits, cluster.outputOf("w1", kubelet)]);
   await eventually(240, async () => {
     await expectEdits();
     await awaitApiServers(cluster);
@@ -62,7 +70,7 @@ async function expectEdits(): Promise<void> {
       name === "cp2",
     ]);
   }
-  const capacities = "get nodes w1 w2 -o jsonpath='{.items[*].status.capacity.pods}'";
+  const capacities = "get nodes cp1 w1 -o jsonpath='{.items[*].status.capacity.pods}'";
   expect(await cluster.kubectl(capacities)).toBe("110 77");
 }
 
@@ -77,7 +85,7 @@ const old = { kubeconfig: "", accountToken: "", joinToken: "", workloads: "" };
 let files: Snapshots;
 
 beforeAll(async () => {
-  cluster.writeStackFile(kubernetesVersion("1.30.3"));
+  writeStackFile("1.30.3");
   await cluster.freshHosts();
   await Promise.all([buildByHand(cluster), adoption.project.install()]);
   await deploy(cluster, "web");
@@ -158,7 +166,7 @@ describe("the adopted cluster", () => {
   it("is upgraded to the next minor version", async () => {
     await adoption.config("set", "--path", "kubernetes.version", "1.31.4");
     // The lab's mirror must serve that version.
-    cluster.writeStackFile(kubernetesVersion("1.31.4"));
+    writeStackFile("1.31.4");
     await cluster.addHosts();
     await stack.pulumiUp();
     await expectUpgraded(cluster, "1.31.4");
@@ -174,7 +182,7 @@ describe("the adopted cluster", () => {
     );
     await adoption.config("set", "--path", "--plaintext", "controlPlanes[1].ssh.hostKey", hostKey);
     await stack.pulumiUp();
-    expect(await stack.stackOutput("health")).toMatchObject({ nodes: 5, etcdMembers: 3 });
+    expect(await stack.stackOutput("health")).toMatchObject({ nodes: 4, etcdMembers: 3 });
     expect((await nodes(cluster)).get("cp2")?.uid).not.toBe(before);
     await expectEdits();
   });
