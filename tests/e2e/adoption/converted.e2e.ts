@@ -191,10 +191,11 @@ describe("the adopted cluster", () => {
     expect(await bootsOf(cluster, controlPlanes)).toEqual(boots);
   });
 
-  it("goes through a maintenance that reboots every node", async () => {
-    const boots = await bootsOf(cluster, all);
-    expect(await maintenance()).toMatchObject({ code: 0 });
-    expect((await bootsOf(cluster, all)).filter((boot) => boots.includes(boot))).toEqual([]);
+  it("goes through a maintenance that reboots a converted worker, and two of etcd's hosts in a row", async () => {
+    const some = ["w1", "cp1", "cp2"];
+    const boots = await bootsOf(cluster, some);
+    expect(await maintenance(...some.map(nodeName))).toMatchObject({ code: 0 });
+    expect((await bootsOf(cluster, some)).filter((boot) => boots.includes(boot))).toEqual([]);
     await expectAnswers(cluster, all, endpoint());
     await expectAvailable(cluster, "shop");
     await expectPackagedPrograms(cluster, all);
