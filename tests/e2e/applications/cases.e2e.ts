@@ -6,7 +6,6 @@
 //   KUBEADM_HA_KEEP=1 lab/with-node.sh npx jest --config jest.e2e.config.mjs applications/cases -t app-last-worker
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { listHosts } from "../../../lab/hosts/containers";
 import { attempt } from "../../../lab/process";
@@ -307,46 +306,42 @@ describe("a maintenance", () => {
     await expectNoPodEnded();
   });
 
-  it("app-tolerates-cordon: drains a pod that returns; and of three replicas on w1, one moves before the others", async () => {
+  it("app-tolerates-cordon, app-eviction-refused: drains a pod that returns, waits for a policy, and moves one of three replicas first", async () => {
     await small.kubectl("cordon w2");
     await apply("app-tolerates-cordon");
+    await apply("app-eviction-refused");
     await deployProbed("three", 3);
     await pods.whenReady("operator", 1);
+    await pods.whenReady("broker", 1);
     await small.kubectl("uncordon w2");
     expect(pods.history.readyPods("three")).toEqual(["w1", "w1", "w1"]);
     const begin = Date.now();
-
-    expect(await reboot(0, "w1")).toContain("w1: back in service");
-    const history = await pods.caughtUp();
-    const endsOf = (app: string) => history.ended.filter(({ application }) => application === app);
-    expect(endsOf("operator")).not.toEqual([]);
-    expect(history.fewestReady("three", begin)).toBeGreaterThan(0);
-    const hadMoved = endsOf("three").map(({ at }) => history.readyPods("three", at).includes("w2"));
-    expect(hadMoved).toEqual([false, true, true]);
-    expect(history.readyPods("three")).toHaveLength(3);
-    expect(await cordoned()).toBe("");
-  });
-
-  it("app-eviction-refused: shows the policy's message, waits, and passes", async () => {
-    await apply("app-eviction-refused");
-    await pods.whenReady("broker", 1);
-    let release: Promise<number> | undefined;
-    const releaseLater = async (): Promise<number> => {
-      await sleep(45_000);
+    const refusal = "partitions are still moving";
+    let released: Promise<number> | undefined;
+    const release = async (): Promise<number> => {
       const at = Date.now();
       await small.kubectl("delete validatingadmissionpolicybinding hold-broker --ignore-not-found");
       return at;
     };
 
+    // The policy holds the broker until the command has shown the policy's message.
     const said = await reboot(0, "w1", (line) => {
       print(line);
-      if (line.includes("w1: draining")) release ??= releaseLater();
+      if (line.includes(refusal)) released ??= release();
     });
-    expect(said).toContain("partitions are still moving");
+    expect(said).toContain(refusal);
     expect(said).toContain("the Deployment default/broker pauses");
-    const { ended } = await pods.caughtUp();
-    expect(ended[0]?.at).toBeGreaterThan((await release) ?? Infinity);
-    expect(pods.history.readyPods("broker")).toEqual(["w1"]);
+    expect(said).toContain("w1: back in service");
+    const history = await pods.caughtUp();
+    const endsOf = (app: string) => history.ended.filter(({ application }) => application === app);
+    expect(endsOf("operator")).not.toEqual([]);
+    expect(endsOf("broker")[0]?.at).toBeGreaterThan((await released) ?? Infinity);
+    expect(history.readyPods("broker")).toEqual(["w1"]);
+    expect(history.fewestReady("three", begin)).toBeGreaterThan(0);
+    const hadMoved = endsOf("three").map(({ at }) => history.readyPods("three", at).includes("w2"));
+    expect(hadMoved).toEqual([false, true, true]);
+    expect(history.readyPods("three")).toHaveLength(3);
+    expect(await cordoned()).toBe("");
   });
 
   it("app-slow-replicas: keeps one replica Ready at all times", async () => {
