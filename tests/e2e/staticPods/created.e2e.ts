@@ -6,16 +6,19 @@ import {
   podManifest,
   virtualIp,
 } from "../support/cluster/keepalived";
+import { expectLogs } from "../support/cluster/logs";
+import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { wipe } from "../support/faults/machines";
 import { driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";
-import { restoring } from "../support/restore/backup";
+import { expectRestorableBackup, restoring } from "../support/restore/backup";
 import { write, written } from "../support/restore/workload";
 import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
 
 const cluster = suite("special");
+const version = "1.34.3";
 const [settingsFile, checkFile] = keepalivedFiles;
 
 /** Like kube-vip, the pod only takes the address when admin.conf may read the Leases of this host's API server. */
@@ -27,7 +30,7 @@ exec curl -sfk -o /dev/null --cert /tmp/admin.pem https://{{host.address}}:6443/
 /** One control plane. Its kubeadm gives admin.conf its rights through the endpoint. */
 const withPod: Edit = (file) => {
   const { config } = file;
-  kubernetesVersion("1.34.3")(file);
+  kubernetesVersion(version)(file);
   config["kubeadm-ha:loadBalancer"] = { kind: "existing", endpoint: virtualIp };
   config["kubeadm-ha:controlPlanes"].splice(1);
   config["kubeadm-ha:workers"] = [];
@@ -55,6 +58,14 @@ describe("a cluster whose endpoint is the virtual IP of a static pod", () => {
     expect(await holders(cluster, ["cp1"])).toEqual(["cp1"]);
     expect(await cluster.kubectl("get clusterrolebindings -o name")).not.toContain("early-admins");
     await expectNoDrift(cluster, ["cp1"]);
+  });
+
+  it("has a Ready node of its version, shows the logs of pods, and has a backup that can be restored", async () => {
+    expect([...(await nodes(cluster)).values()]).toMatchObject([
+      { name: "cp1", ready: true, version: `v${version}` },
+    ]);
+    await expectLogs(cluster, version);
+    await expectRestorableBackup(cluster);
   });
 
   it("gets a deleted manifest back from the repair of `drift`, which needs no endpoint", async () => {

@@ -1,6 +1,6 @@
 import { expectLogs } from "../support/cluster/logs";
 import { nodes } from "../support/cluster/nodes";
-import { createSnapshot, runBackup } from "../support/restore/backup";
+import { expectRestorableBackup } from "../support/restore/backup";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
 
@@ -8,7 +8,8 @@ const cluster = suite("pair");
 
 afterAll(() => cluster.removeHosts());
 
-describe.each(["1.32.3", "1.33.4", "1.34.3", "1.35.12"])("Kubernetes %s", (version) => {
+// staticPods/created has the same tests for 1.34.
+describe.each(["1.32.3", "1.33.4", "1.35.12"])("Kubernetes %s", (version) => {
   beforeAll(async () => {
     cluster.writeStackFile((stack) => {
       kubernetesVersion(version)(stack);
@@ -26,10 +27,5 @@ describe.each(["1.32.3", "1.33.4", "1.34.3", "1.35.12"])("Kubernetes %s", (versi
 
   it("shows the logs of pods", () => expectLogs(cluster, version));
 
-  it("has a backup that can be restored", async () => {
-    const snapshot = await createSnapshot(cluster);
-    expect(snapshot).not.toBe("");
-    expect(await runBackup(cluster, "list")).toContain(snapshot);
-    expect(await runBackup(cluster, "rehearse")).toMatch(/^ +\d+ configmaps$/m);
-  });
+  it("has a backup that can be restored", () => expectRestorableBackup(cluster));
 });

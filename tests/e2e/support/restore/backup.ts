@@ -15,6 +15,14 @@ export async function createSnapshot(suite: Suite): Promise<string> {
   return /^created the snapshot (\S+)/m.exec(printed)?.[1] ?? "";
 }
 
+/** Expects that a new snapshot is listed, and that a rehearsal can restore it. */
+export async function expectRestorableBackup(suite: Suite): Promise<void> {
+  const snapshot = await createSnapshot(suite);
+  expect(snapshot).not.toBe("");
+  expect(await runBackup(suite, "list")).toContain(snapshot);
+  expect(await runBackup(suite, "rehearse")).toMatch(/^ +\d+ configmaps$/m);
+}
+
 /** Declares a restore in the stack file. */
 export function restoring(restore: {
   readonly reason: string;
