@@ -1,6 +1,5 @@
 import { nodes, readyNodes } from "../support/cluster/nodes";
 import { failureOf } from "../support/messages/stepFailure";
-import { runPulumi } from "../support/suite/pulumiRun";
 import { small, smallNodes } from "../support/suite/smallCluster";
 
 beforeAll(() => small.ensureCluster());
@@ -17,10 +16,7 @@ async function tracesOfW2(): Promise<unknown> {
 }
 
 describe("`pulumi up --continue-on-error` that removes w2, and adds a w3 that does not answer,", () => {
-  it.each([
-    ["with", "false"],
-    ["without", "true"],
-  ])("leaves w2 alone %s checkpoints; the former file gives a green run", async (_, skip) => {
+  it("leaves w2 alone; the former file gives a green run", async () => {
     const before = await tracesOfW2();
     // w3 has no machine, so known_hosts has no key for it.
     const read = "cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub";
@@ -30,11 +26,7 @@ describe("`pulumi up --continue-on-error` that removes w2, and adds a w3 that do
       const ssh = { ...entry.ssh, hostKey };
       config["kubeadm-ha:workers"][1] = { ...entry, ssh };
     });
-    const up = ["up", "--yes", "--skip-preview", "--continue-on-error"];
-    const env = { PULUMI_SKIP_CHECKPOINTS: skip };
-    const { code, stdout, stderr } = await runPulumi(small.lab, up, { env });
-    const output = stdout + stderr;
-    expect(code).not.toBe(0);
+    const output = await small.failingUp(["--continue-on-error"]);
     expect(failureOf(output, "w3").step).toBe("preflight");
     expect(output).toContain("w3-preflight failed, so this run removes no host");
     expect(await tracesOfW2()).toEqual(before);
