@@ -22,7 +22,7 @@ function listed({ hosts }: Drift): string[] {
 
 beforeAll(() => pair.ensureCluster());
 
-it("finds nothing on a new cluster", () => expectNoDrift(pair, hosts));
+it("finds nothing after a run", () => expectNoDrift(pair, hosts));
 
 describe("after manual changes", () => {
   let printed: string;

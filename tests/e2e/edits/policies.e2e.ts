@@ -2,15 +2,14 @@ import type { Health } from "../../../components/outputs";
 import { yamlDocuments } from "../../../components/text/yaml";
 import { admissionPolicy, demandsLimits } from "../../support/admissionPolicy";
 import { eventually } from "../support/eventually";
-import { runPulumi, succeed } from "../support/suite/pulumiRun";
 import { suite } from "../support/suite/suites";
 
-const stacked = suite("stacked");
+const pair = suite("pair");
 const verifyAgain = ["--replace", "**Command::cluster-verify"];
 const demandsTeam = admissionPolicy("team", "'team' in object.metadata.labels");
 
 function writeAddon(objects: readonly object[]): void {
-  stacked.writeStackFile(({ config }) => {
+  pair.writeStackFile(({ config }) => {
     config["kubeadm-ha:addons"] = [{ name: "policies", manifest: yamlDocuments(objects) }];
   });
 }
@@ -19,29 +18,21 @@ function writeAddon(objects: readonly object[]): void {
 const inForce = (name: string): Promise<void> =>
   eventually(60, async () => {
     const pod = "-n kube-system run bare --image=pause --dry-run=server";
-    await expect(stacked.kubectl(pod)).rejects.toThrow(`breaks the rule ${name}`);
+    await expect(pair.kubectl(pod)).rejects.toThrow(`breaks the rule ${name}`);
   });
 
-beforeAll(() => stacked.ensureCluster());
-
-// The stack keeps the step that prunes, which other scenarios do not expect.
-afterAll(async () => {
-  const { stdout } = await runPulumi(stacked.lab, ["stack", "export"]);
-  const urn = /"(urn:[^"]*::cluster-manifests)"/.exec(stdout)?.[1];
-  if (urn !== undefined)
-    await succeed(stacked.lab, ["state", "delete", urn, "--target-dependents", "--yes"]);
-});
+beforeAll(() => pair.ensureCluster());
 
 it("the test pods satisfy an add-on that demands limits", async () => {
   writeAddon(demandsLimits);
-  await stacked.pulumiUp();
+  await pair.pulumiUp();
   await inForce("limits");
 
   // The add-on is applied after the verification, so this run also brings the policy of the next test.
   writeAddon(demandsTeam);
-  const before = await stacked.stackOutput<Health>("health");
-  const { output } = await stacked.pulumiUp(verifyAgain);
-  const health = await stacked.stackOutput<Health>("health");
+  const before = await pair.stackOutput<Health>("health");
+  const { output } = await pair.pulumiUp(verifyAgain);
+  const health = await pair.stackOutput<Health>("health");
   expect(health.verifiedAt).not.toBe(before.verifiedAt);
   expect([health.podNetwork, health.notChecked]).toEqual([true, undefined]);
   expect(output).not.toContain("admission refuses");
@@ -49,19 +40,19 @@ it("the test pods satisfy an add-on that demands limits", async () => {
 
 it("a policy that refuses them is named, and the run that removes it is green", async () => {
   await inForce("team");
-  stacked.writeStackFile();
-  const { output } = await stacked.pulumiUp(verifyAgain);
+  pair.writeStackFile();
+  const { output } = await pair.pulumiUp(verifyAgain);
   expect(output).toMatch(/not checked: the scheduler.*ValidatingAdmissionPolicy 'team'/);
-  expect(await stacked.stackOutput("health")).toMatchObject({
+  expect(await pair.stackOutput("health")).toMatchObject({
     podNetwork: false,
     notChecked: ["pods"],
   });
   const kinds = "validatingadmissionpolicies,validatingadmissionpolicybindings";
-  expect(await stacked.kubectl(`get ${kinds} -o name`)).not.toMatch(/\/(team|limits)$/m);
+  expect(await pair.kubectl(`get ${kinds} -o name`)).not.toMatch(/\/(team|limits)$/m);
 });
 
 it("the next verification checks everything again", async () => {
-  await stacked.pulumiUp(verifyAgain);
-  const health = await stacked.stackOutput<Health>("health");
+  await pair.pulumiUp(verifyAgain);
+  const health = await pair.stackOutput<Health>("health");
   expect([health.podNetwork, health.notChecked]).toEqual([true, undefined]);
 });

@@ -74,9 +74,6 @@ beforeAll(async () => {
   await pair.ensureCluster(settings(controlPlane, worker));
 });
 
-// A Node keeps its provider's id.
-afterAll(() => pair.removeHosts());
-
 it("a new cluster has each node's own settings, and its records only the shared ones", async () => {
   expect(await maxPods()).toBe("61 62");
   expect(await pair.kubectl("get node w1 -o jsonpath={.spec.providerID}")).toBe("lab://w1");
