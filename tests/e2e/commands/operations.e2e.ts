@@ -9,6 +9,7 @@ import { eventually } from "../support/eventually";
 import { canaries, canaryWord, plantFile } from "../support/secrets/canary";
 import { keySearch } from "../support/secrets/keySearch";
 import { Secrets, secretsIn, secretsInEach } from "../support/secrets/secretScan";
+import { stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 
 const pair = suite("pair");
@@ -65,10 +66,17 @@ beforeAll(async () => {
   await pair.freshHosts();
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
-  for (const host of hosts) await pair.outputOf(host, `cat >${sudoers}`, documentedSudoersRule());
+  const restrict = `cp -p ${sudoers} /root/sudoers && cat >${sudoers}`;
+  for (const host of hosts) await pair.outputOf(host, restrict, documentedSudoersRule());
 });
-// No other scenario may get these hosts, with their sudo rule and with keys in a journal.
-afterAll(() => pair.removeHosts());
+
+// The next scenario uses this cluster. The lab's own check of a host needs more than the documented rule.
+afterAll(async () => {
+  for (const host of hosts) await pair.outputOf(host, `cp -p /root/sudoers ${sudoers}`);
+  await pair.outputOf("cp1", "rm -f /var/log/kubeadm-ha/canary.log");
+  await pair.outputOf("lb", "systemctl start haproxy");
+  await stackedCluster(pair).healthy();
+});
 
 describe("on hosts that no run has prepared, with the narrow sudo rule", () => {
   it("ssh passes on the input, the outputs and the exit status", async () => {

@@ -64,14 +64,14 @@ async function expectWorking(pod: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  pair.writeStackFile(({ config }) => {
+  await pair.ensureCluster(({ config }) => {
     Object.assign(config["kubeadm-ha:workers"][0] ?? {}, { labels: { tier: "web" } });
   });
-  await pair.freshHosts();
   await onAll("cp -p /etc/sudoers.d/admin /root/sudoers");
   for (const host of hosts)
     await pair.outputOf(host, "cat >/etc/sudoers.d/admin", documentedSudoersRule());
-  await pair.pulumiUp();
+  // An older cluster may have several snapshots, and a test lists the files that remain.
+  await pair.outputOf("cp1", "ls -t /var/lib/kubeadm-ha/snapshots/*.db | tail -n +2 | xargs -r rm");
   await deploy(pair, "web");
   // The run has replaced one of CoreDNS's pods, which takes some seconds to end.
   await eventually(60, async () => {
