@@ -100,7 +100,7 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject: "Settings and [pools](../configure/pools.md)",
-    groups: ["settings", "edits"],
+    groups: ["settings"],
     untested: "a pool that is more than one minor version behind",
   },
   {
