@@ -56,14 +56,8 @@ beforeAll(async () => {
   });
 });
 
-// The API servers go on encrypting Secrets: that part of the profile cannot be undone.
-afterAll(async () => {
-  await forgetWritten(stacked);
-  await stacked.kubectl("delete namespace legacy");
-  stacked.writeStackFile();
-  await stacked.pulumiUp();
-  await healthy();
-});
+// The API servers would go on encrypting Secrets: that part of the profile cannot be undone.
+afterAll(() => stacked.removeHosts());
 
 describe("a restore from before the hardened profile", () => {
   it("brings all control planes back with their new arguments, although a worker is down", async () => {
