@@ -123,9 +123,9 @@ describe("a running cluster that gets the hardened profile", () => {
     }
   });
 
-  it("leaves nothing of the profile after pulumi destroy", async () => {
+  it("leaves nothing of the profile and of the machines' roles after pulumi destroy", async () => {
     await three.pulumiDestroy();
-    const left = `getent passwd etcd; dpkg-statoverride --list '*kubelet*'; ls -d /var/log/kubeadm-ha /etc/systemd/system/{,*/}kubeadm-ha* 2>/dev/null; true`;
+    const left = `getent passwd etcd; dpkg-statoverride --list '*kubelet*'; ls -d /var/{lib,log}/kubeadm-ha /etc/{haproxy,kubernetes} /etc/systemd/system/{,*/}kubeadm-ha* 2>/dev/null; true`;
     for (const name of machines)
       expect([name, await three.outputOf(name, left)]).toEqual([name, ""]);
   });

@@ -9,7 +9,7 @@ import { startWriter } from "../writes/writer";
 import { maintain, whileHostsReboot } from "./maintenance";
 import { bootsOf } from "./reboots";
 
-/** `KUBEADM_HA_ROUNDS` repeats the races. */
+/** `KUBEADM_HA_ROUNDS` repeats the race. */
 const rounds = Array.from(
   { length: Number(process.env["KUBEADM_HA_ROUNDS"] ?? 1) },
   (_, i) => i + 1,
@@ -19,7 +19,7 @@ const refusalBy = (operation: string): RegExp =>
   new RegExp(`another operation is under way on this cluster: ${operation} by .+, since .+ UTC`);
 
 /**
- * Tests that the cluster admits one of two callers. The suite has the control planes cp1 to cp3, and the worker w1.
+ * Tests that the cluster admits one caller at a time. The suite has the control planes cp1 to cp3, and the worker w1.
  *
  * @param shape gives the stack file with which the cluster runs.
  */
@@ -51,26 +51,21 @@ export function testTwoCallers(suite: Suite, shape: Edit): void {
     return result;
   }
 
-  it.each(rounds)("of two maintenances that begin together, one is refused (%i)", async () => {
-    const hosts = ["cp2", "cp3"];
-    const before = await bootsOf(suite, hosts);
-    const ends = await whileWriting("two maintenances", () => Promise.all(hosts.map(reboot)));
-    expect(ends.filter(Boolean)).toEqual([
-      expect.stringMatching(refusalBy("kubeadm-ha maintenance")),
-    ]);
-    const rebooted = (await bootsOf(suite, hosts)).map((boot, i) => boot !== before[i]);
-    expect(rebooted).toEqual(ends.map((end) => end === undefined));
-  });
-
   it.each(rounds)(
-    "so is one of a maintenance and a run that restarts API servers (%i)",
-    async (i) => {
-      restartApiServers(i);
-      const ends = await whileWriting("a maintenance and a run", () =>
-        Promise.all([reboot("cp1"), up()]),
+    "of two maintenances and a run that restarts API servers, which begin together, two are refused (%i)",
+    async (round) => {
+      const hosts = ["cp1", "cp3"];
+      const before = await bootsOf(suite, hosts);
+      restartApiServers(round);
+      const ends = await whileWriting("two maintenances and a run", () =>
+        Promise.all([up(), ...hosts.map(reboot)]),
       );
-      const winner = ends[0] === undefined ? "kubeadm-ha maintenance" : "pulumi up";
-      expect(ends.filter(Boolean)).toEqual([expect.stringMatching(refusalBy(winner))]);
+      const [ofRun, ...ofMaintenances] = ends;
+      const winner = ofRun === undefined ? "pulumi up" : "kubeadm-ha maintenance";
+      const refusal = expect.stringMatching(refusalBy(winner));
+      expect(ends.filter(Boolean)).toEqual([refusal, refusal]);
+      const rebooted = (await bootsOf(suite, hosts)).map((boot, i) => boot !== before[i]);
+      expect(rebooted).toEqual(ofMaintenances.map((end) => end === undefined));
     },
   );
 
