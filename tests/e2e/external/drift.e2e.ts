@@ -1,5 +1,5 @@
 import { driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";
-import { allHosts, external } from "../support/suite/external";
+import { allHosts, external, monitored } from "../support/suite/external";
 
 const scheduler = "echo '# edited' >>/etc/kubernetes/manifests/kube-scheduler.yaml";
 
@@ -13,11 +13,7 @@ const changes = {
   cp2: `${scheduler}; chmod 644 /etc/kubernetes/pki/apiserver-etcd-client.key`,
 };
 
-beforeAll(() =>
-  external.ensureCluster(({ config }) => {
-    config["kubeadm-ha:monitoring"] = { scrapers: [external.hostEntry("prometheus", 99).address] };
-  }),
-);
+beforeAll(() => external.ensureCluster(monitored));
 
 it("a cluster with external etcd, a virtual IP and monitoring has no drift", () =>
   expectNoDrift(external, allHosts));
