@@ -6,21 +6,13 @@ import { describe, expect, test } from "@jest/globals";
 import { extras } from "../../lab/build/extras";
 import { hostEntry, moved, type Origin } from "../e2e/support/suite/stackFile";
 import { extrasOf, fitting, slowness, versionsOf, type Budget } from "../runner/budget";
-import {
-  chosenGroups,
-  patternsOf,
-  scenarios,
-  shardList,
-  shards,
-  type Group,
-  type Wanted,
-} from "../runner/scenarios";
+import type { Candidate } from "../runner/choice";
+import { chosenGroups, scenarios, shardList, type Group, type Wanted } from "../runner/scenarios";
 
 const folder = path.join(__dirname, "..", "e2e");
-const chosen = (wanted: Partial<Wanted>, turn = 0): readonly Group[] =>
-  chosenGroups({ names: [], part: "core", ...wanted }, turn);
-const groupsOf = (wanted: Partial<Wanted>, turn = 0): string[] =>
-  chosen(wanted, turn).map(({ name }) => name);
+const chosen = (wanted: Partial<Wanted>): readonly Group[] =>
+  chosenGroups({ names: [], part: "core", ...wanted });
+const groupsOf = (wanted: Partial<Wanted>): string[] => chosen(wanted).map(({ name }) => name);
 const names = (wanted: Partial<Wanted>): string[] =>
   chosen(wanted).flatMap((group) => group.scenarios.map(({ scenario }) => scenario));
 
@@ -43,17 +35,10 @@ describe("the list of scenarios", () => {
     expect(names({ part: "all" })).toHaveLength(scenarios.length);
   });
 
-  test("gives CI the journeys, the guards, and each shard in turn", () => {
-    for (let turn = 0; turn <= shards.length; turn++) {
-      expect(groupsOf({ part: "ci" }, turn)).toEqual([
-        "journey",
-        "guards",
-        "externalJourney",
-        "installed",
-        shards[turn % shards.length]?.name,
-      ]);
-    }
-    expect(groupsOf({ part: "ci", shard: "restore" }).at(-1)).toBe("restore");
+  test("gives CI the journeys, the guards, and a shard that is named", () => {
+    const fixed = ["journey", "guards", "externalJourney", "installed"];
+    expect(groupsOf({ part: "ci" })).toEqual(fixed);
+    expect(groupsOf({ part: "ci", shard: "restore" })).toEqual([...fixed, "restore"]);
   });
 
   test("selects a shard by the name or the number that the list shows", () => {
@@ -73,12 +58,6 @@ describe("the list of scenarios", () => {
     ]);
     expect(() => names({ names: ["nothing"] })).toThrow("there is no scenario nothing");
   });
-
-  test("gives patterns that match one file each", () => {
-    const [pattern = ""] = patternsOf([{ scenario: "guards/replace", minutes: 1 }]);
-    expect("/a/tests/e2e/guards/replace.e2e.ts").toMatch(new RegExp(pattern));
-    expect("/a/tests/e2e/guards/replace2.e2e.ts").not.toMatch(new RegExp(pattern));
-  });
 });
 
 describe("the choice of what fits into the time", () => {
@@ -94,37 +73,49 @@ describe("the choice of what fits into the time", () => {
     },
     { name: "b", about: "", scenarios: [{ scenario: "b1", minutes: 4, kubernetes: ["1.36.7"] }] },
   ];
-  const within = (minutesLeft: number, more: Partial<Budget> = {}): string[] =>
-    fitting(groups, { minutesLeft, slowness: 1, buildMinutes: () => 0, ...more }).map(
+  const [a, b] = groups as [Group, Group];
+  const of = (...some: Group[]): Candidate[] =>
+    some.flatMap((group) => group.scenarios.map((one) => ({ ...one, group, reason: "" })));
+  const within = (minutesLeft: number, more: Partial<Budget> = {}, all = of(a, b)): string[] =>
+    fitting(all, { minutesLeft, slowness: 1, buildMinutes: () => 0, ...more }).map(
       ({ scenario }) => scenario,
     );
 
   test("is everything if there is enough, and keeps a margin", () => {
-    expect(within(46)).toEqual(["a1", "a2", "a3", "b1"]);
-    expect(within(34)).not.toContain("a2");
+    expect(within(42)).toEqual(["a1", "a2", "a3", "b1"]);
+    expect(within(36)).not.toContain("a2");
     expect(within(8)).toEqual([]);
   });
 
-  test("ends a group at its first scenario that does not fit, and tries the next group", () => {
-    expect(within(20)).toEqual(["a1", "b1"]);
+  test("goes on after a scenario that is too long", () => {
+    expect(within(20)).toEqual(["a1", "a3", "b1"]);
+  });
+
+  test("counts the cluster that a scenario must create without the first one of its group", () => {
+    const a2 = of(a).slice(1, 2);
+    expect([30, 33].map((minutes) => within(minutes, {}, a2))).toEqual([[], ["a2"]]);
+  });
+
+  test("runs the most important group first, and each group in its own order", () => {
+    expect(within(99, {}, of(a, b).reverse())).toEqual(["b1", "a1", "a2", "a3"]);
   });
 
   test("never leaves out a group with `always`, and counts it first", () => {
-    const [a, b] = groups as [Group, Group];
-    const withAlways = (minutesLeft: number): string[] =>
-      fitting([a, { ...b, always: true }], { minutesLeft, slowness: 1, buildMinutes: () => 0 }).map(
-        ({ scenario }) => scenario,
-      );
-    expect([0, 12, 20].map(withAlways)).toEqual([["b1"], ["b1"], ["a1", "b1"]]);
+    const all = of(a, { ...b, always: true });
+    expect([0, 11, 18].map((minutes) => within(minutes, {}, all))).toEqual([
+      ["b1"],
+      ["b1"],
+      ["a1", "b1"],
+    ]);
     expect(chosen({ part: "ci" }).filter(({ always }) => always)).toMatchObject([
       { name: "installed" },
     ]);
   });
 
   test("counts a slow machine, and the builds that are missing", () => {
-    expect(within(46, { slowness: 2 })).toEqual(["a1", "b1"]);
+    expect(within(42, { slowness: 2 })).toEqual(["a1", "a3", "b1"]);
     const buildMinutes: Budget["buildMinutes"] = (some) => (versionsOf(some).length - 1) * 7;
-    expect(within(46, { buildMinutes })).toEqual(["a1", "a2", "a3"]);
+    expect(within(42, { buildMinutes })).toEqual(["a1", "a2", "a3"]);
   });
 
   test("takes the machine's speed from the layers before, and never counts on a fast one", () => {

@@ -1,12 +1,16 @@
 import type { Extra } from "../../lab/build/extras";
 import { currentVersion } from "../../lab/build/versions";
-import { minutesOf, type Group, type Scenario } from "./scenarios";
+import type { Candidate } from "./choice";
+import type { Scenario } from "./scenarios";
 
 /** How long two layers take, in seconds, on the machine for which scenarios.json has its minutes. They build nothing, so a cold cache does not count. */
 const usualSeconds: Readonly<Record<string, number>> = { units: 160, scripts: 360 };
 
-/** Expected times are multiplied by this, because they vary from run to run. */
-const margin = 1.25;
+/** The share by which a scenario or a build may take longer than expected. */
+const margin = 0.25;
+
+/** What a scenario needs in addition if no earlier one of its group has created the cluster. */
+export const creationMinutes = 2.5;
 
 /** For what is not counted: the hosts' images, the client that writes, the object store, and the removal of the hosts. */
 const reservedMinutes = 4;
@@ -48,19 +52,54 @@ export function extrasOf(scenarios: readonly Scenario[]): readonly Extra[] {
   return scenarios.flatMap(({ extras }) => extras ?? []);
 }
 
+/** Whether a scenario must create the cluster that the first one of its group usually leaves. */
+export function isAlone(one: Candidate, before: readonly Candidate[]): boolean {
+  const isFirst = one.group.scenarios[0]?.scenario === one.scenario;
+  return !isFirst && !before.some(({ group }) => group === one.group);
+}
+
+/** The usual minutes of a scenario after others. */
+export function expectedMinutes(one: Candidate, before: readonly Candidate[]): number {
+  return one.minutes + (isAlone(one, before) ? creationMinutes : 0);
+}
+
+/** The usual minutes of scenarios that run in this order. */
+export function usualMinutes(some: readonly Candidate[]): number {
+  return some.reduce((sum, one, i) => sum + expectedMinutes(one, some.slice(0, i)), 0);
+}
+
 /**
- * The scenarios that fit into the time, in their order. The groups with `always` are counted first, and never left out. Any other group
- * ends at its first scenario that does not fit: the minutes of the next ones count on its cluster.
+ * Whether tasks of these usual minutes end in time. Only the longest gets the margin, because the runner looks at the clock again before
+ * each scenario.
  */
-export function fitting(groups: readonly Group[], budget: Budget): readonly Scenario[] {
-  const chosen = groups.flatMap(({ always, scenarios }) => (always ? scenarios : []));
-  for (const group of groups.filter(({ always }) => !always)) {
-    for (const next of group.scenarios) {
-      const all = [...chosen, next];
-      const usual = minutesOf(all) + budget.buildMinutes(all);
-      if (usual * budget.slowness * margin + reservedMinutes > budget.minutesLeft) break;
-      chosen.push(next);
-    }
+export function fits(minutes: readonly number[], budget: Omit<Budget, "buildMinutes">): boolean {
+  const usual = minutes.reduce((sum, one) => sum + one, margin * Math.max(...minutes));
+  return usual * budget.slowness + reservedMinutes <= budget.minutesLeft;
+}
+
+/**
+ * The candidates that fit into the time. Those of a group with `always` are counted first, and never left out. One that is too long does
+ * not keep the later ones from running.
+ *
+ * @param candidates the most important first.
+ * @returns them in the order in which they run: the most important group first, and each group in its own order.
+ */
+export function fitting(candidates: readonly Candidate[], budget: Budget): readonly Candidate[] {
+  const inOrder = (some: readonly Candidate[]): readonly Candidate[] => {
+    const groups = new Set(
+      candidates.filter((one) => some.includes(one)).map(({ group }) => group),
+    );
+    return [...groups].flatMap(({ scenarios }) =>
+      scenarios.flatMap(({ scenario }) => some.filter((one) => one.scenario === scenario)),
+    );
+  };
+  if (budget.minutesLeft === Infinity) return inOrder(candidates);
+  let chosen = inOrder(candidates.filter(({ group }) => group.always));
+  for (const next of candidates.filter(({ group }) => !group.always)) {
+    const all = inOrder([...chosen, next]);
+    const minutes = all.map((one, i) => expectedMinutes(one, all.slice(0, i)));
+    // Finding the missing builds takes time, and most candidates fail without them.
+    if (fits(minutes, budget) && fits([...minutes, budget.buildMinutes(all)], budget)) chosen = all;
   }
-  return groups.flatMap(({ scenarios }) => scenarios).filter((one) => chosen.includes(one));
+  return chosen;
 }

@@ -1,12 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
-
-import { attached } from "../../lab/process";
 import { goTests } from "./go";
-import { prepareScenarios } from "./prepareScenarios";
-import { jestOutcome, type Outcome } from "./recap";
-import { patternsOf, type Wanted } from "./scenarios";
+import { runJest } from "./jest";
+import type { Outcome } from "./recap";
+import { testScenarios, type Request } from "./scenarioLayer";
 import { staticChecks } from "./staticChecks";
 
 /** A kind of test, with the program that runs it. */
@@ -20,38 +15,16 @@ export interface Layer {
    * @param wanted which end-to-end scenarios to run.
    * @param taken the seconds of the layers before, by name.
    */
-  run(wanted: Wanted, taken: ReadonlyMap<string, number>): Promise<Outcome>;
+  run(wanted: Request, taken: ReadonlyMap<string, number>): Promise<Outcome>;
 }
-
-const root = path.join(__dirname, "..", "..");
-const bin = (name: string): string => path.join(root, "node_modules", ".bin", name);
 
 /** All layers, the fastest first. */
 export const layers: readonly Layer[] = [
   ...staticChecks,
-  { name: "units", run: () => jest(["--selectProjects", "unit"]) },
-  { name: "scripts", slow: true, run: () => jest(["--selectProjects", "scripts"]) },
+  { name: "units", run: () => runJest(["--selectProjects", "unit"]) },
+  { name: "scripts", slow: true, run: () => runJest(["--selectProjects", "scripts"]) },
   { name: "go", slow: true, run: goTests },
-  { name: "validation", slow: true, run: () => jest(["--selectProjects", "validation"]) },
-  { name: "engine", slow: true, run: () => jest(["--selectProjects", "engine"]) },
+  { name: "validation", slow: true, run: () => runJest(["--selectProjects", "validation"]) },
+  { name: "engine", slow: true, run: () => runJest(["--selectProjects", "engine"]) },
   { name: "e2e", run: testScenarios },
 ];
-
-async function jest(args: readonly string[]): Promise<Outcome> {
-  const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-tests-"));
-  const file = path.join(folder, "result.json");
-  try {
-    const flags = ["--json", `--outputFile=${file}`];
-    const options = { cwd: root, env: { FORCE_COLOR: "0" } };
-    const code = await attached(bin("jest"), [...args, ...flags], options);
-    return jestOutcome(file, code);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-/** The scenarios on the lab's hosts. */
-async function testScenarios(wanted: Wanted, taken: ReadonlyMap<string, number>): Promise<Outcome> {
-  const { chosen, notRun } = await prepareScenarios(wanted, taken);
-  return { ...(await jest(["--config", "jest.e2e.config.mjs", ...patternsOf(chosen)])), notRun };
-}

@@ -10,8 +10,8 @@ export interface Outcome {
   readonly failed: number;
   /** Those that did not run. Default: none. */
   readonly skipped?: number;
-  /** The scenarios that were left out for lack of time. Default: none. */
-  readonly notRun?: readonly string[];
+  /** What the end of the output says about the scenarios that were left out, and about the record. */
+  readonly closing?: string;
   /** What a layer that runs beside others has to print. */
   readonly output?: string;
   /** The failed tests, each with its reason in a few lines. They are printed at the end of the output. */

@@ -1,10 +1,14 @@
-import { Command, Option } from "commander";
+import path from "node:path";
+
+import { Command, InvalidArgumentError, Option } from "commander";
 
 import { endWithError, Failure } from "../../lab/failure";
+import { checkout } from "../../lab/lab";
 import { duration, lines } from "../../lab/output";
 import { layers, type Layer } from "./layers";
 import { ensureTestPackages } from "./packages";
 import type { Outcome } from "./recap";
+import { printChoice, type Request } from "./scenarioLayer";
 import { parts, shardList, type Wanted } from "./scenarios";
 
 interface Selection {
@@ -14,6 +18,12 @@ interface Selection {
   readonly layers?: string[];
   readonly shard?: string;
   readonly shards?: boolean;
+  readonly since?: string;
+  readonly until?: string;
+  readonly dryRun?: boolean;
+  readonly record?: string | true;
+  readonly failed?: boolean;
+  readonly minutes?: number;
 }
 
 /** The seconds of the layers that have ended, by name. */
@@ -27,7 +37,7 @@ function chosen({ unit, e2e, part, layers: names }: Selection): readonly Layer[]
 }
 
 /** Runs a layer. One that cannot start has failed, and the next one runs. */
-async function outcomeOf(layer: Layer, wanted: Wanted): Promise<Outcome> {
+async function outcomeOf(layer: Layer, wanted: Request): Promise<Outcome> {
   try {
     return await layer.run(wanted, taken);
   } catch (error) {
@@ -37,10 +47,22 @@ async function outcomeOf(layer: Layer, wanted: Wanted): Promise<Outcome> {
 }
 
 /** Runs a layer, and measures its time. */
-async function timed(layer: Layer, wanted: Wanted): Promise<Outcome & { seconds: number }> {
+async function timed(layer: Layer, wanted: Request): Promise<Outcome & { seconds: number }> {
   const begin = performance.now();
   const outcome = await outcomeOf(layer, wanted);
   return { ...outcome, seconds: (performance.now() - begin) / 1000 };
+}
+
+function positiveNumber(text: string): number {
+  if (!(Number(text) > 0)) throw new InvalidArgumentError("It must be a number above 0.");
+  return Number(text);
+}
+
+/** The record's file. A run of all scenarios always has one. */
+function recordOf({ record, part }: Selection): string | undefined {
+  // npm has changed to the checkout, and keeps the user's folder in INIT_CWD.
+  if (typeof record === "string") return path.resolve(process.env["INIT_CWD"] ?? "", record);
+  return record || part === "all" ? path.join(checkout, ".lab", "scenario-record.json") : undefined;
 }
 
 async function main(selection: Selection): Promise<void> {
@@ -50,21 +72,29 @@ async function main(selection: Selection): Promise<void> {
   }
   const report = lines((text) => process.stdout.write(text));
   const names = Array.isArray(selection.e2e) ? selection.e2e : [];
-  const wanted = { names, part: selection.part, shard: selection.shard };
+  let isStopped = false;
+  const { minutes } = selection;
+  const wanted: Request = {
+    ...selection,
+    names,
+    record: recordOf(selection),
+    endBy: minutes === undefined ? undefined : Date.now() / 60_000 + minutes,
+    isStopped: () => isStopped,
+  };
+  if (selection.dryRun === true) return printChoice(wanted);
   const sum = { passed: 0, failed: 0, skipped: 0 };
   const bad: string[] = [];
   const recaps: string[] = [];
-  const notRun: string[] = [];
+  let closing = "";
   await ensureTestPackages(report);
   // A signal, such as Ctrl-C's, ends the program of the running layer.
-  let isStopped = false;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.once(signal, () => (isStopped = true));
   const selected = chosen(selection);
   const concurrent = selected.filter((layer) => layer.concurrent);
   const started = new Map(concurrent.map((layer) => [layer, timed(layer, wanted)]));
   for (const layer of selected) {
-    if (isStopped) {
+    if (wanted.isStopped()) {
       bad.push(`${layer.name} (not run)`);
       continue;
     }
@@ -78,7 +108,7 @@ async function main(selection: Selection): Promise<void> {
     sum.failed += failed;
     sum.skipped += skipped;
     recaps.push(...recap);
-    notRun.push(...(outcome.notRun ?? []));
+    closing += outcome.closing ?? "";
     taken.set(layer.name, seconds);
     // A layer in which no test ran has failed.
     if (failed > 0 || passed === 0) bad.push(layer.name);
@@ -86,8 +116,7 @@ async function main(selection: Selection): Promise<void> {
   const total = duration(performance.now() / 1000);
   const verdict = bad.length === 0 ? "all layers passed" : `failed layers: ${bad.join(", ")}`;
   for (const recap of recaps) process.stdout.write(`\nfailed: ${recap}\n`);
-  if (notRun.length > 0)
-    process.stdout.write(`\nnot run, for lack of time: ${notRun.join(", ")}\n`);
+  if (closing !== "") process.stdout.write(`\n${closing}`);
   const skipped = sum.skipped === 0 ? "" : `; ${sum.skipped} tests were skipped`;
   process.stdout.write(
     `\n${verdict} (${total})${skipped}\n${sum.passed} passed, ${sum.failed} failed\n`,
@@ -104,6 +133,18 @@ new Command("npm test --")
   )
   .option("--shard <name or number>", "this shard of the scenarios")
   .option("--shards", "only list the shards")
+  .option("--since <commit>", "with --part ci: choose scenarios by the changes since this commit")
+  .option(
+    "--until <commit>",
+    "with --part ci: the end of those changes (default: the working tree)",
+  )
+  .option("--minutes <number>", "begin no scenario that would end later than this", positiveNumber)
+  .option(
+    "--record [file]",
+    "keep the scenarios' results, and skip those that have one (default: .lab/scenario-record.json)",
+  )
+  .option("--failed", "also run the scenarios that have failed according to the record")
+  .option("--dry-run", "only say which scenarios would run, and why")
   .addOption(new Option("--part <part>", "how much to test").choices(parts).default("core"))
   .addOption(
     new Option("--layers <layer...>", "only these layers").choices(layers.map(({ name }) => name)),

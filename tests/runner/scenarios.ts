@@ -34,15 +34,15 @@ export interface Group {
 /** What is selected when no scenario and no shard is named. */
 export const parts = ["core", "ci", "all"] as const;
 
-/** All groups, in the order in which they run: the most important first. */
+/** All groups, the most important first. */
 export const groups = JSON.parse(
   readFileSync(path.join(__dirname, "..", "e2e", "scenarios.json"), "utf8"),
 ) as readonly Group[];
 
-/** The groups of which CI runs one for each commit. Their numbers begin with 1. */
+/** The groups from which CI chooses scenarios for each commit. Their numbers begin with 1. */
 export const shards = groups.filter(({ part }) => part === undefined);
 
-/** All scenarios, in the order in which they run. */
+/** All scenarios, in the order of their groups. */
 export const scenarios = groups.flatMap((group) => group.scenarios);
 
 /** Which scenarios to run. */
@@ -50,20 +50,19 @@ export interface Wanted {
   /** Names of scenarios ("replace"), with or without their folder, or of folders; empty for those of the part. */
   readonly names: readonly string[];
   readonly part: (typeof parts)[number];
-  /** The name or number of a shard. Part `ci` runs it in place of the one whose turn it is; otherwise it runs alone. */
+  /** The name or number of a shard. Part `ci` runs it in place of its own choice; otherwise it runs alone. */
   readonly shard?: string | undefined;
 }
 
 /**
- * The selected groups, each with its selected scenarios.
+ * The selected groups, each with its selected scenarios. What CI adds by itself is in choice.ts.
  *
- * @param turn a number that differs from commit to commit, which chooses CI's shard.
  * @throws Failure for an unknown name.
  */
-export function chosenGroups({ names, part, shard }: Wanted, turn: number): readonly Group[] {
+export function chosenGroups({ names, part, shard }: Wanted): readonly Group[] {
   if (names.length > 0) return namedScenarios(names);
   if (part === "ci") {
-    const one = shardNamed(shard ?? String((turn % shards.length) + 1));
+    const one = shard === undefined ? undefined : shardNamed(shard);
     return groups.filter((group) => group.part !== undefined || group === one);
   }
   if (shard !== undefined) return [shardNamed(shard)];
@@ -90,7 +89,8 @@ function namedScenarios(names: readonly string[]): readonly Group[] {
     .filter((group) => group.scenarios.length > 0);
 }
 
-function isNamed({ scenario }: Scenario, name: string): boolean {
+/** Whether a name is that of a scenario, with or without its folder, or that of its folder. */
+export function isNamed({ scenario }: Scenario, name: string): boolean {
   return scenario === name || scenario.endsWith(`/${name}`) || scenario.startsWith(`${name}/`);
 }
 
@@ -109,7 +109,7 @@ export function shardList(): string {
     .join("\n");
 }
 
-/** The regular expressions by which Jest finds the scenarios. */
-export function patternsOf(chosen: readonly Scenario[]): readonly string[] {
-  return chosen.map(({ scenario }) => `/tests/e2e/${scenario}\\.e2e\\.ts$`);
+/** A scenario's file, relative to the checkout. */
+export function fileOf({ scenario }: Scenario): string {
+  return `tests/e2e/${scenario}.e2e.ts`;
 }

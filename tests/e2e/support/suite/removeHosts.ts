@@ -1,7 +1,7 @@
 import { allSuites } from "./suites";
 
-/** Removes all hosts after the last scenario. `KUBEADM_HA_KEEP=1` keeps them for inspection. */
-export default async function (): Promise<void> {
+/** Removes the hosts of all scenarios. `KUBEADM_HA_KEEP=1` keeps them for inspection. */
+export async function removeHosts(): Promise<void> {
   if (process.env["KUBEADM_HA_KEEP"] === "1") return;
   const errors: unknown[] = [];
   for (const suite of allSuites)
