@@ -163,7 +163,8 @@ export async function settleInhabitants(suite: Suite): Promise<Inhabitants> {
   const [certificate, key] = keyPair();
   await removeInhabitants(suite);
   await apply(workloads(certificate, key));
-  const watcher = await watchPods(suite, `labelSelector=${encodeURIComponent(label)}`);
+  const inhabitants = await watchInhabitants(suite);
+  const { watcher } = inhabitants;
   try {
     for (const app of Object.keys(namespaces)) await watcher.whenReady(app, replicas);
     await apply([webhookConfiguration(certificate)]);
@@ -177,6 +178,12 @@ export async function settleInhabitants(suite: Suite): Promise<Inhabitants> {
     await watcher.stop();
     throw error;
   }
+  return inhabitants;
+}
+
+/** Begins to watch the inhabitants that a cluster has. @param kubeconfig default: the stack's output. */
+export async function watchInhabitants(suite: Suite, kubeconfig?: string): Promise<Inhabitants> {
+  const watcher = await watchPods(suite, `labelSelector=${encodeURIComponent(label)}`, kubeconfig);
   const named = (app: string): string => `${namespaces[app] ?? ""}/${app}`;
   return {
     watcher,

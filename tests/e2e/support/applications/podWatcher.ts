@@ -32,9 +32,16 @@ interface Kubeconfig {
  * Starts a watch. After a lost connection it goes on at the last event, if the API server still knows that.
  *
  * @param selector a parameter of the API's list, such as `labelSelector=app`.
+ * @param text a kubeconfig. Default: the stack's output.
  */
-export async function watchPods(suite: Suite, selector: string): Promise<PodWatcher> {
-  const kubeconfig = yaml.load(await suite.stackOutput<string>("kubeconfig")) as Kubeconfig;
+export async function watchPods(
+  suite: Suite,
+  selector: string,
+  text?: string,
+): Promise<PodWatcher> {
+  const kubeconfig = yaml.load(
+    text ?? (await suite.stackOutput<string>("kubeconfig")),
+  ) as Kubeconfig;
   const [[{ cluster }], [{ user }]] = [kubeconfig.clusters, kubeconfig.users];
   const decoded = (text = ""): Buffer => Buffer.from(text, "base64");
   const access = {
@@ -69,9 +76,9 @@ export async function watchPods(suite: Suite, selector: string): Promise<PodWatc
   }
 
   async function list(): Promise<PodList> {
-    let text = "";
-    for await (const line of ask("")) text += line;
-    return JSON.parse(text) as PodList;
+    let answer = "";
+    for await (const line of ask("")) answer += line;
+    return JSON.parse(answer) as PodList;
   }
 
   async function begin(): Promise<void> {

@@ -29,16 +29,24 @@ type Options = Pick<RunOptions, "env" | "input" | "timeout">;
  * the state in that home, as after `pulumi login --local`, with the lab's passphrase.
  */
 export class Project {
-  private readonly top = realpathSync(mkdtempSync(path.join(tmpdir(), "kubeadm-ha-project-")));
-  readonly folder = path.join(this.top, "cluster");
-  readonly home = path.join(this.top, "home");
+  readonly folder: string;
+  readonly home: string;
   /** Where the manual has the user's clone: next to the project. */
-  readonly clone = path.join(this.top, "kubeadm-ha");
+  readonly clone: string;
 
-  /** @param env further variables for all programs; undefined removes one. */
-  constructor(private readonly env: Environment = {}) {
-    mkdirSync(this.folder);
-    mkdirSync(this.home, { mode: 0o700 });
+  /**
+   * @param env further variables for all programs; undefined removes one.
+   * @param top the folder that has the project and the home. Default: a new one.
+   */
+  constructor(
+    private readonly env: Environment = {},
+    readonly top = realpathSync(mkdtempSync(path.join(tmpdir(), "kubeadm-ha-project-"))),
+  ) {
+    this.folder = path.join(top, "cluster");
+    this.home = path.join(top, "home");
+    this.clone = path.join(top, "kubeadm-ha");
+    mkdirSync(this.folder, { recursive: true });
+    mkdirSync(this.home, { recursive: true, mode: 0o700 });
   }
 
   /** `npm install` of the package's tarball. @param others further packages. */

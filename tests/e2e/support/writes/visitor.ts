@@ -41,8 +41,14 @@ export async function deployWeb(suite: Suite): Promise<void> {
 }
 
 /** Asks a Service three times a second from w1. @returns what ends the visits, and gives their results. */
-export async function startVisitor(suite: Suite, service: string): Promise<() => Promise<Write[]>> {
-  const address = await suite.kubectl(`get service ${service} -o jsonpath='{.spec.clusterIP}'`);
+export async function startVisitor(
+  suite: Suite,
+  service: string,
+  namespace = "default",
+): Promise<() => Promise<Write[]>> {
+  const address = await suite.kubectl(
+    `-n ${namespace} get service ${service} -o jsonpath='{.spec.clusterIP}'`,
+  );
   const visit = `curl -s -o /dev/null -m 1 -w '%{http_code}' http://${address}:8080`;
   await eventually(60, async () => expect(await suite.outputOf("w1", visit)).toBe("200"));
   await suite.outputOf(

@@ -41,13 +41,14 @@ export interface WriterOptions {
   readonly on: string;
   /** Default: the stack's output. */
   readonly kubeconfig?: string;
+  /** The namespace of its ConfigMaps. Default: a new one. */
+  readonly namespace?: string;
 }
 
-/** Starts the writer. It writes ConfigMaps in a new namespace. */
+/** Starts the writer. It writes ConfigMaps. */
 export async function startWriter(suite: Suite, options: WriterOptions): Promise<Writer> {
-  const { on } = options;
+  const { on, namespace = `writes-${Date.now().toString(36)}` } = options;
   const program = await ensureWriter(lines());
-  const namespace = `writes-${Date.now().toString(36)}`;
   const records = `${folder}/${namespace}`;
   // A failed scenario may have left one.
   await suite.outputOf(
