@@ -96,7 +96,7 @@ export const subjects: readonly Subject[] = [
     tested:
       "with flannel also [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
     untested:
-      "several control planes; external etcd; an upgrade; a restore; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+      "several control planes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
   },
   {
     subject: "Settings and [pools](../configure/pools.md)",

@@ -1,18 +1,47 @@
 import { clusterStatus } from "../../../lab/pulumi";
 import { ipv6Of } from "../../../lab/stack";
-import { dualStack } from "../support/cluster/dualStack";
+import { dualStack, explained } from "../support/cluster/dualStack";
+import { nodes } from "../support/cluster/nodes";
+import { createSnapshot, restoring } from "../support/restore/backup";
+import { write, written } from "../support/restore/workload";
 import { dualStackTests } from "../support/suite/dualStackTests";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
+import { kubernetesVersion } from "../support/upgrade";
 
 const pair = suite("pair");
+const [former, next] = ["1.33.4", "1.34.3"];
 
-const edit: Edit = (stack) => {
-  dualStack("flannel")(stack);
-  kubernetes({ kubeletServingCertificates: true })(stack);
-};
+const withVersion =
+  (version: string, more?: Edit): Edit =>
+  (stack) => {
+    dualStack("flannel")(stack);
+    kubernetesVersion(version)(stack);
+    kubernetes({ kubeletServingCertificates: true })(stack);
+    more?.(stack);
+  };
 
-dualStackTests(pair, { edit }, () => {
+dualStackTests(pair, { edit: withVersion(former) }, (expectDualStack) => {
+  it("both families work after a minor upgrade", async () => {
+    pair.writeStackFile(withVersion(next));
+    await explained(pair, pair.pulumiUp());
+    const versions = [...(await nodes(pair)).values()].map(({ version }) => version);
+    expect(versions).toEqual([`v${next}`, `v${next}`]);
+    await expectDualStack();
+  });
+
+  it("both families work after a restore", async () => {
+    await write(pair, "before");
+    const from = await createSnapshot(pair);
+    await write(pair, "after");
+    const restore = restoring({ from, reason: "a mistake", evenIfHealthy: true });
+    pair.writeStackFile(withVersion(next, restore));
+    await explained(pair, pair.pulumiUp());
+    expect(await written(pair)).toEqual(["before"]);
+    await expectDualStack();
+    expect(await clusterStatus(pair.lab, ["--wait", "2m"])).toMatchObject({ code: 0 });
+  });
+
   it("a kubelet's serving certificate is valid for its IPv6 address", async () => {
     const address = ipv6Of(pair.addressOf("w1"));
     const verified = `-CAfile /etc/kubernetes/pki/ca.crt -verify_ip ${address} -verify_return_error`;

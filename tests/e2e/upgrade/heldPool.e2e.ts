@@ -2,6 +2,8 @@ import { attempt } from "../../../lab/process";
 import { productCommand } from "../../../lab/pulumi";
 import { nodes } from "../support/cluster/nodes";
 import { sandboxImage } from "../support/cluster/sandboxImage";
+import { createSnapshot, restoring } from "../support/restore/backup";
+import { write, written } from "../support/restore/workload";
 import type { Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
 import { kubernetesVersion } from "../support/upgrade";
@@ -45,6 +47,8 @@ const database = (): Promise<string> =>
 const containerd = (): Promise<string> =>
   cluster.outputOf("w1", "systemctl show -p MainPID --value containerd");
 
+let snapshot: string;
+
 beforeAll(async () => {
   cluster.writeStackFile(withPool(former, ["w1"]));
   await cluster.freshHosts();
@@ -71,6 +75,7 @@ it("an upgrade leaves a held pool its kubelet, its containerd and its pods", asy
 });
 
 it("a new worker of the pool joins with the older kubelet, and nothing counts as wrong", async () => {
+  snapshot = await createSnapshot(cluster);
   cluster.writeStackFile(withPool(next, ["w1", "w2"], former));
   await cluster.addHosts();
   await cluster.pulumiUp();
@@ -80,6 +85,21 @@ it("a new worker of the pool joins with the older kubelet, and nothing counts as
     `w1, w2: ${former}, held by the pool database`,
   );
   await command("drift");
+});
+
+it("after a restore the pool is still held, also the worker that the snapshot does not know", async () => {
+  await write(cluster, "after");
+  cluster.writeStackFile((stack) => {
+    withPool(next, ["w1", "w2"], former)(stack);
+    restoring({ from: snapshot, reason: "older than w2", evenIfHealthy: true })(stack);
+  });
+  await cluster.pulumiUp();
+  expect(await written(cluster)).toEqual([]);
+  expect(await versions()).toEqual({ cp1: next, w1: former, w2: former });
+  expect(await command("status", "--wait", "2m")).toContain(
+    `w1, w2: ${former}, held by the pool database`,
+  );
+  await cluster.kubectl("rollout status deployment database --timeout=120s");
 });
 
 it("the pool follows later, with a drain", async () => {

@@ -34,7 +34,7 @@ export interface DualStackCluster {
 export function dualStackTests(
   pair: Suite,
   { edit, oneAtATime = false }: DualStackCluster,
-  more: () => void,
+  more: (expectDualStack: () => Promise<void>) => void,
 ): void {
   const restarted = oneAtATime ? ["cp1"] : nodes;
   let before: Snapshots;
@@ -78,7 +78,7 @@ export function dualStackTests(
     await expectNoDrift(pair, ["lb", ...nodes]);
   });
 
-  more();
+  more(expectDualStack);
 
   it(`the same holds after a restart of ${restarted.join(" and ")}`, async () => {
     await rebooted(pair, restarted);
