@@ -25,6 +25,11 @@ export const subjects: readonly Subject[] = [
       "Ubuntu itself; the scenario of the README with Cilium in one piece, which has only passed in parts",
   },
   {
+    subject: "The features together",
+    groups: ["life"],
+    untested: "the same with external etcd, dual stack or pools",
+  },
+  {
     subject: "Pulumi",
     tested:
       "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, with Node.js 22 on Linux and the lab's own `command` plugin and language host",
@@ -69,7 +74,7 @@ export const subjects: readonly Subject[] = [
     groups: ["three", "endpoint", "one-to-three"],
     tested: "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP",
     untested:
-      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with DNS names, nginx, Cilium, pools, an existing load balancer or a restore",
+      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer, or in the run of a restore",
   },
   {
     subject: "[Static pods](../configure/static-pods.md)",
@@ -85,8 +90,7 @@ export const subjects: readonly Subject[] = [
   {
     subject: "[Pod networks](../configure/pod-networks.md)",
     groups: ["cilium"],
-    tested:
-      "Cilium's `mtu`; Cilium with the hardened profile through a power failure, a patch upgrade and a restore; flannel's chart",
+    tested: "Cilium's `mtu`; flannel's chart",
     untested:
       "Cilium's WireGuard, `routing: native`, `replaceKubeProxy` and `exclusive: false`; an upgrade of Cilium; Multus; the charts of Calico and Cilium; a change to or from a chart; the teardown of a real Calico",
   },
@@ -121,7 +125,7 @@ export const subjects: readonly Subject[] = [
     groups: ["charts"],
     tested: "Helm 4.2.0; the takeover of a release that Helm has installed",
     untested:
-      "a restore, an upgrade of Kubernetes or dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
+      "dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
     subject: "[Hardening](../configure/hardening.md)",
@@ -134,7 +138,7 @@ export const subjects: readonly Subject[] = [
     subject: "[Replacing keys](../operate/replacing-keys.md)",
     groups: ["keys", "externalKeys"],
     untested:
-      "a renewed certificate or a Kubernetes CA of your own; calling a replacement off; a join or a restore between two phases; Cilium",
+      "a renewed certificate or a Kubernetes CA of your own; a join or a restore between two phases",
   },
   {
     subject: "[Pipelines](../operate/pipelines.md) and [OIDC](../configure/oidc.md)",
@@ -154,11 +158,11 @@ export const subjects: readonly Subject[] = [
     tested:
       "takeovers with Kubernetes 1.30 and 1.37, behind HAProxy or static pods; conversions with stand-ins for Calico and NodeLocal DNS",
     untested:
-      "a cluster that kubespray itself has built; the real Calico or Cilium; kube-vip; a conversion with IPVS, or to another version of containerd",
+      "a cluster that kubespray itself has built; the real Calico, or a Cilium that kubeadm-ha has not installed; kube-vip; a conversion with IPVS, or to another version of containerd",
   },
   {
     subject: "Failures, updates of kubeadm-ha, and the other commands",
     groups: "others",
-    untested: "`kubeadm-ha drift` on hosts, for the objects of Cilium and metrics-server",
+    untested: "`kubeadm-ha drift` on hosts, for a changed object of Cilium or metrics-server",
   },
 ];

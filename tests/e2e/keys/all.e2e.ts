@@ -8,11 +8,13 @@ import { killDuringUp } from "../support/faults/interruption";
 import { expectNoDrift } from "../support/hosts/drift";
 import { createSnapshot, restoring } from "../support/restore/backup";
 import type { Edit } from "../support/suite/stackFile";
-import { controlPlanes } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
 import { openShop, underLoad } from "../support/writes/underLoad";
 
-const cluster = suite("stacked");
+const cluster = suite("pair");
+const controlPlanes = ["cp1"];
+/** The only API server restarts in each phase. `life/long` measures the pauses with three. */
+const restarting = { apiGap: 120 };
 const onAll = (status: number) => controlPlanes.map(() => status);
 const statuses = (credential: string, path?: string) =>
   statusesFor(cluster, controlPlanes, credential, path);
@@ -39,7 +41,7 @@ const trustedByAggregation = () =>
   );
 const expectMetrics = () =>
   eventually(120, async () =>
-    expect(await cluster.kubectl("top nodes --no-headers")).toMatch(/^(\w+ +\d+m .*\n?){4,}$/),
+    expect(await cluster.kubectl("top nodes --no-headers")).toMatch(/^(\w+ +\d+m .*\n?){2,}$/),
   );
 const password = () => cluster.kubectl("get secret login -o jsonpath='{.data.password}'");
 const stored = () => storedSecret(cluster, "cp1", "default", "login");
@@ -88,7 +90,7 @@ it("a revoked kubeconfig is refused, and nothing restarts", async () => {
 
 it("the phase trust keeps all credentials valid, and status names the pods to restart", async () => {
   inPhase("trust");
-  await underLoad(cluster, "the phase trust", () => cluster.pulumiUp());
+  await underLoad(cluster, "the phase trust", () => cluster.pulumiUp(), restarting);
   await expectOldOnes(200);
   expect(await keyReplacement(cluster)).toMatchObject({
     hasEnded: true,
@@ -104,14 +106,19 @@ it("the phase trust keeps all credentials valid, and status names the pods to re
 
 it("the phase switch ends after it was killed, and renews tokens and Secrets", async () => {
   inPhase("switch");
-  await underLoad(cluster, "the phase switch, killed once", async () => {
-    const line = "update-control-plane: renewing certificates";
-    await killDuringUp(cluster, { on: "cp2", line, resource: "cp2-update" });
-    inPhase("drop");
-    await expect(cluster.pulumiPreview()).rejects.toThrow("switch, which has not ended");
-    inPhase("switch");
-    await cluster.pulumiUp();
-  });
+  await underLoad(
+    cluster,
+    "the phase switch, killed once",
+    async () => {
+      const line = "update-control-plane: renewing certificates";
+      await killDuringUp(cluster, { on: "cp1", line, resource: "cp1-update" });
+      inPhase("drop");
+      await expect(cluster.pulumiPreview()).rejects.toThrow("switch, which has not ended");
+      inPhase("switch");
+      await cluster.pulumiUp();
+    },
+    restarting,
+  );
   await expectOldOnes(200);
   await expect(kubectlWith(cluster, old.kubeconfig, "get nodes")).rejects.toThrow("x509");
   expect(await stored()).toMatch(/^k8s:enc:secretbox:v1:kubeadm-ha-2:/);
@@ -128,7 +135,7 @@ it("the phase switch ends after it was killed, and renews tokens and Secrets", a
 
 it("after the phase drop, the old kubeconfig, token and kubelet certificate are refused", async () => {
   inPhase("drop");
-  await underLoad(cluster, "the phase drop", () => cluster.pulumiUp());
+  await underLoad(cluster, "the phase drop", () => cluster.pulumiUp(), restarting);
   await expectOldOnes(401);
   expect(await trustedByAggregation()).not.toContain(old.ca);
   expect(await kubectlWith(cluster, person, "auth whoami")).toContain("alice");

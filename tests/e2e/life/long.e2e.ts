@@ -407,3 +407,13 @@ stage("the same stack adopts it again", async () => {
   await change("the run without the section adopt", up, clients);
   expect(await kubeadmHa("backup")).toMatch(/^created the snapshot /m);
 });
+
+// Not a part of those stages, so that a long pause does not keep the later ones from running.
+it.each(["the phase trust", "the phase switch", "the phase drop"])(
+  "%s has paused the API for less than 10 seconds, and the application for less than 5",
+  (phase) => {
+    const measured = stages.resultOf(phase) as Pauses | undefined;
+    expect(measured?.api).toBeLessThan(10);
+    expect(measured?.application).toBeLessThan(5);
+  },
+);

@@ -23,6 +23,11 @@ export class Stages {
     return name in this.passed;
   }
 
+  /** The result of a part that has passed. */
+  resultOf(name: string): unknown {
+    return this.passed[name];
+  }
+
   /** Runs a part of a stage, unless it has passed in an earlier run. @returns its result, which must fit into JSON. */
   async once<T>(name: string, work: () => Promise<T>): Promise<T> {
     if (!this.has(name)) {
