@@ -7,6 +7,16 @@ write_hosts_entries() {
   if grep -q manage_etc_hosts /etc/hosts; then write_block "$HOSTS_TEMPLATE" "$1"; fi
 }
 
+# disown_hosts_entries: removes the block's markers, so that its lines are the user's, and stay.
+disown_hosts_entries() {
+  local file text
+  for file in /etc/hosts "$HOSTS_TEMPLATE"; do
+    grep -qsx '# begin kubeadm-ha' "$file" || continue
+    text=$(sed -E '/^# (begin|end) kubeadm-ha$/d' "$file")
+    printf '%s\n' "$text" >"$file"
+  done
+}
+
 # write_block FILE TEXT: does nothing if the file does not exist.
 write_block() {
   local text block

@@ -78,6 +78,19 @@ describe("the preparation", () => {
   const restarts = (): string[] =>
     host.calls("systemctl").filter((call) => /restart|stop/.test(call));
 
+  it("keeps the names that a released cluster has in /etc/hosts, such as that of its endpoint", () => {
+    const ADOPT = makeMember(host);
+    const own = "# Your system has configured 'manage_etc_hosts' as True.\n";
+    const name = "10.0.0.9 api.example.com\n";
+    const files = ["/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl"];
+    for (const file of files)
+      host.write(file, `${own}# begin kubeadm-ha\n${name}# end kubeadm-ha\n`);
+    host.write(`${state}/marker`, "cluster=released-c0\nname=cp1\nrole=control-plane\n");
+    expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
+    expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
+    expect(files.map((file) => host.read(file))).toEqual([own + name, own + name]);
+  });
+
   it("marks a member, keeps its configuration, and leaves all restarts to its update", () => {
     const ADOPT = makeMember(host);
     expect(host.prepare({ ADOPT, ADDRESS })).toEqual(succeeded);
