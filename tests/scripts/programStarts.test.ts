@@ -1,5 +1,5 @@
 // Times are too noisy for a test, so these goldens count their causes: the programs that the steps of a creation and of `kubeadm-ha status`
-// start on a host where nothing goes wrong. After an intended change, run this file with UPDATE_GOLDEN=1.
+// start on a host where nothing goes wrong. After an intended change, run `npm run test:golden:update`.
 import { accessRbac, joinRbac } from "../../components/kubernetes/render/accessRbac";
 import { drainRbac } from "../../components/kubernetes/render/drainRbac";
 import { fixedSettings } from "../../components/kubernetes/render/fixedSettings";
