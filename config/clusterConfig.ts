@@ -1,8 +1,7 @@
-import { createHash } from "node:crypto";
-
 import * as pulumi from "@pulumi/pulumi";
 
 import { renderCharts, type RenderedCharts } from "./charts/renderCharts";
+import { sha256Of } from "./sha256";
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
@@ -132,7 +131,7 @@ function givenKeys(secret: string): GivenKeys {
 }
 
 function givenEncryptionKey(key: string): GivenEncryptionKey {
-  return { key: pulumi.secret(key), digest: createHash("sha256").update(key).digest("hex") };
+  return { key: pulumi.secret(key), digest: sha256Of(key) };
 }
 
 /** Pulumi shows a RunError without a stack trace. */

@@ -2,12 +2,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import { archiveOf, cachedArchive, digestOf } from "../../config/charts/archive";
+import { archiveOf, cachedArchive } from "../../config/charts/archive";
 import { writeToCache } from "../../config/charts/cache";
 import { chartsOf } from "../../config/charts/chartsOf";
 import { ChartFault } from "../../config/charts/fault";
 import { Helm } from "../../config/charts/helm";
 import type { Spec } from "../../config/schema/spec";
+import { ociDigestOf } from "../../config/sha256";
 import { readLocalBytes } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { writeWhole } from "./files";
@@ -33,7 +34,7 @@ export async function gatherCharts(folder: string, { spec, passwords }: Source):
   try {
     for (const { origin: repository, file, ...chart } of charts) {
       const present = readLocalBytes(path.resolve(folder, file));
-      if (present !== undefined && digestOf(present) === chart.digest) continue;
+      if (present !== undefined && ociDigestOf(present) === chart.digest) continue;
       const logins = { registries: spec.registries, passwords };
       const archive = archiveOf(helm, { ...chart, repository }, logins);
       await writeWhole(path.join(folder, file), (to) =>

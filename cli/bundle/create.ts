@@ -8,6 +8,7 @@ import { lt } from "semver";
 import { chartsOf } from "../../config/charts/chartsOf";
 import type { Architecture } from "../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../config/facts/kubeadmImages";
+import { sha256Of } from "../../config/sha256";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { packageVersion } from "../packageFolder";
@@ -16,7 +17,7 @@ import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/rout
 import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";
-import { listFiles, prune, sha256Of, sumsOf, writeTexts } from "./files";
+import { listFiles, prune, sumsOf, writeTexts } from "./files";
 import { gatherImages } from "./images/gather";
 import { layout, readManifest, type Manifest } from "./manifest";
 import { needsOf } from "./needs";

@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import path from "node:path";
 import { pipeline } from "node:stream/promises";
 
+import { sha256Of } from "../../config/sha256";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
@@ -35,11 +36,6 @@ export function writeTexts(folder: string, texts: Readonly<Record<string, string
   } finally {
     for (const { at } of files) fs.rmSync(`${at}.part`, { force: true });
   }
-}
-
-/** A text's SHA-256, in hexadecimal digits. */
-export function sha256Of(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }
 
 /** A file's SHA-256, in hexadecimal digits. */

@@ -1,5 +1,3 @@
-import { createHash } from "node:crypto";
-
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { existingEtcdParameters } from "../../components/etcd/existingEtcd";
@@ -7,6 +5,7 @@ import { loadBalancerVerification } from "../../components/loadBalancer/render/p
 import { warningsIn, withoutWarnings } from "../../components/steps/warnings";
 import type { Spec } from "../../config/schema/spec";
 import { endpointOf, managedLoadBalancerOf } from "../../config/facts/topology";
+import { sha256Of } from "../../config/sha256";
 import { guardExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { withProgress } from "../progress";
@@ -113,7 +112,7 @@ export async function maintain(
 
   function ofRound(): { readonly PACKAGES: "no"; readonly ROUND: string } {
     const names = wanted.map(({ name }) => name).join(" ");
-    return { PACKAGES: "no", ROUND: createHash("sha256").update(names).digest("hex") };
+    return { PACKAGES: "no", ROUND: sha256Of(names) };
   }
 
   /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */

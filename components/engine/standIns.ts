@@ -1,8 +1,8 @@
 // Validation and the renderers need plain text, but a preview does not know a new machine's address. So a text stands in for each
 // unknown value, and every input that contains one is unknown again when it is registered. An update has no stand-ins.
-import { createHash } from "node:crypto";
-
 import * as pulumi from "@pulumi/pulumi";
+
+import { sha256Of } from "../../config/sha256";
 
 /** Unknown Outputs, by the text that stands in for each. */
 type StandIns = Map<string, pulumi.Output<unknown>>;
@@ -97,5 +97,5 @@ export const hideStandIns: pulumi.ResourceTransformation = ({ props, opts }) => 
 export function digestOf(text: string, digits?: number): string {
   const unknown = unknownIn(text);
   if (unknown !== undefined) return wordFor(unknown);
-  return createHash("sha256").update(text).digest("hex").slice(0, digits);
+  return sha256Of(text).slice(0, digits);
 }

@@ -1,8 +1,7 @@
 // Makes setting the stack file back a way out (docs/develop/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
 // success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
-import { createHash } from "node:crypto";
-
 import { hostEntriesOf, nodesOf, type HostEntry } from "../../config/facts/topology";
+import { sha256Of } from "../../config/sha256";
 import { summariesOf } from "../addons/summaries";
 import { imagesConfiguration } from "../kubernetes/render/kubeadm";
 import { addonsPart, clusterPart } from "../steps/repeats";
@@ -125,5 +124,5 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
 }
 
 function digest(value: unknown): string {
-  return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 12);
+  return sha256Of(JSON.stringify(value)).slice(0, 12);
 }

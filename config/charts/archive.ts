@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 
 import { FAILSAFE_SCHEMA, load } from "js-yaml";
@@ -6,6 +5,7 @@ import { list } from "tar";
 
 import type { ChartSpec } from "../schema/chart";
 import { valueAt } from "../schema/fragments/tree";
+import { ociDigestOf } from "../sha256";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
 import { chartCache, writeToCache } from "./cache";
 import { download, type Logins } from "./download";
@@ -44,7 +44,7 @@ export function archiveOf(helm: Helm, chart: ChartSpec, logins: Logins): Archive
       "version",
     );
   }
-  const digest = digestOf(bytes);
+  const digest = ociDigestOf(bytes);
   if (wanted === undefined) {
     const message = `is missing; to pin the archive that ${what} has now, set \`digest: ${digest}\``;
     throw new ChartFault(message, "digest");
@@ -64,9 +64,9 @@ export function cachedArchive({ name, version, digest = "" }: ChartSpec): string
 function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffer {
   const { digest } = chart;
   const cached = digest === undefined ? undefined : readLocalBytes(cachedArchive(chart));
-  if (cached !== undefined && digestOf(cached) === digest) return cached;
+  if (cached !== undefined && ociDigestOf(cached) === digest) return cached;
   const bytes = download(helm, chart, logins);
-  const file = cachedArchive({ ...chart, digest: digestOf(bytes) });
+  const file = cachedArchive({ ...chart, digest: ociDigestOf(bytes) });
   try {
     writeToCache(file, bytes);
   } catch (error) {
@@ -76,11 +76,6 @@ function cachedOrDownloaded(helm: Helm, chart: ChartSpec, logins: Logins): Buffe
     );
   }
   return bytes;
-}
-
-/** The digest of an archive, as the stack file has it. */
-export function digestOf(bytes: Buffer): string {
-  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 
 /** A damaged archive has no files. */

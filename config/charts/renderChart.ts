@@ -1,7 +1,6 @@
 // Renders one chart. A template can put a secret value anywhere, and can encode or hash it, so no search finds all its traces. Everything
 // that is shown therefore comes from a second rendering, in which Helm has got stand-ins for the secrets.
-import { createHash } from "node:crypto";
-
+import { sha256Of } from "../sha256";
 import { apisDefinedBy, changeEvents, hookEvents, type Addon } from "../sources/addons";
 import { secretNamesIn, standIn, valuesWith, type ChartSecrets } from "../sources/chartSecrets";
 import { valuesInYaml12 } from "../sources/manifest";
@@ -143,7 +142,7 @@ function addonOf(
     namespace,
     release: {
       name: release,
-      revision: createHash("sha256").update(JSON.stringify(contents)).digest("hex"),
+      revision: sha256Of(JSON.stringify(contents)),
       hooks: Object.fromEntries(events.map((event) => [event, textOf(rendering[event])])),
       ...(chart.uninstallHooks === true && { uninstallHooks: true }),
       secrets,

@@ -2,13 +2,14 @@ import { renderedChartProblems } from "../checks/chartProblems";
 import type { Problem } from "../checks/problem";
 import { stableApis } from "../facts/stableApis";
 import type { Spec } from "../schema/spec";
+import { ociDigestOf } from "../sha256";
 import { readContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf, type Addon } from "../sources/addons";
 import { secretNamesIn, type ChartSecrets } from "../sources/chartSecrets";
 import { readLocalBytes, readLocalFile } from "../sources/readLocalFile";
 import type { RegistryPasswords } from "../sources/registryPasswords";
 import { InvalidStackFile, problemsText } from "../sources/stackSettings";
-import { archiveOf, digestOf } from "./archive";
+import { archiveOf } from "./archive";
 import { remembered } from "./cache";
 import { chartsOf, type ChartEntry } from "./chartsOf";
 import { ChartFault } from "./fault";
@@ -99,7 +100,7 @@ function knownChart(
   const { chart } = entry;
   const files = [chart.file, chart.valuesFile].map((file) => {
     const bytes = file === undefined ? undefined : readLocalBytes(file);
-    return bytes && digestOf(bytes);
+    return bytes && ociDigestOf(bytes);
   });
   const used = secretNamesIn(chart.values).flatMap((name) => secrets?.[name] ?? []);
   const inputs = [helm.version, { ...entry, path: undefined }, files, cluster];

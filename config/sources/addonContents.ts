@@ -1,8 +1,7 @@
 // All that a run must know of an add-on's objects. Reading megabytes of CRDs takes seconds, so the cache keeps this of a chart.
-import { createHash } from "node:crypto";
-
 import type { GroupKind } from "../facts/kinds";
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import { sha256Of } from "../sha256";
 import {
   apisDefinedBy,
   hookEvents,
@@ -109,7 +108,7 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
     if (!isTree(inner)) return inner;
     return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
   });
-  return createHash("sha256").update(text).digest("hex").slice(0, 20);
+  return sha256Of(text).slice(0, 20);
 }
 
 function shownOf(object: ManifestObject): unknown {

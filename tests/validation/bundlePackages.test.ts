@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import type { BundledRepository } from "../../cli/bundle/manifest";
-import { sha256Of } from "../../cli/bundle/files";
 import { withApt } from "../../cli/bundle/packages/apt";
 import { gatherPackages, type WantedPackages } from "../../cli/bundle/packages/gather";
 import { offeredReleases } from "../../cli/bundle/packages/kubernetes";
 import { run } from "../../cli/bundle/programs";
+import { sha256Of } from "../../config/sha256";
 
 jest.mock("../../components/hosts/render/apt", () => ({
   kubernetesRepository: (version: string) => `${url}/k8s-${version.split(".")[1]}/`,

@@ -1,9 +1,8 @@
 // What is different for a cluster of version 0.1.0, whose state and hosts have format 1.
-import { createHash } from "node:crypto";
-
 import { isOfFirstFormat, nameIn } from "../../../components/urns";
 import type { Role } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import { sha256Of } from "../../../config/sha256";
 import { runPulumi } from "../../pulumi";
 import { revealed, type StateResource } from "../../state";
 import type { Finding } from "../description";
@@ -11,7 +10,7 @@ import type { HostIdentity } from "./hostIdentity";
 
 /** The id that such a cluster gets. Hosts recognize their stack by it: see `is_former_id` in components/scripts/host/adoptee.sh. */
 export function idAfterFirstFormat(formerId: string): string {
-  return createHash("sha256").update(`after format 1: ${formerId}\n`).digest("hex").slice(0, 16);
+  return sha256Of(`after format 1: ${formerId}\n`).slice(0, 16);
 }
 
 /** A host of format 1 as if its marker had the new id already; any other as it is. */

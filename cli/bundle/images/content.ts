@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { z } from "zod";
 
+import { ociDigestOf } from "../../../config/sha256";
 import { Failure } from "../../failure";
-import { sha256Of } from "../files";
 
 const platform = z.object({
   os: z.string(),
@@ -30,11 +30,6 @@ export interface Copy {
   /** See {@link platformsOf}. */
   readonly platforms: readonly string[];
   readonly files: readonly string[];
-}
-
-/** The digest of a manifest's text. */
-export function digestOf(text: string): string {
-  return `sha256:${sha256Of(text)}`;
 }
 
 /** A digest without its algorithm. */
@@ -76,7 +71,7 @@ export function readCopy(folder: string, digest: string): Copy | undefined {
   };
   const visit = (name: string, wanted: string): ImageManifest => {
     const text = read(name);
-    if (digestOf(text) !== wanted) throw new Error(`${name} is damaged`);
+    if (ociDigestOf(text) !== wanted) throw new Error(`${name} is damaged`);
     const found = parseManifest(text);
     if ("manifests" in found) {
       for (const one of found.manifests) visit(`${hexOf(one.digest)}.manifest.json`, one.digest);

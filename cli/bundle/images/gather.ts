@@ -4,12 +4,13 @@ import path from "node:path";
 
 import type { Logins } from "../../../config/charts/download";
 import type { Architecture } from "../../../config/facts/etcdReleases";
+import { ociDigestOf } from "../../../config/sha256";
 import { Failure } from "../../failure";
 import { isReference, parseReference } from "../../images/reference";
 import { withProgress } from "../../progress";
 import { layout, type BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
-import { digestOf, hexOf, parseManifest, platformsOf, readCopy, type Copy } from "./content";
+import { hexOf, parseManifest, platformsOf, readCopy, type Copy } from "./content";
 import { RegistryFault } from "./faults";
 import { nameInMirror } from "./names";
 import { Skopeo } from "./skopeo";
@@ -88,7 +89,7 @@ async function digestToCopy(
   if (digest !== undefined) return digest;
   const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
   const found = parseManifest(text);
-  if (!("manifests" in found)) return digestOf(text);
+  if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((one) => one.platform)), architectures);
   // Only the first variant of an architecture runs on all its processors.
   const only = found.manifests.find(
@@ -97,7 +98,7 @@ async function digestToCopy(
       architectures.every((wanted) => wanted === platform.architecture) &&
       [undefined, "v1", "v8"].includes(platform.variant),
   );
-  return only?.digest ?? digestOf(text);
+  return only?.digest ?? ociDigestOf(text);
 }
 
 function requireArchitectures(platforms: readonly string[], wanted: readonly string[]): void {

@@ -2,13 +2,14 @@
 import path from "node:path";
 
 import { apiOf, hostOf, splitUrl, type ImageSources } from "../../../config/facts/registries";
+import { ociDigestOf } from "../../../config/sha256";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { Failure } from "../../failure";
 import { firstMirrorOf, parseReference } from "../../images/reference";
 import { withProgress } from "../../progress";
 import type { BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
-import { digestOf, parseManifest, platformsOf, readCopy } from "./content";
+import { parseManifest, platformsOf, readCopy } from "./content";
 import { RegistryFault } from "./faults";
 import { nameInMirror } from "./names";
 import { Skopeo, type Remote } from "./skopeo";
@@ -75,7 +76,7 @@ async function push(
     throw error;
   });
   if (present !== undefined) {
-    if (digestOf(present) === digest) return false;
+    if (ociDigestOf(present) === digest) return false;
     const found = parseManifest(present);
     if ("manifests" in found && found.manifests.some((one) => one.digest === digest)) return false;
     const described: unknown[] =
@@ -96,13 +97,13 @@ async function push(
     await skopeo.copy(target, from);
   };
   await withProgress(`pushing ${source}`, upload());
-  if (digestOf(await skopeo.inspect(target)) !== digest) {
+  if (ociDigestOf(await skopeo.inspect(target)) !== digest) {
     throw new Failure(
       `${target.host} has another digest than the bundle after the push\n  fix: use skopeo 1.6 or later, and a registry that stores manifests unchanged`,
     );
   }
   if (present !== undefined) {
-    process.stderr.write(`${target.host}/${target.name} was ${digestOf(present)} before\n`);
+    process.stderr.write(`${target.host}/${target.name} was ${ociDigestOf(present)} before\n`);
   }
   return true;
 }

@@ -4,9 +4,9 @@ import { homedir, tmpdir } from "node:os";
 import path from "node:path";
 
 import type { Architecture } from "../../../config/facts/etcdReleases";
+import { sha256Of } from "../../../config/sha256";
 import { Failure } from "../../failure";
 import { withProgress } from "../../progress";
-import { sha256Of } from "../files";
 import { isDiskFull, ProgramFailed, run } from "../programs";
 
 /** A repository of packages. */

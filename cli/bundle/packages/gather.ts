@@ -3,10 +3,11 @@ import fs from "node:fs";
 import path from "node:path";
 
 import { writeToCache } from "../../../config/charts/cache";
+import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
 import { withProgress } from "../../progress";
-import { sha256Of, sha256OfFile } from "../files";
+import { sha256OfFile } from "../files";
 import { layout, type BundledRepository } from "../manifest";
 import type { Program } from "../programs";
 import { withApt, type Apt } from "./apt";

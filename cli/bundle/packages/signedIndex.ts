@@ -3,8 +3,8 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import { sha256Of } from "../files";
 import { layout, type BundledRepository } from "../manifest";
 import { ProgramFailed, run } from "../programs";
 

@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 
+import { sha256Of } from "../../../config/sha256";
 import type { Addon } from "../../../config/sources/addons";
 import { removedReleases } from "../due";
 import type { AddonSummary } from "../summaries";
@@ -43,7 +43,7 @@ export function deliveryOf(
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
-  const formerMetricsMark = createHash("sha256").update(formerMetrics).digest("hex");
+  const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))
     .join("\n");

@@ -1,5 +1,4 @@
-import { createHash } from "node:crypto";
-
+import { sha256Of } from "../../../config/sha256";
 import { yamlDocuments } from "../../text/yaml";
 
 /** The image of metrics-server. */
@@ -107,7 +106,7 @@ function accessRules(): object[] {
 }
 
 function deployment(replicas: number, certificate: string): object {
-  const digest = createHash("sha256").update(certificate).digest("hex").slice(0, 16);
+  const digest = sha256Of(certificate).slice(0, 16);
   const apart = {
     topologyKey: "kubernetes.io/hostname",
     labelSelector: { matchLabels: labels },

@@ -7,13 +7,14 @@ import { list } from "tar";
 
 import { check } from "../../../cli/bundle/check";
 import { create } from "../../../cli/bundle/create";
-import { listFiles, prune, sha256Of, sumsOf } from "../../../cli/bundle/files";
+import { listFiles, prune, sumsOf } from "../../../cli/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/bundle/manifest";
 import { needsOf } from "../../../cli/bundle/needs";
 import { gatherForPulumi, installPlugins, platform } from "../../../cli/bundle/pulumiMachine";
 import { readSource } from "../../../cli/bundle/source";
 import { packagesOf } from "../../../components/hosts/packages";
 import { hostEntriesOf } from "../../../config/facts/topology";
+import { sha256Of } from "../../../config/sha256";
 import { resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import { root } from "../../support/stackFiles";
 
