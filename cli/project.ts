@@ -3,10 +3,11 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
+import { asTree, isTree } from "../config/schema/fragments/tree";
 import { readLocalFile } from "../config/sources/readLocalFile";
 import { Failure } from "./failure";
 import { jsonIn } from "./json";
-import { isMapping, readPulumiYaml } from "./pulumiYaml";
+import { readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */
 export interface Project {
@@ -41,7 +42,7 @@ export function projectAt(folder: string): Project | undefined {
   return {
     file,
     name,
-    config: isMapping(config) ? config : {},
+    config: asTree(config),
     stacksFolder: inFolder(stackConfigDir),
     programFolder: isFile ? path.dirname(entry) : existsSync(entry) ? entry : folder,
     // A program in Pulumi YAML is part of Pulumi.yaml.
@@ -93,12 +94,12 @@ export function selectedStack({ file, name }: Project): string | undefined {
   const digest = createHash("sha1").update(realpathSync(file)).digest("hex");
   const folder = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
   const { stack, stacks } = mappingIn(path.join(folder, `${name}-${digest}-workspace.json`));
-  const [first, ...others] = isMapping(stacks) ? new Set(Object.values(stacks)) : [stack];
+  const [first, ...others] = isTree(stacks) ? new Set(Object.values(stacks)) : [stack];
   return typeof first === "string" && others.length === 0 ? first : undefined;
 }
 
 /** A file that is missing or damaged has no keys. */
 function mappingIn(file: string): Readonly<Record<string, unknown>> {
   const value = jsonIn(readLocalFile(file) ?? "");
-  return isMapping(value) ? value : {};
+  return asTree(value);
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 
+import { isTree } from "../config/schema/fragments/tree";
 import { invisibleIn, retype } from "../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
 import { Failure } from "./failure";
@@ -52,11 +53,6 @@ const schema = FAILSAFE_SCHEMA.extend({
   ),
 });
 
-/** Whether a value of a YAML file has keys. */
-export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 /**
  * Reads Pulumi.yaml or a stack file as Pulumi does.
  *
@@ -78,7 +74,7 @@ export function readPulumiYaml(
   }
   try {
     const top = loadAll(text, undefined, { schema })[0] ?? {};
-    if (isMapping(top)) return { text, top };
+    if (isTree(top)) return { text, top };
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     // The error's own message quotes the lines around it, which may have a secret.

@@ -3,12 +3,13 @@ import { isIPv6 } from "node:net";
 
 import { merge, type Tree } from "../../components/text/merge";
 import type { Subnets } from "../../config/facts/dualStack";
+import { listAt } from "../../config/schema/fragments/tree";
 import { canonicalAddress, canonicalList } from "../../config/schema/ipv6";
 import type { Description, Finding } from "./description";
 import { obstacle } from "./findings";
 import { moveWorkloads, setKubeletArgument } from "./fixes";
 import type { FoundCluster, FoundNode } from "./foundCluster";
-import { endpointIn, listAt, textAt } from "./record";
+import { endpointIn, textAt } from "./record";
 
 const keys = ["podSubnet", "serviceSubnet"] as const;
 

@@ -1,10 +1,10 @@
 // A new worker has no proxy on localhost, so a pod network that asks the API there would never start on it.
-import { valueAt } from "../../config/schema/fragments/tree";
+import { listAt, valueAt } from "../../config/schema/fragments/tree";
 import type { Describer, Finding } from "./description";
 import { unchecked } from "./findings";
 import { converting, withEndpoint } from "./fixes";
 import type { FoundCluster } from "./foundCluster";
-import { listAt, textAt } from "./record";
+import { textAt } from "./record";
 import { isLoopback } from "./refusals";
 
 /** Calico takes the API's address from this ConfigMap. kubespray 2.30 and later put localhost there. */

@@ -4,7 +4,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { Netmask } from "netmask";
 
 import { merge } from "../../components/text/merge";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { listAt, valueAt } from "../../config/schema/fragments/tree";
 import { ipv6Cidr } from "../../config/schema/ipv6";
 import { cidr } from "../../config/schema/values";
 import type { Overrides } from "../setup/overrides";
@@ -12,7 +12,7 @@ import type { Description, Finding } from "./description";
 import { isDualStack } from "./dualStack";
 import { obstacle, unchecked } from "./findings";
 import type { FoundCluster } from "./foundCluster";
-import { listAt, textAt } from "./record";
+import { textAt } from "./record";
 
 const what = "the ConfigMap kubeadm-config has no podSubnet";
 const fix = "name the network that your pods have: --set network.podSubnet=10.244.0.0/16";

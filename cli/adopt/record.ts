@@ -26,12 +26,6 @@ export function textAt(tree: unknown, path: string): string {
   return typeof value === "string" ? value : "";
 }
 
-/** The list at a path with dots; empty if there is none. */
-export function listAt(tree: unknown, path: string): readonly unknown[] {
-  const value = valueAt(tree, path);
-  return Array.isArray(value) ? value : [];
-}
-
 /** The version of Kubernetes, without a leading v. */
 export function versionIn(configuration: Tree): string {
   return textAt(configuration, "kubernetesVersion").replace(/^v/, "");

@@ -1,5 +1,5 @@
 // Finds the images that objects of Kubernetes name.
-import { isCustom } from "../../config/facts/kinds";
+import { groupOf, isCustom } from "../../config/facts/kinds";
 import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 
 /** Without a registry, a folder or a tag, a word in a field `image` is more often something else. */
@@ -36,7 +36,7 @@ export function imagesIn(value: unknown, isInCustom = false): string[] {
 
 function isCustomResource({ apiVersion, kind }: Tree): boolean {
   if (typeof apiVersion !== "string" || typeof kind !== "string") return false;
-  return isCustom({ kind, group: apiVersion.replace(/\/?[^/]*$/, "") });
+  return isCustom({ kind, group: groupOf(apiVersion) });
 }
 
 /** An image in parts, as charts and some operators have it. Without a tag, only the operator knows the version. */

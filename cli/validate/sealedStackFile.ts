@@ -1,8 +1,9 @@
+import { isTree } from "../../config/schema/fragments/tree";
 import { secretKeys, stackFileOf, type StackFile } from "../../config/sources/stackFile";
 import { parseStackText, settingOf } from "../../config/sources/stackText";
 import { Failure } from "../failure";
 import type { Project } from "../project";
-import { isMapping, readPulumiYaml } from "../pulumiYaml";
+import { readPulumiYaml } from "../pulumiYaml";
 
 /** Far more values than Pulumi can pass on. Only aliases that contain each other or themselves have as many. */
 const most = { values: 1_000_000, levels: 1000 };
@@ -21,7 +22,7 @@ export function sealedStackFile(
   const { fileName } = names;
   const { text, top } = readPulumiYaml(file, fileName);
   const config = top["config"] ?? {};
-  if (!isMapping(config)) {
+  if (!isTree(config)) {
     throw new Failure(
       `${fileName} has a list or a text below \`config:\`\n  fix: write each setting as \`key: value\`, with a space after the colon`,
     );
@@ -60,14 +61,14 @@ export function sealedStackFile(
       return "[secret]";
     }
     if (Array.isArray(value)) return value.map((one) => passedOn(one, key, level + 1));
-    if (!isMapping(value)) return value;
+    if (!isTree(value)) return value;
     const inner = Object.keys(value).sort();
     return Object.fromEntries(inner.map((name) => [name, passedOn(value[name], key, level + 1)]));
   }
 }
 
 function isSecret(value: unknown): boolean {
-  return isMapping(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
+  return isTree(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }
 
 /** The project's own keys, without their prefix. */
@@ -81,7 +82,7 @@ function ownOf(config: Project["config"], project: Project): (readonly [string, 
 /** In Pulumi.yaml, keys below a key declare it, and its value is one of them. */
 function defaultsOf({ config }: Project): Project["config"] {
   const values = Object.entries(config).map(
-    ([key, one]) => [key, isMapping(one) ? (one["default"] ?? one["value"]) : one] as const,
+    ([key, one]) => [key, isTree(one) ? (one["default"] ?? one["value"]) : one] as const,
   );
   return Object.fromEntries(values.filter(([, value]) => value !== undefined && value !== null));
 }

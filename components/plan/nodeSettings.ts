@@ -3,9 +3,9 @@ import { load, loadAll } from "js-yaml";
 import { parse as parseToml } from "smol-toml";
 
 import { criPlugins } from "../../config/facts/containerd";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { asTree, valueAt } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
-import { isTree, merge, type Tree } from "../text/merge";
+import { merge, type Tree } from "../text/merge";
 import { groupBy } from "./groupBy";
 import type { NodeService } from "./parameterEffects";
 import type { Parameters } from "./state";
@@ -23,7 +23,7 @@ const sections = {
 export function nodeSettings(parameters: Parameters): Readonly<Record<NodeService, Flat>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
-  const files = treeOf(load(parameters["FILES"] ?? ""));
+  const files = asTree(load(parameters["FILES"] ?? ""));
   const pod = (name: keyof typeof sections): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters["CONTAINERD_CONFIG"] ?? "");
@@ -40,7 +40,7 @@ export function nodeSettings(parameters: Parameters): Readonly<Record<NodeServic
       ...argumentsIn(parameters["KUBELET_ARGUMENTS"] ?? ""),
     },
     containerd: {
-      ...flattened(treeOf(toml["plugins"])[criPlugins.server]),
+      ...flattened(asTree(toml["plugins"])[criPlugins.server]),
       // The sandbox image comes from there.
       ...flattened(cluster["imageRepository"], "imageRepository"),
     },
@@ -82,9 +82,9 @@ function documentsIn(parameters: Parameters): Record<"cluster" | "kubelet" | "pa
   const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
   const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) => loadAll(text ?? ""));
   const ofKind = (kind: string): Tree =>
-    treeOf(documents.find((one) => treeOf(one)["kind"] === kind));
-  const patches = treeOf(JSON.parse(parameters["PATCHES"] ?? "{}"));
-  const ownKubelet = treeOf(patches["kubeletconfiguration+merge.json"]);
+    asTree(documents.find((one) => asTree(one)["kind"] === kind));
+  const patches = asTree(JSON.parse(parameters["PATCHES"] ?? "{}"));
+  const ownKubelet = asTree(patches["kubeletconfiguration+merge.json"]);
   const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
   return { cluster: ofKind("ClusterConfiguration"), kubelet, patches };
 }
@@ -95,7 +95,7 @@ function staticPodSettings(
   patches: Tree,
   files: Tree,
 ): Flat {
-  const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = treeOf(
+  const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = asTree(
     valueAt(cluster, sections[name]),
   );
   const own = Object.entries(patches).filter(([file]) => file.startsWith(name));
@@ -118,7 +118,7 @@ function staticPodSettings(
 
 /** kubeadm's v1beta3 has arguments as a map. v1beta4 has a list, in which a name can repeat. */
 function byName(args: unknown): Tree {
-  if (!Array.isArray(args)) return treeOf(args);
+  if (!Array.isArray(args)) return asTree(args);
   const groups = groupBy(args as { name: string; value: string }[], ({ name }) => name);
   return Object.fromEntries(
     groups.map(([name, all]) => [name, all.map(({ value }) => value).join(",")]),
@@ -128,8 +128,4 @@ function byName(args: unknown): Tree {
 function argumentsIn(line: string): Flat {
   const found = [...line.matchAll(/(--[^= ]+)=(\S*)/g)];
   return Object.fromEntries(found.map(([, name = "", value = ""]) => [name, value]));
-}
-
-function treeOf(value: unknown): Tree {
-  return isTree(value) ? value : {};
 }

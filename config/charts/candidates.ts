@@ -1,5 +1,5 @@
 // Guesses from a template's text which values keep it from generating something. Only a rendering tells whether a guess is right.
-import { isTree, valueAt } from "../schema/fragments/tree";
+import { asTree, isTree, valueAt } from "../schema/fragments/tree";
 import { actionsIn, tokensOf } from "./actions";
 import type { Subject } from "./chartCopy";
 import { originOf, yamlIn, type ChartFolder } from "./subcharts";
@@ -161,7 +161,7 @@ function valuesOf(word: string, known: readonly string[]): string[] {
 }
 
 function pathsIn(values: unknown): string[] {
-  return Object.entries(isTree(values) ? values : {}).flatMap(([key, value]) =>
+  return Object.entries(asTree(values)).flatMap(([key, value]) =>
     isTree(value) ? pathsIn(value).map((path) => `${key}.${path}`) : key,
   );
 }

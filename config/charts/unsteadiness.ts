@@ -1,5 +1,5 @@
 // Refuses a chart that renders differently each time, and finds the values that cure it by rendering the chart with them.
-import { isTree } from "../schema/fragments/tree";
+import { withValue } from "../schema/fragments/tree";
 import { standIn } from "../sources/chartSecrets";
 import { usesWord } from "./actions";
 import { candidatesOf, type Setting } from "./candidates";
@@ -91,12 +91,6 @@ function trial(settings: readonly Setting[], subject: Subject): Place[] | undefi
   const second = render(secondZone);
   if (typeof second === "string") return undefined;
   return placesBetween(withRunningHooks(first, entry), withRunningHooks(second, entry));
-}
-
-function withValue(values: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
-  if (key === undefined) return value;
-  const tree = isTree(values) ? values : {};
-  return { ...tree, [key]: withValue(tree[key], rest, value) };
 }
 
 function placesBetween(one: Rendering, other: Rendering): Place[] {

@@ -1,5 +1,6 @@
 import type { z } from "zod";
 
+import { isTree } from "../schema/fragments/tree";
 import type { Settings } from "./rules/rule";
 import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
@@ -27,11 +28,11 @@ const lists: readonly {
  * counts as valid: a placeholder takes the entry's place.
  */
 export function validPartOf(input: unknown): Partial<Settings> {
-  const values = isObject(input) ? { ...input } : {};
+  const values = isTree(input) ? { ...input } : {};
   const hosts: HostEntry[] = [];
   for (const { role, setting, key, entry } of lists) {
     const value = values[setting];
-    const list = key === undefined ? value : isObject(value) ? value[key] : undefined;
+    const list = key === undefined ? value : isTree(value) ? value[key] : undefined;
     if (!Array.isArray(list) || (key !== undefined && isUnknownKey(setting, key, value))) continue;
     const parsed = Array.from(list as unknown[], (one) => entry.safeParse(one));
     const path = key === undefined ? setting : `${setting}.${key}`;
@@ -60,8 +61,4 @@ function isUnknownKey(setting: keyof Settings, key: string, value: unknown): boo
     (issue) =>
       issue.code === "unrecognized_keys" && issue.path.length === 0 && issue.keys.includes(key),
   );
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

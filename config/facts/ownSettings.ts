@@ -1,5 +1,5 @@
 import { argumentsOf } from "../checks/rules/extraArgs";
-import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import { isTree, valueAt, withValue, type Tree } from "../schema/fragments/tree";
 import type { ControlPlaneSpec, HostAddress, PoolSpec, Spec } from "../schema/spec";
 
 /** The settings in a node's entry that differ from those of all nodes. */
@@ -93,11 +93,6 @@ function mergedCluster(shared: Tree, own: Tree): Tree {
     if (!list) return merged;
     return withValue(merged, path.split("."), mergedByName(path, valueAt(shared, path), list));
   }, shared);
-}
-
-function withValue(tree: unknown, [key = "", ...rest]: readonly string[], value: unknown): Tree {
-  const parent = isTree(tree) ? tree : {};
-  return { ...parent, [key]: rest.length === 0 ? value : withValue(parent[key], rest, value) };
 }
 
 /** The order of the items is kept, because a variable can refer to an earlier one. */

@@ -1,6 +1,6 @@
 import yaml from "js-yaml";
 
-import { isTree, valueAt } from "../schema/fragments/tree";
+import { isTree, listAt, valueAt } from "../schema/fragments/tree";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { healthPaths } from "./files";
 
@@ -86,11 +86,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function listAt(root: unknown, path: string): readonly unknown[] {
-  const list = valueAt(root, path);
-  return Array.isArray(list) ? list : [];
 }
 
 /** An AuthenticationConfiguration. */

@@ -1,5 +1,6 @@
 import { CORE_SCHEMA, loadAll, Type, YAMLException, type Schema } from "js-yaml";
 
+import { groupOf } from "../facts/kinds";
 import { isTree, type Tree } from "../schema/fragments/tree";
 import { kubectlScalars } from "./kubectlScalars";
 
@@ -162,7 +163,7 @@ function objectOf(value: unknown, line: number): ManifestObject | string {
   if (!matches(namespace, /^[a-z0-9][a-z0-9-]*$/)) {
     return `the namespace of the ${kind} ${name} must be a DNS label, as text`;
   }
-  const group = apiVersion.slice(0, Math.max(apiVersion.indexOf("/"), 0));
+  const group = groupOf(apiVersion);
   const fault = kind === "Secret" && group === "" ? secretFault(value) : undefined;
   if (fault !== undefined) return `the Secret ${name} ${fault}`;
   return { line, kind, group, namespace, name, value };

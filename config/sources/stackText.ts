@@ -1,5 +1,7 @@
 import { loadAll } from "js-yaml";
 
+import { asTree } from "../schema/fragments/tree";
+
 /** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */
 export interface StackText {
   /** The project's name, which is the prefix of its keys. */
@@ -17,12 +19,12 @@ export interface StackText {
 export function parseStackText(text: string, project: string): StackText | undefined {
   try {
     const [first, ...more] = loadAll(text);
-    const top = objectOf(first);
+    const top = asTree(first);
     return {
       project,
       lines: text.split(/\r\n?|\n/),
       top,
-      config: objectOf(top["config"]),
+      config: asTree(top["config"]),
       hasMoreDocuments: more.some((document) => document !== null && document !== undefined),
     };
   } catch {
@@ -71,11 +73,6 @@ function isIn(written: unknown, passed: unknown): boolean {
     );
   }
   if (typeof written === "string") return typeof passed !== "string" || written === passed;
-  const entries = Object.entries(objectOf(written));
-  return entries.every(([key, value]) => key === "secure" || isIn(value, objectOf(passed)[key]));
-}
-
-function objectOf(value: unknown): Readonly<Record<string, unknown>> {
-  const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
-  return isObject ? (value as Record<string, unknown>) : {};
+  const entries = Object.entries(asTree(written));
+  return entries.every(([key, value]) => key === "secure" || isIn(value, asTree(passed)[key]));
 }

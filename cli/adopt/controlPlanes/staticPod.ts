@@ -4,7 +4,7 @@ import { parse } from "yaml";
 
 import { isTree, type Tree } from "../../../components/text/merge";
 import type { staticPods } from "../../../config/facts/ownSettings";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, valueAt } from "../../../config/schema/fragments/tree";
 import { keyed } from "./edits";
 
 /** The name of one of kubeadm's static pods, and of its container. */
@@ -87,7 +87,7 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
 /** The object at a path with dots; an empty one if there is none. */
 export function treeAt(root: unknown, path: string): Tree {
   const value = valueAt(root, path);
-  return isTree(value) ? value : {};
+  return asTree(value);
 }
 
 /** The component's own container. */

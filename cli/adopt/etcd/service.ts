@@ -3,7 +3,7 @@ import { posix } from "node:path";
 
 import { parse } from "yaml";
 
-import { isTree } from "../../../components/text/merge";
+import { asTree } from "../../../config/schema/fragments/tree";
 import { sectionsIn } from "../../support/sections";
 
 /** An etcd that systemd runs. */
@@ -90,7 +90,7 @@ function optionsInFile(text: string): Option[] {
     ["peer-transport-security", "peer-"],
   ]);
   const flatten = (tree: unknown, prefix: string): Option[] =>
-    Object.entries(isTree(tree) ? tree : {}).flatMap(([key, value]) => {
+    Object.entries(asTree(tree)).flatMap(([key, value]) => {
       const section = prefixes.get(key);
       if (section !== undefined) return flatten(value, section);
       const name = key.startsWith("allowed-") ? `${prefix || "client-"}cert-${key}` : prefix + key;

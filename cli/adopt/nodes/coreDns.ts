@@ -1,10 +1,10 @@
 import type { Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { kubeadmApi } from "../../../config/facts/versions";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { listAt, valueAt } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import type { FoundCluster } from "../foundCluster";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 import { about, loss, note, type Remark } from "./remarks";
 

@@ -1,12 +1,12 @@
 import { minor } from "semver";
 
 import type { Tree } from "../../../components/text/merge";
+import { listAt } from "../../../config/schema/fragments/tree";
 import { forAll } from "../../setup/forAll";
 import type { Describer, Description } from "../description";
 import { isDualStack } from "../dualStack";
 import { merged } from "../findings";
 import type { FoundCluster } from "../foundCluster";
-import { listAt } from "../record";
 import { admissionFindings } from "./admission";
 import { describeAptSources } from "./aptSources";
 import { dropInObstacles, readContainerd, sandboxImageOf, type Containerd } from "./containerd";

@@ -1,5 +1,6 @@
 import { isTree } from "../../../components/text/merge";
 import { apiOf, originOf, splitUrl } from "../../../config/facts/registries";
+import { asTree } from "../../../config/schema/fragments/tree";
 import { httpUrl } from "../../../config/schema/values";
 import { tomlTree } from "./containerdDump";
 
@@ -16,11 +17,7 @@ export function mirrorsInFile(registry: string, text: string): readonly string[]
   const isOrigin = server === undefined || server === originOf(registry);
   if (!isOrigin || !isTree(host) || Object.keys(rest).length > 0) return undefined;
   const apis = Object.entries(host).map(([url, table]) => {
-    const {
-      capabilities = ["pull", "resolve"],
-      override_path,
-      ...others
-    } = isTree(table) ? table : {};
+    const { capabilities = ["pull", "resolve"], override_path, ...others } = asTree(table);
     const serves = ["pull", "resolve"].every(
       (one) => Array.isArray(capabilities) && capabilities.includes(one),
     );

@@ -1,8 +1,9 @@
+import { listAt } from "../../../config/schema/fragments/tree";
 import { canonicalList } from "../../../config/schema/ipv6";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { ipv6AddressIn } from "../dualStack";
 import { setKubeletArgument } from "../fixes";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import { linesOf, type Inventory } from "./inventory";
 import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
 

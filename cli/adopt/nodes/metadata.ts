@@ -1,7 +1,7 @@
-import { isTree, type Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import type { Tree } from "../../../components/text/merge";
+import { asTree, listAt, valueAt } from "../../../config/schema/fragments/tree";
 import type { FoundNode } from "../foundCluster";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import { naming, note, type Remark } from "./remarks";
 
 const role = "node-role.kubernetes.io/control-plane";
@@ -33,7 +33,7 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   const taints = allTaints.filter((taint) => taint !== dedicating && !ofStates.test(taint.key));
 
   const found = valueAt(node, "metadata.labels");
-  const all = isTree(found) ? found : {};
+  const all = asTree(found);
   const ofKubeadm = [...(isControlPlane ? [role] : []), ...(dedicating ? [excluding] : [])];
   const isForeign = (key: string): boolean =>
     ofOperators.test(key) || (textAt(node, "spec.providerID") !== "" && ofCloud.test(key));

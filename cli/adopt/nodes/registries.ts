@@ -5,10 +5,10 @@ import { kubeletLogins } from "../../../components/hosts/render/registries";
 import { registryConfigPath } from "../../../components/kubernetes/render/containerd";
 import { isTree, type Tree } from "../../../components/text/merge";
 import { hostOf, splitUrl } from "../../../config/facts/registries";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, listAt, valueAt } from "../../../config/schema/fragments/tree";
 import { registries as schema } from "../../../config/schema/registries";
 import type { Description } from "../description";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import type { Containerd } from "./containerd";
 import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
@@ -174,9 +174,7 @@ async function sections(inventory: Inventory, { ofRegistries }: Containerd): Pro
   const tree = treeOf(ofRegistries);
   const tables = (section: string): [string, Tree][] => {
     const all = valueAt(tree, `registry.${section}`);
-    return Object.entries(isTree(all) ? all : {}).filter((one): one is [string, Tree] =>
-      isTree(one[1]),
-    );
+    return Object.entries(asTree(all)).filter((one): one is [string, Tree] => isTree(one[1]));
   };
   const source = (section: string, key: string, access: Access | undefined): Source => {
     const name = key

@@ -9,8 +9,9 @@ import {
   snapshotKeys,
 } from "../../../config/facts/containerd";
 import { defaultMirrorApis, splitUrl } from "../../../config/facts/registries";
+import { asTree } from "../../../config/schema/fragments/tree";
 import type { Spec } from "../../../config/schema/spec";
-import { isTree, merge, type Tree } from "../../text/merge";
+import { merge, type Tree } from "../../text/merge";
 
 /** Placeholder for the sandbox (pause) image. The host replaces it: only the installed kubeadm knows which image it needs. */
 export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
@@ -36,10 +37,10 @@ export function containerd2Config(settings: Tree): string {
   const [server, others] = split(rest, serverKeys);
   const [images, runtime] = split(others, [...imageKeys, ...newImageKeys]);
   const [snapshots, { runtimes, ...ofRuntimes }] = split(containerd, snapshotKeys);
-  const { bin_dir: binaries, ...network } = tableOf(cni);
+  const { bin_dir: binaries, ...network } = asTree(cni);
   const pinned = sandbox === undefined ? {} : { pinned_images: { sandbox } };
-  const converted = Object.entries(tableOf(runtimes)).map(([name, one]) => {
-    const { sandbox_mode: sandboxer, ...kept } = tableOf(one);
+  const converted = Object.entries(asTree(runtimes)).map(([name, one]) => {
+    const { sandbox_mode: sandboxer, ...kept } = asTree(one);
     return [name, { sandboxer, ...kept }] as const;
   });
   return fileOf(3, {
@@ -98,13 +99,9 @@ function fileOf(version: number, plugins: Tree): string {
   return `# Written by kubeadm-ha.\n${stringify({ version, imports: [dropIns], plugins })}`;
 }
 
-function tableOf(value: unknown): Tree {
-  return isTree(value) ? value : {};
-}
-
 /** The entries of a table that have one of these keys, and the others. */
 function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
-  const entries = Object.entries(tableOf(table));
+  const entries = Object.entries(asTree(table));
   const part = (wanted: boolean): Tree =>
     Object.fromEntries(entries.filter(([key]) => keys.includes(key) === wanted));
   return [part(true), part(false)];

@@ -1,6 +1,7 @@
 import { subnetList, type Subnets } from "../../../config/facts/dualStack";
 import { etcdPorts } from "../../../config/facts/ports";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
+import { asTree } from "../../../config/schema/fragments/tree";
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   certificateNamesOf,
@@ -160,7 +161,7 @@ function apiServerArguments(cluster: KubeadmCluster): unknown {
  */
 function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
   const readable = (component: unknown): Tree => {
-    const own = isTree(component) ? component : {};
+    const own = asTree(component);
     return {
       ...own,
       extraArgs: withArguments(api, own["extraArgs"], { "bind-address": "0.0.0.0" }),
@@ -205,5 +206,5 @@ function withArguments(
 
 function userApiServer({ fragments }: KubeadmCluster): Tree {
   const { apiServer } = fragments.cluster;
-  return isTree(apiServer) ? apiServer : {};
+  return asTree(apiServer);
 }

@@ -1,6 +1,6 @@
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
-import { isTree, valueAt } from "../../schema/fragments/tree";
+import { asTree, valueAt } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
 import { argumentsOf } from "./extraArgs";
 import type { Settings } from "./rule";
@@ -38,7 +38,7 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
     ...checkArguments("kubelet", "kubeletArguments", { extraArgs: settings.kubeletArguments }),
     ...["kubelet.featureGates", "kubeProxy.featureGates"].flatMap((path) => {
       const gates = valueAt(settings, path);
-      return Object.entries(isTree(gates) ? gates : {}).flatMap(([gate, isOn]) =>
+      return Object.entries(asTree(gates)).flatMap(([gate, isOn]) =>
         // A wrong value is reported already.
         isOn === undefined ? [] : check("featureGates", path, gate),
       );

@@ -1,5 +1,5 @@
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
-import { isTree, valueAt } from "../../schema/fragments/tree";
+import { asTree, isTree, valueAt } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 
@@ -37,7 +37,7 @@ export function containerdProblems({ containerd }: Settings<"containerd">): Prob
     found.push(["registry.mirrors", message]);
   }
   const runtimes = valueAt(containerd.settings, "containerd.runtimes");
-  for (const [name, runtime] of Object.entries(isTree(runtimes) ? runtimes : {})) {
+  for (const [name, runtime] of Object.entries(asTree(runtimes))) {
     if (name !== "runc" && isTree(runtime) && !runtime["runtime_type"]) {
       found.push([`containerd.runtimes.${name}.runtime_type`, "is missing"]);
     }

@@ -6,9 +6,30 @@ export function isTree(value: unknown): value is Tree {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
+/** The value if it is an object, and otherwise an empty object. */
+export function asTree(value: unknown): Tree {
+  return isTree(value) ? value : {};
+}
+
 /** The value at a path with dots; `undefined` if there is none. */
 export function valueAt(root: unknown, path: string): unknown {
   return path.split(".").reduce((value, key) => (isTree(value) ? value[key] : undefined), root);
+}
+
+/** The list at a path with dots; empty if there is none. */
+export function listAt(root: unknown, path: string): readonly unknown[] {
+  const value = valueAt(root, path);
+  return Array.isArray(value) ? value : [];
+}
+
+/** A copy in which the place that these keys lead to has the value. Missing objects are added. */
+export function withValue(
+  tree: unknown,
+  [key = "", ...rest]: readonly string[],
+  value: unknown,
+): Tree {
+  const parent = asTree(tree);
+  return { ...parent, [key]: rest.length === 0 ? value : withValue(parent[key], rest, value) };
 }
 
 /** A copy without the key at a path with dots, and without the objects that had nothing else. */
