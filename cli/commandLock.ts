@@ -1,6 +1,7 @@
 import { ClusterLock } from "../components/lock/clusterLock";
 import type { LockHost } from "../components/lock/lockHosts";
 import { Failure } from "./failure";
+import { note, warn } from "./print";
 
 /**
  * Takes the cluster's lock for a command, until its process ends.
@@ -12,12 +13,10 @@ export async function lockForCommand(
   operation: string,
   hosts: () => readonly LockHost[],
 ): Promise<ClusterLock> {
-  const say = (line: string): void => void process.stderr.write(`${line}\n`);
-  const warn = (text: string): void => say(`warning: ${text}`);
   const lock = new ClusterLock({
     operation,
     hosts,
-    say,
+    say: note,
     warn,
     refusal: (text) => new Failure(text),
   });

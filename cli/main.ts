@@ -3,6 +3,7 @@
 import { CommanderError } from "commander";
 
 import { Failure } from "./failure";
+import { note } from "./print";
 import { commandNames, createProgram, loadCommand } from "./program";
 
 /** Ends with an error. A {@link Failure}, and a file that cannot be used, is a message without a stack trace. */
@@ -14,7 +15,7 @@ function fail(error: Error, status = 1): void {
   }
   const { message, stack = message } = error;
   const isUsers = error instanceof Failure || "syscall" in error;
-  process.stderr.write(`error: ${isUsers ? message : stack}\n`);
+  note(`error: ${isUsers ? message : stack}`);
   process.exitCode = status;
 }
 

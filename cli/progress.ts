@@ -1,3 +1,5 @@
+import { note } from "./print";
+
 /** How often work that goes on is reported, in milliseconds. */
 const interval = 15_000;
 
@@ -10,8 +12,8 @@ const interval = 15_000;
 export async function withProgress<T>(what: string, work: Promise<T>): Promise<T> {
   const begin = performance.now();
   const seconds = (): number => Math.round((performance.now() - begin) / 1000);
-  const first = setTimeout(() => process.stderr.write(`${what} …\n`), 1000);
-  const later = setInterval(() => process.stderr.write(`${what} … (${seconds()} s)\n`), interval);
+  const first = setTimeout(() => note(`${what} …`), 1000);
+  const later = setInterval(() => note(`${what} … (${seconds()} s)`), interval);
   try {
     return await work;
   } finally {

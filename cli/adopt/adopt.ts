@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { Failure } from "../failure";
+import { say } from "../print";
 import { withProgress } from "../progress";
 import { Connections } from "../setup/connections";
 import { createStack, fileOf, hasSettings, planStack } from "../setup/newStack";
@@ -9,7 +10,6 @@ import { overridesOf, proposedStack } from "../setup/options";
 import { findProject, writeProject } from "../setup/project";
 import { Questions } from "../setup/questions";
 import { showResult } from "../setup/result";
-import { say } from "../setup/say";
 import { parseTarget } from "../setup/target";
 import { examine } from "./examine";
 import { isReleased, ownerOf } from "./identity";

@@ -1,6 +1,7 @@
+import { say } from "../print";
 import { keyText } from "../setup/loginKeys";
-import { say, table } from "../setup/say";
 import { targetText } from "../setup/target";
+import { indentedTable } from "../table";
 import type { Finding } from "./description";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 import type { Logins } from "./logins";
@@ -34,7 +35,11 @@ export function showCluster(
     ["etcd", isStacked(configuration) ? "stacked" : "external"],
     ["login", `${keyText(keyFile)}${through}`],
   ];
-  say(...[`Kubernetes ${version}:`, ...table(rows), "", ...table(facts)].map(printable));
+  say(
+    ...[`Kubernetes ${version}:`, ...indentedTable(rows), "", ...indentedTable(facts)].map(
+      printable,
+    ),
+  );
 }
 
 /** Shows the findings by their kinds. */

@@ -11,6 +11,7 @@ import { stackCommand } from "../commandLine";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
+import { note, print, warn } from "../print";
 import { withProgress } from "../progress";
 import { StackHosts } from "../stackHosts";
 import { backupsIn, backupTable } from "./backupList";
@@ -37,11 +38,6 @@ export function createCommand(): Command {
     .addArgument(new Argument("[action]", "what to do").choices(actions).default("create"))
     .action(run);
 }
-
-/** The command's output, a line at a time. */
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-
-const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
 
 /** Runs a step, and shows its warnings. @returns the rest of what it printed. */
 async function runStep<S extends Step>(
@@ -110,7 +106,7 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
       runStep(hosts, name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         failed += 1;
-        process.stderr.write(`${error.message}\n`);
+        note(error.message);
         // The host's own snapshots, if only the repository does not answer.
         return withoutWarnings(error.printed);
       }),

@@ -1,6 +1,7 @@
 // `kubeadm-ha bundle check`: compares a folder with its manifest, and the manifest with the stack file.
 import { gt } from "semver";
 
+import { print, warn } from "../print";
 import { withProgress } from "../progress";
 import { cacheCharts, chartsToBundle } from "./charts";
 import { purposeOf } from "./contents";
@@ -21,8 +22,8 @@ export async function check(folder: string, options: SourceOptions): Promise<boo
   report(`${folder} is damaged`, damageLines(damage, manifest), copyAgain);
   if (damage.size === 0) print(`${folder} is whole. It is for ${purposeOf(manifest)}.`);
   if (manifest.pulumi.platform !== platform) {
-    process.stderr.write(
-      `warning: Pulumi's plugins in the bundle are for ${manifest.pulumi.platform}, and do not run on this machine (${platform})\n`,
+    warn(
+      `Pulumi's plugins in the bundle are for ${manifest.pulumi.platform}, and do not run on this machine (${platform})`,
     );
   }
 
@@ -73,8 +74,4 @@ export function lackingIn(manifest: Manifest, source: Source): string[] {
       (chart) => `the chart ${chart.name} ${chart.version}, so no chart's images were checked`,
     ),
   ];
-}
-
-function print(...lines: readonly string[]): void {
-  process.stdout.write(`${lines.join("\n")}\n`);
 }

@@ -2,6 +2,7 @@ import { InvalidArgumentError, Option, type Command } from "commander";
 
 import { httpUrl } from "../../config/schema/values";
 import { documentedCommand, stackCommand, type Help } from "../commandLine";
+import { print } from "../print";
 import { repeated } from "../setup/options";
 import { versionOf, versionsOf } from "../upgrade/versionArgument";
 import { cacheCharts } from "./charts";
@@ -102,7 +103,7 @@ function unpackSubcommand(): Command {
       cacheCharts(folder, manifest.charts);
       const pieces = [...manifest.pulumi.plugins, ...manifest.charts];
       const names = pieces.map(({ name, version }) => `${name} ${version}`);
-      process.stdout.write(`This machine now has these plugins and charts: ${names.join(", ")}\n`);
+      print(`This machine now has these plugins and charts: ${names.join(", ")}`);
     });
 }
 

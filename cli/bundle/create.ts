@@ -11,7 +11,9 @@ import { areImagesKnown } from "../../config/facts/kubeadmImages";
 import { sha256Of } from "../../config/sha256";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { jsonText } from "../json";
 import { packageVersion } from "../packageFolder";
+import { print, warn } from "../print";
 import { withProgress } from "../progress";
 import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/route";
 import { gatherArchives } from "./archives";
@@ -59,7 +61,7 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
       `At the site, Pulumi's machine must be ${pulumi.platform}, and also needs:`,
       ...pulumi.needs.map((need) => `  ${need}`),
     ];
-    process.stdout.write(`${lines.join("\n")}\n`);
+    print(lines.join("\n"));
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     throw new Failure(
@@ -122,7 +124,7 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   const manifest = finish(folder, { ...contents, files }, texts);
   // The downloaded kubeadm has answered the doubt about an unknown release.
   for (const warning of needs.warnings.filter((text) => !text.startsWith("Kubernetes "))) {
-    process.stderr.write(`warning: ${warning}, with --image\n`);
+    warn(`${warning}, with --image`);
   }
   return manifest;
 }
@@ -170,7 +172,7 @@ function finish(folder: string, begun: Manifest, texts: Record<string, string>):
   const manifest = { ...begun, files: { ...begun.files, ...Object.fromEntries(added) } };
   const lists: Record<string, string> = {
     [layout.contents]: contentsOf(manifest),
-    [layout.manifest]: `${JSON.stringify(manifest, undefined, 2)}\n`,
+    [layout.manifest]: jsonText(manifest),
   };
   const sums = sumsOf(manifest, (name) => lists[name] ?? "");
   writeTexts(folder, { ...texts, [layout.sums]: sums, ...lists });

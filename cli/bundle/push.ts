@@ -6,6 +6,7 @@ import { dump } from "js-yaml";
 
 import { absolutePath } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { note } from "../print";
 import { requireWhole } from "./files";
 import { pushImages } from "./images/push";
 import { layout, readManifest } from "./manifest";
@@ -46,6 +47,6 @@ export async function push(folder: string, options: PushOptions): Promise<void> 
     `Add the contents of ${path.join(folder, layout.web)} to what ${web} serves, and delete nothing there.`,
     "Then give these lines to `kubeadm-ha init --settings`, or put them below `config` in the stack file:",
   ];
-  process.stderr.write(`${notes.join("\n")}\n`);
+  note(notes.join("\n"));
   process.stdout.write(dump({ mirror: { apt, ...sources.mirror, files: `${web}/files` } }));
 }

@@ -20,6 +20,7 @@ import {
 import { readConfiguration } from "../configuration";
 import { Failure } from "../failure";
 import { proposedVersion } from "../init/options";
+import { warn } from "../print";
 import { fileOfStack, projectAt, selectedStack, stacksOf, type Project } from "../project";
 import { Overrides } from "../setup/overrides";
 import { readStack, type StackOptions } from "../stack";
@@ -97,8 +98,8 @@ async function passwordsOf(
     return parseRegistryPasswords(stackFile.registryPasswords);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    process.stderr.write(
-      `warning: the passwords of \`registries\` are not used, because Pulumi cannot read them here: ${error.message.split("\n")[0]}\n`,
+    warn(
+      `the passwords of \`registries\` are not used, because Pulumi cannot read them here: ${error.message.split("\n")[0]}`,
     );
     return {};
   }

@@ -3,6 +3,7 @@ import { styleText } from "node:util";
 import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
+import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -47,9 +48,7 @@ async function run(names: readonly string[], options: Options): Promise<void> {
   };
   const drift = await withProgress("looking for drift", findDrift(source, names));
   process.stdout.write(
-    options.json
-      ? `${JSON.stringify(drift, undefined, 2)}\n`
-      : report(drift, (color, text) => styleText(color, text)),
+    options.json ? jsonText(drift) : report(drift, (color, text) => styleText(color, text)),
   );
   process.exitCode = exitStatus[drift.state];
 }

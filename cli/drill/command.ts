@@ -1,6 +1,7 @@
 import { Argument, type Command } from "commander";
 
 import { stackCommand } from "../commandLine";
+import { print } from "../print";
 import { accessOf, Client } from "./client";
 import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
@@ -43,7 +44,6 @@ async function run(fault: Fault, options: StackOptions & { readonly yes?: true }
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
   await hosts.lock("kubeadm-ha drill");
   const clients: Client[] = [];
-  const print = (line: string): void => void process.stdout.write(`${line}\n`);
   try {
     const before = await withProgress(
       "checking that the cluster is healthy",

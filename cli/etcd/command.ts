@@ -6,6 +6,7 @@ import { stackCommand } from "../commandLine";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { onFirst } from "../firstHost";
+import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -62,7 +63,7 @@ async function run(
   );
   if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
   const members = membersIn(printed, all);
-  const json = `${JSON.stringify({ version: 1, members }, undefined, 2)}\n`;
+  const json = jsonText({ version: 1, members });
   process.stdout.write(options.json === true ? json : memberTable(members));
 }
 

@@ -3,6 +3,8 @@ import type { Command } from "commander";
 import { pendingIntermediate } from "../../components/plan/intermediateEtcd";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { jsonText } from "../json";
+import { warn } from "../print";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { appliedIn } from "../state";
 import { table } from "../table";
@@ -31,9 +33,9 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
     await intermediateOf(stack),
     shownCharts(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
-  const json = `${JSON.stringify(downloads, undefined, 2)}\n`;
+  const json = jsonText(downloads);
   process.stdout.write(options.json === true ? json : textOf(downloads));
-  for (const warning of downloads.warnings) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of downloads.warnings) warn(warning);
 }
 
 /** The release that the next run gives etcd before the wanted one. A stack without a cluster needs none. */

@@ -5,6 +5,7 @@ import {
   type StackSettings,
 } from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
+import { say } from "../print";
 import { withProgress } from "../progress";
 import { Connections } from "../setup/connections";
 import { createStack, planStack, type NewStack } from "../setup/newStack";
@@ -14,7 +15,6 @@ import { preflight } from "../setup/preflight";
 import { docsFolder, findProject, writeProject } from "../setup/project";
 import { Questions } from "../setup/questions";
 import { showResult } from "../setup/result";
-import { say } from "../setup/say";
 import { plannedStackFile, stackText } from "../setup/stackText";
 import { survey, type Context, type Survey } from "../setup/survey";
 import { parseTarget, type WantedHost } from "../setup/target";

@@ -10,10 +10,11 @@ import {
   managedLoadBalancerOf,
 } from "../../config/facts/topology";
 import type { StackSettings } from "../../config/sources/stackSettings";
+import { say } from "../print";
 import { keyText } from "../setup/loginKeys";
-import { say, table } from "../setup/say";
 import type { Survey } from "../setup/survey";
 import { targetText } from "../setup/target";
+import { indentedTable } from "../table";
 import { unfitForCilium } from "./podNetwork";
 
 /** Shows the cluster that the new stack file describes, and what it could do better. */
@@ -32,9 +33,9 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
   const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
   say(
     `Cluster ${name}, Kubernetes ${kubernetes.version}:`,
-    ...table(rows),
+    ...indentedTable(rows),
     "",
-    ...table([
+    ...indentedTable([
       ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
       ...familiesOf(network).map(({ section, podSubnet, serviceSubnet }) => [
         section === "network" ? "networks" : "IPv6 networks",

@@ -5,6 +5,7 @@ import { Option, type Command } from "commander";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
+import { print } from "../print";
 import { writePrivateFile } from "../privateFile";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -64,12 +65,12 @@ async function run(options: Options): Promise<void> {
   if (options.merge === true) {
     const { file, context, formerContext } = merge(kubeconfig, kubeconfigPaths());
     const before = ["", context].includes(formerContext) ? "" : ` (before: ${formerContext})`;
-    process.stdout.write(`merged into ${file}; the current context is ${context}${before}\n`);
+    print(`merged into ${file}; the current context is ${context}${before}`);
   } else if (options.output === undefined) {
     process.stdout.write(kubeconfig);
   } else {
     writeNew(options.output, kubeconfig);
-    process.stdout.write(`wrote ${options.output}\n`);
+    print(`wrote ${options.output}`);
   }
   const expires = certificateIn(accessIn(kubeconfig).user)?.validTo;
   if (person !== undefined && expires !== undefined) {

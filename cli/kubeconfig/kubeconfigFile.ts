@@ -4,6 +4,7 @@ import { isMap, isScalar, isSeq, parseDocument, type Document, type Pair, YAMLMa
 
 import { encodingOf } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { jsonText } from "../json";
 import { writePrivateFile } from "../privateFile";
 import { lists, type Fields, type List } from "./entries";
 
@@ -89,7 +90,7 @@ export class KubeconfigFile {
   save(): void {
     if (!this.isChanged) return;
     const text = this.isJson
-      ? `${JSON.stringify(this.document, undefined, 2)}\n`
+      ? jsonText(this.document)
       : this.document.toString({ lineWidth: 0, indentSeq: false });
     writePrivateFile(this.path, text + this.rest);
   }

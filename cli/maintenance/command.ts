@@ -2,8 +2,8 @@ import { Option, type Command } from "commander";
 
 import { rulesOf } from "../../components/turns/rules";
 import { stackCommand } from "../commandLine";
+import { print } from "../print";
 import { StackHosts } from "../stackHosts";
-import { printLines } from "../setup/say";
 import { NodeTurns } from "../turns/nodeTurns";
 import { withOverrides, withTurnOptions, type TurnOptions } from "../turns/options";
 import { isBlocked } from "../turns/preview";
@@ -68,13 +68,13 @@ async function run(names: string[], options: Options): Promise<void> {
   };
   const { spec } = stack.settings;
   const rules = withOverrides(rulesOf(spec), options);
-  const turns = new NodeTurns(spec, hosts, caller, rules, printLines);
+  const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);
-    return maintain(spec, wanted, hosts, turns, printLines);
+    return maintain(spec, wanted, hosts, turns, print);
   }
   const preview = await previewMaintenance(spec, wanted, hosts, turns);
-  if (options.json) printLines(JSON.stringify({ version: 1, ...preview }, undefined, 2));
-  else printLines(...maintenanceLines(preview));
+  if (options.json) print(JSON.stringify({ version: 1, ...preview }, undefined, 2));
+  else print(...maintenanceLines(preview));
   if (isBlocked(preview)) process.exitCode = 1;
 }

@@ -6,6 +6,7 @@ import { Option, type Command } from "commander";
 import { runbooksFile } from "../clusterProblems";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { print } from "../print";
 import { monitoringFiles } from "./files";
 import { readStack, type StackOptions } from "../stack";
 
@@ -61,5 +62,5 @@ async function run({ out: folder, runbooks, ...options }: Options): Promise<void
     rmSync(file, { force: true });
     writeFileSync(file, text, { mode: name.endsWith(".key") ? 0o600 : 0o644 });
   }
-  process.stdout.write(`wrote ${Object.keys(files).join(", ")} to ${folder}\n`);
+  print(`wrote ${Object.keys(files).join(", ")} to ${folder}`);
 }

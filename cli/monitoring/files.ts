@@ -1,6 +1,7 @@
 import type { ClientAccess } from "../../components/outputs";
 import { yamlDocument } from "../../components/text/yaml";
 import type { NamedSpec } from "../../config/schema/spec";
+import { jsonText } from "../json";
 import { alertsOf } from "./alerts";
 import { chartValues } from "./chartValues";
 import { dashboard } from "./dashboard";
@@ -20,7 +21,7 @@ export function monitoringFiles(
   return {
     "scrape.yml": yamlDocument({ scrape_configs: scrapeJobs(spec) }),
     "rules.yml": yamlDocument({ groups: [{ name: `kubeadm-ha-${spec.name}`, rules: alerts }] }),
-    "dashboard.json": `${JSON.stringify(dashboard(spec), undefined, 2)}\n`,
+    "dashboard.json": jsonText(dashboard(spec)),
     "values.yaml": yamlDocument(chartValues(spec, alertsOf(spec, { source: "hosts", runbooks }))),
     [accessFiles.caCertificate]: access.caCertificate,
     [accessFiles.clientCertificate]: access.clientCertificate,

@@ -12,6 +12,7 @@ import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
 import type { Gaps } from "../gaps/gaps";
 import { gapLines, gapsOf } from "../gaps/ofPlan";
+import { print } from "../print";
 import { withProgress } from "../progress";
 import type { StackOptions } from "../stack";
 import { isBlocked, type TurnPreview } from "../turns/preview";
@@ -90,7 +91,7 @@ async function run(options: Options): Promise<void> {
   const text = options.json
     ? JSON.stringify({ version: 1, plans }, undefined, 2)
     : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
-  process.stdout.write(`${text}\n`);
+  print(text);
   const stops = plans.some(
     (plan) =>
       isRefused(plan) || (plan.live && isBlocked(plan.live)) || plan.downloads?.missing.length,

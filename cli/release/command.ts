@@ -2,6 +2,7 @@ import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
 import { requireConfirmation } from "../confirm";
+import { note, print } from "../print";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -30,7 +31,6 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   const stack = await readStack(options);
   const { spec } = stack.settings;
   const state = await stack.state();
-  const print = (line: string): void => void process.stdout.write(`${line}\n`);
   const hosts = new StackHosts(stack);
   const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
   const check = async (): Promise<void> => {
@@ -48,9 +48,9 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   // The answer may have taken long.
   await check();
   // This also covers a signal, which ends the process at once.
-  const warn = (): void => void process.stderr.write(`${unfinished}\n`);
-  process.once("exit", warn);
+  const remind = (): void => note(unfinished);
+  process.once("exit", remind);
   await withProgress("releasing the cluster", release.run());
-  process.off("exit", warn);
+  process.off("exit", remind);
   process.stdout.write(`\n${stackAdvice(spec, stack.name, state.component)}`);
 }

@@ -2,7 +2,7 @@ import { Option, type Command } from "commander";
 
 import { rulesOf } from "../../components/turns/rules";
 import { stackCommand } from "../commandLine";
-import { printLines } from "../setup/say";
+import { print } from "../print";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
 import { NodeTurns } from "../turns/nodeTurns";
@@ -43,13 +43,13 @@ async function run(options: Options): Promise<void> {
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",
   );
   const rules = withOverrides(rulesOf(spec), options);
-  const turns = new NodeTurns(spec, hosts, caller, rules, printLines);
+  const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
     await hosts.lock(caller);
-    return restartPods(spec, turns, printLines);
+    return restartPods(spec, turns, print);
   }
   const preview = await previewRestarts(spec, turns);
-  if (options.json) printLines(JSON.stringify({ version: 1, ...preview }, undefined, 2));
-  else printLines(...previewLines(preview, withMayInterrupt));
+  if (options.json) print(JSON.stringify({ version: 1, ...preview }, undefined, 2));
+  else print(...previewLines(preview, withMayInterrupt));
   if (isBlocked(preview)) process.exitCode = 1;
 }

@@ -6,11 +6,12 @@ import { shellQuote } from "../../components/steps/assignments";
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { absolutePath } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { say } from "../print";
 import { withProgress } from "../progress";
+import { indentedTable } from "../table";
 import type { Access, Connections } from "./connections";
 import { forAll } from "./forAll";
 import type { Questions } from "./questions";
-import { say, table } from "./say";
 import type { Server } from "./sshConfig";
 import { targetText } from "./target";
 
@@ -49,7 +50,7 @@ export async function trustedKeys(
     fingerprint(key),
     knownIn === undefined ? "new" : `as in ${knownIn}`,
   ]);
-  say("Host keys (ed25519):", ...table(rows));
+  say("Host keys (ed25519):", ...indentedTable(rows));
   if (found.some(({ knownIn }) => knownIn === undefined)) {
     say("On a host's console, `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` shows its key.");
     const flag = "--yes, or add the keys to ~/.ssh/known_hosts";

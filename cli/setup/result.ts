@@ -1,6 +1,6 @@
+import { say } from "../print";
 import type { NewStack } from "./newStack";
 import { installedPackage, type Project } from "./project";
-import { say } from "./say";
 
 /** Says what was written, and what to do next. @param purpose what `pulumi up` will do. */
 export function showResult(project: Project, stack: NewStack, purpose: string): void {

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { loginsAtOnce, StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";
@@ -67,7 +68,7 @@ async function run(options: Options): Promise<void> {
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
   const status = await (what === undefined ? looking : withProgress(what, looking));
   const text = options.json
-    ? `${JSON.stringify(status, undefined, 2)}\n`
+    ? jsonText(status)
     : options.metrics
       ? metricsOf(status)
       : picture(status, new Date(), (color, words) => styleText(color, words));

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { note } from "../print";
 import type { StackHosts } from "../stackHosts";
 import type { Stack } from "../stack";
 import { isUp } from "./cluster";
@@ -68,7 +69,7 @@ export async function waitForHealth(
       return statusOf({ ...known, probe: status.probe ?? undefined, waiting });
     }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
-    if (problems !== reported) process.stderr.write(`waiting: ${problems}\n`);
+    if (problems !== reported) note(`waiting: ${problems}`);
     reported = problems;
     await sleep(5000);
   }

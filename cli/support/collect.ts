@@ -8,6 +8,7 @@ import {
 import type { Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
+import { jsonText } from "../json";
 import { logsOf } from "../logs/sources";
 import { packageVersion } from "../packageFolder";
 import { withProgress } from "../progress";
@@ -69,7 +70,7 @@ export async function collect(
   // The status comes first, because the collection keeps the hosts busy.
   await add("status.json", async () => {
     const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
-    return `${JSON.stringify(status, undefined, 2)}\n`;
+    return jsonText(status);
   });
   const ofCluster = Promise.all([
     add("versions.txt", versionsText),

@@ -7,6 +7,7 @@ import { hostEntriesOf } from "../../config/facts/topology";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
 import { namedHost } from "../namedHost";
+import { warn } from "../print";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
 import { collect } from "./collect";
@@ -45,7 +46,7 @@ async function run(
   accessSync(path.dirname(file), constants.W_OK);
   const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);
   archive.save(file);
-  for (const one of missing) process.stderr.write(`warning: the archive lacks ${one}\n`);
+  for (const one of missing) warn(`the archive lacks ${one}`);
   // At once: a program that has passed its time limit may still be running.
   process.stdout.write(`wrote ${file}; look through it before you pass it on\n`, () =>
     process.exit(0),

@@ -17,6 +17,7 @@ import { isConfirmed } from "../confirm";
 import { Failure } from "../failure";
 import type { Gaps } from "../gaps/gaps";
 import { gapsOf, passwordsFor } from "../gaps/ofPlan";
+import { jsonText } from "../json";
 import { plansOf } from "../plan/command";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
@@ -62,7 +63,7 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   const havePoolsFollowed =
     state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
   if (isThere && havePoolsFollowed && hasEnded(cluster)) {
-    print(options.json ? jsonOf(withoutRuns(target)) : arrived);
+    print(options.json ? jsonText(withoutRuns(target)) : arrived);
     return;
   }
 
@@ -79,7 +80,7 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
       [plans, report] = [first.plans, { ...report, downloads: first.downloads }];
     }
   } finally {
-    print(options.json ? jsonOf(report) : reportText(report, spec));
+    print(options.json ? jsonText(report) : reportText(report, spec));
   }
   if (!isClear(report)) {
     throw new Failure(
@@ -145,10 +146,6 @@ async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
 function withoutRuns(from: string): Report {
   const missing = { checksums: [], packages: [], images: [], archives: [] };
   return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
-}
-
-function jsonOf(report: Report): string {
-  return `${JSON.stringify(report, undefined, 2)}\n`;
 }
 
 /** Whether the last run that has begun to change hosts has reached its end. */

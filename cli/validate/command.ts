@@ -5,6 +5,7 @@ import type { Command } from "commander";
 
 import { documentedCommand } from "../commandLine";
 import { Failure } from "../failure";
+import { note } from "../print";
 import {
   fileOfStack,
   projectAt,
@@ -50,7 +51,7 @@ function run(files: readonly string[], options: Options): void {
       return validateFile(target, options);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      process.stderr.write(`error: ${error.message}\n`);
+      note(`error: ${error.message}`);
       return "invalid";
     }
   });

@@ -5,6 +5,7 @@ import { warningsOf } from "../../config/checks/warnings";
 import { secretKeys, type SecretKey, type StackFile } from "../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
 import { Failure } from "../failure";
+import { note, print, warn } from "../print";
 import type { Project } from "../project";
 import { withOpenedKeys } from "./openedKeys";
 import { sealedStackFile } from "./sealedStackFile";
@@ -31,8 +32,8 @@ export function validateFile(
       ? undefined
       : sealedStackFile(project, path.resolve(fileName), names);
   if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
-    process.stderr.write(
-      `${fileName} was not checked: the program does not take its cluster from a stack file\n  fix: run \`pulumi preview\`, which checks the arguments of HighlyAvailableCluster\n`,
+    note(
+      `${fileName} was not checked: the program does not take its cluster from a stack file\n  fix: run \`pulumi preview\`, which checks the arguments of HighlyAvailableCluster`,
     );
     return "not checked";
   }
@@ -46,7 +47,7 @@ export function validateFile(
   try {
     const { spec } = resolveSettings(file, localFiles);
     hasCharts = chartsOf(spec).length > 0;
-    for (const warning of warningsOf(file, spec)) process.stderr.write(`warning: ${warning}\n`);
+    for (const warning of warningsOf(file, spec)) warn(warning);
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
     const doubt =
@@ -63,6 +64,6 @@ export function validateFile(
     "the hosts",
     "changes to a running cluster",
   ];
-  process.stdout.write(`${fileName} is valid\n  not checked: ${unchecked.join(", ")}\n`);
+  print(`${fileName} is valid\n  not checked: ${unchecked.join(", ")}`);
   return "valid";
 }

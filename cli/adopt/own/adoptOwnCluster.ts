@@ -12,8 +12,8 @@ import {
 import { settingOf } from "../../../config/sources/stackText";
 import { readConfiguration } from "../../configuration";
 import { Failure } from "../../failure";
+import { say } from "../../print";
 import { withProgress } from "../../progress";
-import { say } from "../../setup/say";
 import { withSecrets, type Secrets } from "../../setup/secrets";
 import type { StackOptions } from "../../stack";
 import type { Finding } from "../description";

@@ -7,6 +7,7 @@ import type { Architecture } from "../../../config/facts/etcdReleases";
 import { ociDigestOf } from "../../../config/sha256";
 import { Failure } from "../../failure";
 import { isReference, parseReference } from "../../images/reference";
+import { warn } from "../../print";
 import { withProgress } from "../../progress";
 import { layout, type BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
@@ -39,7 +40,7 @@ export function gatherImages(
       if (!(error instanceof RegistryFault) || digest === undefined) throw error;
       if (readCopy(path.join(folder, folderOf(digest)), digest) === undefined) throw error;
       const [cause] = error.message.split("\n");
-      process.stderr.write(`warning: the bundle keeps its earlier ${source}, because ${cause}\n`);
+      warn(`the bundle keeps its earlier ${source}, because ${cause}`);
       return digest;
     };
 

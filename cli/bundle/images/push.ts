@@ -6,6 +6,7 @@ import { ociDigestOf } from "../../../config/sha256";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { Failure } from "../../failure";
 import { firstMirrorOf, parseReference } from "../../images/reference";
+import { note } from "../../print";
 import { withProgress } from "../../progress";
 import type { BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
@@ -103,7 +104,7 @@ async function push(
     );
   }
   if (present !== undefined) {
-    process.stderr.write(`${target.host}/${target.name} was ${ociDigestOf(present)} before\n`);
+    note(`${target.host}/${target.name} was ${ociDigestOf(present)} before`);
   }
   return true;
 }

@@ -6,6 +6,7 @@ import { writeToCache } from "../../../config/charts/cache";
 import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
+import { note } from "../../print";
 import { withProgress } from "../../progress";
 import { sha256OfFile } from "../files";
 import { layout, type BundledRepository } from "../manifest";
@@ -50,7 +51,7 @@ export async function gatherPackages(
         pool.set(inPool, one);
         const file = path.resolve(folder, layout.apt, inPool);
         if (await isWhole(file, one, checked ?? 0)) continue;
-        process.stderr.write(`downloading ${one.name} ${one.version} (${one.architecture})\n`);
+        note(`downloading ${one.name} ${one.version} (${one.architecture})`);
         fs.mkdirSync(path.dirname(file), { recursive: true });
         await apt.download(one.origin, file, one.sha256);
       }

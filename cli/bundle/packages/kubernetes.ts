@@ -6,6 +6,7 @@ import { compare, minor } from "semver";
 
 import { kubeadmApi } from "../../../config/facts/versions";
 import { valueAt, type Tree } from "../../../config/schema/fragments/tree";
+import { note } from "../../print";
 import { run } from "../programs";
 import { bundleCache, withApt } from "./apt";
 import { alone } from "./resolve";
@@ -40,7 +41,7 @@ export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<s
     if (!fs.existsSync(unpacked)) {
       await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
         for (const { origin, sha256 } of await alone(apt, `kubeadm=${version}-*`)) {
-          process.stderr.write(`downloading kubeadm ${version}, to ask it for its images\n`);
+          note(`downloading kubeadm ${version}, to ask it for its images`);
           await apt.download(origin, at("kubeadm.deb"), sha256);
         }
       });

@@ -8,14 +8,14 @@ import { parse, stringify } from "yaml";
 import { adoptOwnCluster } from "../../../../cli/adopt/own/adoptOwnCluster";
 import { idAfterFirstFormat } from "../../../../cli/adopt/own/firstFormat";
 import { runPulumi } from "../../../../cli/pulumi";
-import { say } from "../../../../cli/setup/say";
+import { say } from "../../../../cli/print";
 import { withSecrets } from "../../../../cli/setup/secrets";
 import { StackHosts } from "../../../../cli/stackHosts";
 import { ecdsaKey, entriesOf, issue } from "../../../support/companyPki";
 import { agent, stackFile } from "../../../support/stackFile";
 
 jest.mock("../../../../cli/pulumi");
-jest.mock("../../../../cli/setup/say");
+jest.mock("../../../../cli/print");
 jest.mock("../../../../cli/setup/secrets");
 
 const formerId = "00000000000000c1";
