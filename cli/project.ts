@@ -3,10 +3,10 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
+import { jsonIn } from "../config/json";
 import { asTree, isTree } from "../config/schema/fragments/tree";
 import { readLocalFile } from "../config/sources/readLocalFile";
 import { Failure } from "./failure";
-import { jsonIn } from "./json";
 import { readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */

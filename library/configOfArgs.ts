@@ -8,7 +8,12 @@ import type { HostAddress } from "../config/schema/spec";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
 import { encryptionKeyFile } from "../config/sources/encryptionKey";
 import { ownKeyNames } from "../config/sources/ownKeys";
-import { secretKeys, type SecretKey, type StackFile } from "../config/sources/stackFile";
+import {
+  secretKeys,
+  splitSecrets,
+  type SecretKey,
+  type StackFile,
+} from "../config/sources/stackFile";
 import { problemsText } from "../config/sources/stackSettings";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { settleSettings, type SettledSettings } from "./settleSettings";
@@ -22,23 +27,7 @@ export async function configOfArgs(
   name: string,
   args: HighlyAvailableClusterArgs,
 ): Promise<ClusterConfig> {
-  const {
-    sshPrivateKey,
-    backupCredentials,
-    secretFiles,
-    registryPasswords,
-    chartSecrets,
-    pki,
-    ...settings
-  } = args;
-  const given = {
-    sshPrivateKey,
-    backupCredentials,
-    secretFiles,
-    registryPasswords,
-    chartSecrets,
-    pki,
-  };
+  const { secrets: given, settings } = splitSecrets<unknown>({ ...args });
   const [settled, secrets] = await Promise.all([settleSettings(settings), settleSecrets(given)]);
   const { values, problems } = settled;
   const fileName = `The cluster ${name}`;
@@ -61,26 +50,28 @@ export async function configOfArgs(
   return {
     ...config,
     ...(isUnread("sshPrivateKey") &&
-      !config.spec.ssh.agent && { sshPrivateKey: pulumi.secret(sshPrivateKey ?? "") }),
+      !config.spec.ssh.agent && { sshPrivateKey: pulumi.secret(args.sshPrivateKey ?? "") }),
     ...(isUnread("backupCredentials") && {
-      backupCredentials: pulumi.secret(backupCredentials).apply(parseBackupCredentials),
+      backupCredentials: pulumi.secret(args.backupCredentials).apply(parseBackupCredentials),
     }),
     ...(isUnread("secretFiles") && {
-      secretFiles: pulumi.secret(secretFiles).apply((files) => files ?? {}),
+      secretFiles: pulumi.secret(args.secretFiles).apply((files) => files ?? {}),
     }),
     ...(isUnread("registryPasswords") && {
-      registryPasswords: pulumi.secret(registryPasswords).apply((passwords) => passwords ?? {}),
+      registryPasswords: pulumi
+        .secret(args.registryPasswords)
+        .apply((passwords) => passwords ?? {}),
     }),
     ...(isUnread("pki") &&
-      Object.hasOwn(pki ?? {}, encryptionKeyFile) && {
-        encryptionKey: { key: pulumi.secret(pki).apply(() => "mocked") },
+      Object.hasOwn(args.pki ?? {}, encryptionKeyFile) && {
+        encryptionKey: { key: pulumi.secret(args.pki).apply(() => "mocked") },
       }),
-    ...(isUnread("pki") && { pki: unreadKeys(pki ?? {}) }),
+    ...(isUnread("pki") && { pki: unreadKeys(args.pki ?? {}) }),
     ...(isUnread("pki") &&
       config.spec.etcd.topology === "existing" && {
         // Only on mocks does this get a value.
         etcdAccess: pulumi
-          .secret(pki)
+          .secret(args.pki)
           .apply(() => ({ authorities: "mocked", certificate: "mocked", key: "mocked" })),
       }),
     args: values,
@@ -111,20 +102,13 @@ function resolved(file: StackFile): ClusterConfig {
 
 interface Secrets {
   /** As a stack file has them. */
-  readonly texts: Readonly<Record<SecretKey, string | undefined>>;
+  readonly texts: Readonly<Partial<Record<SecretKey, string>>>;
   /** Those that a preview does not know, or that mocks have made up. */
   readonly unread: readonly SecretKey[];
 }
 
-async function settleSecrets(given: Readonly<Record<SecretKey, unknown>>): Promise<Secrets> {
-  const texts: Record<SecretKey, string | undefined> = {
-    sshPrivateKey: undefined,
-    backupCredentials: undefined,
-    secretFiles: undefined,
-    registryPasswords: undefined,
-    chartSecrets: undefined,
-    pki: undefined,
-  };
+async function settleSecrets(given: Partial<Record<SecretKey, unknown>>): Promise<Secrets> {
+  const texts: Partial<Record<SecretKey, string>> = {};
   const unread: SecretKey[] = [];
   for (const key of secretKeys.filter((one) => given[one] !== undefined)) {
     const { known } = await settle(pulumi.output(given[key]));

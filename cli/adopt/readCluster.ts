@@ -1,6 +1,6 @@
 import { isTree, type Tree } from "../../components/text/merge";
+import { jsonIn } from "../../config/json";
 import { Failure } from "../failure";
-import { jsonIn } from "../json";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";

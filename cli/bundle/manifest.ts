@@ -3,9 +3,9 @@ import path from "node:path";
 
 import { z } from "zod";
 
+import { jsonIn } from "../../config/json";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
-import { jsonIn } from "../json";
 
 /** The files and folders of a bundle. */
 export const layout = {

@@ -2,8 +2,8 @@ import { styleText } from "node:util";
 
 import type { Command } from "commander";
 
+import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
-import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";

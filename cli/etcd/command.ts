@@ -2,11 +2,11 @@ import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../components/steps/records";
 import { etcdMembersOf } from "../../config/facts/topology";
+import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { onFirst } from "../firstHost";
-import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 
 import { pendingIntermediate } from "../../components/plan/intermediateEtcd";
+import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
-import { jsonText } from "../json";
 import { warn } from "../print";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { appliedIn } from "../state";

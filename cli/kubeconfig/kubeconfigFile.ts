@@ -2,9 +2,9 @@ import { readFileSync, statSync } from "node:fs";
 
 import { isMap, isScalar, isSeq, parseDocument, type Document, type Pair, YAMLMap } from "yaml";
 
+import { jsonText } from "../../config/json";
 import { encodingOf } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
-import { jsonText } from "../json";
 import { writePrivateFile } from "../privateFile";
 import { lists, type Fields, type List } from "./entries";
 

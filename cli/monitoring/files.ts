@@ -1,7 +1,7 @@
 import type { ClientAccess } from "../../components/outputs";
 import { yamlDocument } from "../../components/text/yaml";
+import { jsonText } from "../../config/json";
 import type { NamedSpec } from "../../config/schema/spec";
-import { jsonText } from "../json";
 import { alertsOf } from "./alerts";
 import { chartValues } from "./chartValues";
 import { dashboard } from "./dashboard";

@@ -6,6 +6,7 @@ import { stripVTControlCharacters } from "node:util";
 
 import { planFileVariable } from "../../components/plan/plan";
 import type { WrittenPlan } from "../../components/plan/rollout";
+import { jsonIn } from "../../config/json";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";
@@ -53,7 +54,7 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   ];
   const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
   try {
-    const digest = digestIn(await runPulumi(args, "", variables));
+    const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
     if (digest !== undefined) return { plans: written(), steps: digest.steps ?? [] };
     throw new Failure(
       "Pulumi's preview does not say what a run would delete\n  fix: check that `pulumi preview --json` prints one JSON document",
@@ -67,18 +68,10 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   }
 }
 
-function digestIn(printed: string): Digest | undefined {
-  try {
-    return JSON.parse(printed) as Digest;
-  } catch {
-    return undefined;
-  }
-}
-
 /** The errors of the program are in the JSON. What Node.js prints of a crash is there as `info#err`. */
 function withDiagnostics(error: unknown): unknown {
   if (!(error instanceof Failure)) return error;
-  const messages = (digestIn(error.printed)?.diagnostics ?? [])
+  const messages = ((jsonIn(error.printed) as Digest | undefined)?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error" || severity === "info#err")
     .map(({ message = "" }) =>
       stripVTControlCharacters(message)

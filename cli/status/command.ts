@@ -2,9 +2,9 @@ import { styleText } from "node:util";
 
 import type { Command } from "commander";
 
+import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
-import { jsonText } from "../json";
 import { withProgress } from "../progress";
 import { loginsAtOnce, StackHosts } from "../stackHosts";
 import { readStack, type StackOptions } from "../stack";

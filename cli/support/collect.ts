@@ -5,10 +5,10 @@ import {
   loadBalancerOfRole,
   type HostEntry,
 } from "../../config/facts/topology";
+import { jsonText } from "../../config/json";
 import type { Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { onFirst } from "../firstHost";
-import { jsonText } from "../json";
 import { logsOf } from "../logs/sources";
 import { packageVersion } from "../packageFolder";
 import { withProgress } from "../progress";

@@ -1,4 +1,5 @@
 import type { Entry } from "../facts/ownSettings";
+import { jsonIn } from "../json";
 import { fileTexts } from "../schema/values";
 import type { Spec } from "../schema/spec";
 import type { Problem } from "../checks/problem";
@@ -14,7 +15,7 @@ export type ControlPlaneFiles = Readonly<Record<string, string>>;
 
 /** Reads the secret `secretFiles`, such as a configuration with encryption keys. Without it, or if it is invalid, there are no secret files. */
 export function parseSecretFiles(text: string | undefined): ControlPlaneFiles {
-  return fileTexts.safeParse(parseObject(text)).data ?? {};
+  return fileTexts.safeParse(jsonIn(text ?? "{}")).data ?? {};
 }
 
 /**
@@ -29,7 +30,7 @@ export function controlPlaneFilesProblems(
   controlPlanes: readonly Entry[] = [],
 ): Problem[] {
   const add = `pulumi config set --secret --path 'secretFiles["NAME"]' < FILE`;
-  const { data: secret } = fileTexts.safeParse(parseObject(text));
+  const { data: secret } = fileTexts.safeParse(jsonIn(text ?? "{}"));
   if (secret === undefined) {
     const message = `must have a text for each file name; remove it with \`pulumi config rm secretFiles\`, and add each file with \`${add}\``;
     return [{ path: "secretFiles", message }];
@@ -67,12 +68,4 @@ export function controlPlaneFilesProblems(
 function filesNamedIn(settings: object = {}): readonly string[] {
   const pattern = new RegExp(`${controlPlaneFilesPath}/([\\w.-]+)`, "g");
   return [...new Set([...JSON.stringify(settings).matchAll(pattern)].map(([, name = ""]) => name))];
-}
-
-function parseObject(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? "{}");
-  } catch {
-    return undefined;
-  }
 }

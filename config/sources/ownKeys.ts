@@ -4,6 +4,7 @@ import { z } from "zod";
 
 import type { Problem } from "../checks/problem";
 import { etcdAccessFiles } from "../facts/topology";
+import { jsonIn } from "../json";
 import type { EtcdTopology } from "../schema/spec";
 import { allowsUsages, certificatesIn, privateKeyIn, privateKeyText, type Parsed } from "./pem";
 import { encryptionKeyFile, encryptionKeyIn, encryptionKeyProblems } from "./encryptionKey";
@@ -111,11 +112,7 @@ function isAuthority(pair: Pair): pair is Required<Pair> {
 
 /** Reads the secret; `undefined` if it has not a text for each name. */
 export function filesIn(text = "{}"): Files | undefined {
-  try {
-    return z.record(z.string(), z.string()).safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return z.record(z.string(), z.string()).safeParse(jsonIn(text)).data;
 }
 
 /** The command that sets an entry of the secret, for messages. */

@@ -1,3 +1,4 @@
+import { jsonIn } from "../json";
 import type { StackText } from "./stackText";
 
 /** The keys below `config:` that are secrets, and no part of the settings' schema. */
@@ -22,11 +23,11 @@ export interface StackFile {
   /** The settings below `config:` that belong to this project. */
   readonly values: Readonly<Record<string, unknown>>;
   /** The secret `sshPrivateKey`, decrypted. */
-  readonly sshPrivateKey: string | undefined;
+  readonly sshPrivateKey?: string | undefined;
   /** The secret `backupCredentials`, decrypted. */
-  readonly backupCredentials: string | undefined;
+  readonly backupCredentials?: string | undefined;
   /** The secret `secretFiles`, decrypted. */
-  readonly secretFiles: string | undefined;
+  readonly secretFiles?: string | undefined;
   /** The secret `registryPasswords`, decrypted. */
   readonly registryPasswords?: string | undefined;
   /** The secret `chartSecrets`, decrypted. */
@@ -52,38 +53,29 @@ export function stackFileOf(
   file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
-  const {
-    sshPrivateKey,
-    backupCredentials,
-    secretFiles,
-    registryPasswords,
-    chartSecrets,
-    pki,
-    ...settings
-  } = texts;
+  const { secrets, settings } = splitSecrets(texts);
   const values = Object.fromEntries(
     Object.entries(settings).map(([key, text]) => [key, parseValue(text)]),
   );
   const bytes = Buffer.byteLength(JSON.stringify(texts));
+  return { ...file, values, ...secrets, bytes };
+}
+
+/** Divides the keys below `config:`, or a component's arguments, into those of {@link secretKeys} and the settings. */
+export function splitSecrets<T>(all: Readonly<Record<string, T>>): {
+  readonly secrets: Partial<Record<SecretKey, T>>;
+  readonly settings: Record<string, T>;
+} {
+  const isSecret = ([key]: [string, T]): boolean => secretKeys.some((one) => one === key);
+  const entries = Object.entries(all);
   return {
-    ...file,
-    values,
-    sshPrivateKey,
-    backupCredentials,
-    secretFiles,
-    registryPasswords,
-    chartSecrets,
-    pki,
-    bytes,
+    secrets: Object.fromEntries(entries.filter(isSecret)),
+    settings: Object.fromEntries(entries.filter((entry) => !isSecret(entry))),
   };
 }
 
 /** Objects and lists are JSON, others are plain text. */
 function parseValue(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "number" ? text : value;
-  } catch {
-    return text;
-  }
+  const value = jsonIn(text);
+  return value === undefined || typeof value === "number" ? text : value;
 }

@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../components/text/merge";
+import { jsonIn } from "../../../config/json";
 import { listAt, valueAt, without } from "../../../config/schema/fragments/tree";
 import { containerd } from "../../../config/schema/kubernetes";
-import { jsonIn } from "../../json";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";
 import { pathOf } from "./leaves";
