@@ -18,6 +18,7 @@ import type { Role } from "../config/facts/topology";
 import { missingSshAgent } from "../config/sources/sshAgent";
 import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
+import { endingSignals } from "./signals";
 import { attachSsh, runSsh } from "./sshClient";
 import type { Stack } from "./stack";
 
@@ -55,7 +56,7 @@ export class StackHosts {
     if (noAgent !== undefined) throw new Failure(noAgent);
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    for (const signal of endingSignals) {
       process.once(signal, () => {
         process.stderr.write(advice);
         process.exit(130);

@@ -7,6 +7,7 @@ import type { SshLogin } from "../../config/facts/logins";
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { endingSignals } from "../signals";
 import { runSsh, type SshResult } from "../sshClient";
 import { targetText } from "./target";
 
@@ -28,7 +29,7 @@ export class Connections {
 
   constructor() {
     process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    for (const signal of endingSignals) {
       process.once(signal, () => process.exit(130));
     }
   }

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 
 import { holderVariable } from "../../components/lock/holder";
 import { Failure } from "../failure";
+import { endingSignals } from "../signals";
 import type { VersionInFile } from "./versionInFile";
 
 /** What the runs of a route work with. */
@@ -27,8 +28,6 @@ export async function runInTurn({ versions, file, up, print }: Runs): Promise<vo
   }
 }
 
-const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-
 /**
  * Runs `pulumi up` with this process's terminal. After a signal it waits for Pulumi, which finishes its running steps and saves the state.
  *
@@ -46,8 +45,8 @@ export async function pulumiUp(options: readonly string[], holder: string): Prom
     isInterrupted = true;
   };
   // The usual listeners end this process at once.
-  const usual = signals.map((signal) => [signal, process.rawListeners(signal)] as const);
-  for (const signal of signals) process.removeAllListeners(signal).on(signal, interrupt);
+  const usual = endingSignals.map((signal) => [signal, process.rawListeners(signal)] as const);
+  for (const signal of endingSignals) process.removeAllListeners(signal).on(signal, interrupt);
   try {
     const code = await new Promise((resolve, reject) => {
       child.once("error", reject).once("close", resolve);

@@ -3,6 +3,7 @@ import { load, loadAll } from "js-yaml";
 import { parse as parseToml } from "smol-toml";
 
 import { criPlugins } from "../../config/facts/containerd";
+import { staticPods } from "../../config/facts/ownSettings";
 import { asTree, valueAt } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
 import { merge, type Tree } from "../text/merge";
@@ -11,20 +12,12 @@ import type { NodeService } from "./parameterEffects";
 import type { Parameters } from "./state";
 import { flattened, type Flat } from "./words";
 
-/** The static pods, and where kubeadm's ClusterConfiguration has their settings. */
-const sections = {
-  "kube-apiserver": "apiServer",
-  "kube-controller-manager": "controllerManager",
-  "kube-scheduler": "scheduler",
-  etcd: "etcd.local",
-} as const;
-
 /** The settings of each service. A service restarts when one of them changes. */
 export function nodeSettings(parameters: Parameters): Readonly<Record<NodeService, Flat>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
   const files = asTree(load(parameters["FILES"] ?? ""));
-  const pod = (name: keyof typeof sections): Flat =>
+  const pod = (name: keyof typeof staticPods): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters["CONTAINERD_CONFIG"] ?? "");
   return {
@@ -90,13 +83,13 @@ function documentsIn(parameters: Parameters): Record<"cluster" | "kubelet" | "pa
 }
 
 function staticPodSettings(
-  name: keyof typeof sections,
+  name: keyof typeof staticPods,
   cluster: Tree,
   patches: Tree,
   files: Tree,
 ): Flat {
   const { extraArgs, extraVolumes, extraEnvs, imageRepository, imageTag, dataDir } = asTree(
-    valueAt(cluster, sections[name]),
+    valueAt(cluster, staticPods[name]),
   );
   const own = Object.entries(patches).filter(([file]) => file.startsWith(name));
   const readsFiles = JSON.stringify(extraVolumes ?? []).includes(controlPlaneFilesPath);

@@ -14,6 +14,13 @@ export type Service =
   | "static-pod"
   | "pod-network";
 
+/** The static pods of a control plane, without etcd. */
+export const controlPlaneServices: readonly Service[] = [
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+];
+
 /** A service on one host. */
 export interface Restart {
   readonly host: string;

@@ -1,11 +1,10 @@
 import { posix } from "node:path";
 
+import { manifestsFolder } from "../../../config/facts/staticPods";
 import { valueAt } from "../../../config/schema/fragments/tree";
 import type { FoundHost } from "../foundCluster";
 import type { Report } from "./findings";
 import { podIn, staticPodIn, type Component, type StaticPod } from "./staticPod";
-
-const folder = "/etc/kubernetes/manifests";
 
 /** A static pod with the text of its manifest. */
 export interface Manifest extends StaticPod {
@@ -18,8 +17,8 @@ export async function runningManifests(
   components: readonly Component[],
   report: Report,
 ): Promise<readonly Manifest[] | undefined> {
-  const files = await host.readFiles([`${folder}/*`]);
-  const pathOf = (component: Component): string => `${folder}/${component}.yaml`;
+  const files = await host.readFiles([`${manifestsFolder}/*`]);
+  const pathOf = (component: Component): string => `${manifestsFolder}/${component}.yaml`;
   for (const [path, text] of files) {
     // The kubelet ignores a name with a dot in front, and reads all others, whatever their ending.
     if (posix.basename(path).startsWith(".") || components.map(pathOf).includes(path)) continue;
@@ -29,7 +28,7 @@ export async function runningManifests(
       report(
         "obstacle",
         what,
-        `keep the one that runs as ${String(name)}.yaml, and move the other out of ${folder}`,
+        `keep the one that runs as ${String(name)}.yaml, and move the other out of ${manifestsFolder}`,
       );
     }
   }

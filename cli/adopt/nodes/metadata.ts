@@ -1,4 +1,5 @@
 import type { Tree } from "../../../components/text/merge";
+import { zoneLabel } from "../../../config/facts/pools";
 import { asTree, listAt, valueAt } from "../../../config/schema/fragments/tree";
 import type { FoundNode } from "../foundCluster";
 import { textAt } from "../record";
@@ -6,7 +7,6 @@ import { naming, note, type Remark } from "./remarks";
 
 const role = "node-role.kubernetes.io/control-plane";
 const excluding = "node.kubernetes.io/exclude-from-external-load-balancers";
-const zone = "topology.kubernetes.io/zone";
 
 const ofKubelet = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
 const ofCloud =
@@ -38,14 +38,15 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   const isForeign = (key: string): boolean =>
     ofOperators.test(key) || (textAt(node, "spec.providerID") !== "" && ofCloud.test(key));
   const labels = Object.entries(all).filter(
-    ([key]) => key !== zone && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
+    ([key]) =>
+      key !== zoneLabel && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
   );
   const foreign = Object.keys(all)
     .filter(isForeign)
     .map((key) => key.replace(/\/.*/, "/…"));
   return {
     entry: {
-      ...(zone in all && { zone: all[zone] }),
+      ...(zoneLabel in all && { zone: all[zoneLabel] }),
       ...(isControlPlane && dedicating === undefined && { schedulable: true }),
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       ...(taints.length > 0 && { taints }),

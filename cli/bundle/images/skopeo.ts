@@ -6,6 +6,7 @@ import type { Logins } from "../../../config/charts/download";
 import { entryFor, originOf } from "../../../config/facts/registries";
 import { readCaFile } from "../../../config/sources/caFile";
 import { Failure } from "../../failure";
+import { endingSignals } from "../../signals";
 import { run } from "../programs";
 import { faultOf, type RegistryFault } from "./faults";
 
@@ -17,8 +18,6 @@ export interface Remote {
   readonly name: string;
   readonly isPlainHttp?: boolean;
 }
-
-const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** The program skopeo, with the CAs and logins of `registries` in a private folder. */
 export class Skopeo {
@@ -42,13 +41,13 @@ export class Skopeo {
     const remove = (): void => rmSync(skopeo.folder, { recursive: true, force: true });
     const stop = (): never => process.exit(130);
     process.once("exit", remove);
-    for (const signal of signals) process.once(signal, stop);
+    for (const signal of endingSignals) process.once(signal, stop);
     try {
       return await work(skopeo);
     } finally {
       remove();
       process.off("exit", remove);
-      for (const signal of signals) process.off(signal, stop);
+      for (const signal of endingSignals) process.off(signal, stop);
     }
   }
 

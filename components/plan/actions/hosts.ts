@@ -9,7 +9,14 @@ import {
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { namesOf } from "../members";
-import { action, onHosts, type Action, type Restart, type Service } from "../plan";
+import {
+  action,
+  controlPlaneServices,
+  onHosts,
+  type Action,
+  type Restart,
+  type Service,
+} from "../plan";
 import type { Situation } from "../situation";
 import { inTurn, listed } from "../words";
 
@@ -21,7 +28,6 @@ const nouns: Readonly<Record<Role, string>> = {
 };
 
 const nodeServices = ["kubelet", "containerd", "kube-proxy", "pod-network"] as const;
-const components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 
 /** All services of these hosts. */
 export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[] {
@@ -29,7 +35,7 @@ export function servicesOf(entries: readonly HostEntry[], spec: Spec): Restart[]
   const hasBalancer = loadBalancerOfRole("control-plane", spec) !== undefined;
   const ofRole: Readonly<Record<Role, readonly Service[]>> = {
     "control-plane": [
-      ...components,
+      ...controlPlaneServices,
       ...(etcd.topology === "stacked" ? (["etcd"] as const) : []),
       ...(hasBalancer ? (["load-balancer"] as const) : []),
       ...(spec.staticPods?.length ? (["static-pod"] as const) : []),

@@ -4,7 +4,7 @@ import { authorityNames } from "../../../config/sources/ownKeys";
 import type { Replacement } from "../../pki/keyState";
 import { tokenParameters } from "../../pki/parameters";
 import { namesOf } from "../members";
-import { action, onHosts, type Action, type Service } from "../plan";
+import { action, controlPlaneServices, onHosts, type Action, type Service } from "../plan";
 import type { Situation } from "../situation";
 import { inTurn, listed } from "../words";
 import { servicesOf } from "./hosts";
@@ -77,9 +77,9 @@ function restarting(
 ): Action {
   if (keys.length === 0) return action("change", text, []);
   const controlPlanes = namesOf(kept, "control-plane");
-  const components: Service[] = keys.every((key) => key === "encryption")
+  const components: readonly Service[] = keys.every((key) => key === "encryption")
     ? ["kube-apiserver"]
-    : ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    : controlPlaneServices;
   const members = wanted.spec.etcd.topology === "stacked" ? controlPlanes : namesOf(kept, "etcd");
   const etcd = keys.includes("etcd/ca") ? members : [];
   const kubelets = touchesKubelets && keys.some((key) => key === "ca" || key === "sa") ? nodes : [];

@@ -8,7 +8,7 @@ import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
 import { kubeadmSettings, nodeSettings, otherSettings } from "../nodeSettings";
 import { nodeUpdateEffects, reasonsFor, type NodeService } from "../parameterEffects";
-import { action, onHosts, type Action } from "../plan";
+import { action, controlPlaneServices, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import type { Parameters } from "../state";
 import { kubeletNeedsDrain } from "../updateEffects";
@@ -21,8 +21,6 @@ interface Update {
   readonly before: Parameters;
   readonly after: Parameters;
 }
-
-const components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 
 /** What the updates of the nodes do. */
 export function nodeActions(situation: Situation): Action[] {
@@ -89,7 +87,10 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
     const drains = minor(from) === minor(version) ? "" : drained;
     const text = `take Kubernetes from ${from} to ${version} on ${order(situation, hosts)}${drains}`;
     return action("upgrade", text, hosts, {
-      restarts: [...onHosts(planes, components), ...onHosts(hosts, ["kubelet", "kube-proxy"])],
+      restarts: [
+        ...onHosts(planes, controlPlaneServices),
+        ...onHosts(hosts, ["kubelet", "kube-proxy"]),
+      ],
       // The version decides which etcd and which sandbox image a node has.
       mayRestart: [
         ...onHosts(wanted.spec.etcd.topology === "stacked" ? planes : [], ["etcd"]),
@@ -230,7 +231,7 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
   return grouped(ofPlanes, reasonsOf).map(([why, hosts]) =>
     action("restart", `restart the components that change on ${inTurn(hosts)}: ${why}`, hosts, {
       mayRestart: onHosts(hosts, [
-        ...components,
+        ...controlPlaneServices,
         ...(isStacked ? (["etcd"] as const) : []),
         "kubelet",
       ]),
@@ -252,6 +253,8 @@ function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
   if (hosts.length === 0) return [];
   const text = `renew the certificates of ${listed(hosts)} that are due, and restart the components that need it`;
   return [
-    action("restart", text, hosts, { mayRestart: onHosts(hosts, [...components, "kubelet"]) }),
+    action("restart", text, hosts, {
+      mayRestart: onHosts(hosts, [...controlPlaneServices, "kubelet"]),
+    }),
   ];
 }
