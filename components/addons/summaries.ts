@@ -3,7 +3,7 @@
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import {
   digestOf,
-  readContents,
+  knownContents,
   type AddonContents,
   type ListedObject,
 } from "../../config/sources/addonContents";
@@ -25,14 +25,9 @@ export interface WantedAddons {
   readonly charts?: RenderedCharts;
 }
 
-const read = new WeakMap<Addon, AddonContents>();
-
 /** The objects of one of the add-ons. Each manifest is read once, and that of a chart only when it is rendered. */
 export function contentsOf(addon: Addon, charts?: RenderedCharts): AddonContents {
-  const contents =
-    charts?.addons.get(addon.name)?.contents ?? read.get(addon) ?? readContents(addon);
-  read.set(addon, contents);
-  return contents;
+  return charts?.addons.get(addon.name)?.contents ?? knownContents(addon);
 }
 
 /** The summaries of the add-ons of a stack file. */

@@ -3,7 +3,7 @@ import type { Problem } from "../checks/problem";
 import { stableApis } from "../facts/stableApis";
 import type { Spec } from "../schema/spec";
 import { ociDigestOf } from "../sha256";
-import { readContents, type AddonContents } from "../sources/addonContents";
+import { knownContents, readContents, type AddonContents } from "../sources/addonContents";
 import { addonsOf, type Addon } from "../sources/addons";
 import { secretNamesIn, type ChartSecrets } from "../sources/chartSecrets";
 import { readLocalBytes, readLocalFile } from "../sources/readLocalFile";
@@ -78,7 +78,7 @@ function renderAll(
       return problemsOf(entry?.path ?? "", () => {
         const chart = entry && knownChart(helm, entry, cluster, spec, access);
         if (chart) rendered.set(entry.addon, chart);
-        contents.push(chart?.contents ?? readContents(addon));
+        contents.push(chart?.contents ?? knownContents(addon));
       });
     });
     const addons = all.slice(1).map((one) => rendered.get(one.name)?.shown ?? one);

@@ -76,6 +76,17 @@ export function readContents(addon: Addon, shown = addon): AddonContents {
   };
 }
 
+const known = new Map<string, AddonContents>();
+
+/** {@link readContents} for an add-on that several parts of a run ask for: each text is read once. */
+export function knownContents(addon: Addon): AddonContents {
+  const { namespace, skippedHooks, manifest, release } = addon;
+  const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
+  const contents = known.get(key) ?? readContents(addon);
+  known.set(key, contents);
+  return contents;
+}
+
 /**
  * An object's entry in a list.
  *
