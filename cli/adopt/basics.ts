@@ -33,7 +33,7 @@ export function unchangeableSettings(cluster: FoundCluster): Tree {
 }
 
 /** The cluster's name, version, endpoint and networks as a part of the stack file. */
-export function basicSettings(cluster: FoundCluster): Tree {
+function basicSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const { host, port } = endpointIn(configuration);
   const defaults = network.parse(undefined);

@@ -45,7 +45,7 @@ export async function check(folder: string, options: SourceOptions): Promise<boo
 }
 
 /** What the settings need, at their own version and at the bundle's later ones, and the manifest does not list. */
-export function lackingIn(manifest: Manifest, source: Source): string[] {
+function lackingIn(manifest: Manifest, source: Source): string[] {
   const { version } = source.spec.kubernetes;
   const versions = [version, ...manifest.kubernetes.filter((one) => gt(one, version))];
   const charts = chartsToBundle(source.spec).filter(

@@ -14,7 +14,7 @@ import { updateEffects, type UpdateEffects } from "./updateEffects";
 import { wantedUpdate } from "./wanted";
 
 /** The steps that can restart a member's kubelet, by their resources' names after the node's, in the order of a run. */
-export const disturbingSteps = [
+const disturbingSteps = [
   "static-pods",
   "use-endpoint",
   "intermediate-etcd",

@@ -9,8 +9,8 @@ export function listed(words: readonly string[], most = 5): string {
 }
 
 /** "the kubelet of w1", or "the kubelets of w1 and w2, one after the other". */
-export function ofHosts(noun: string, hosts: readonly string[], atOnce = 1): string {
-  return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts, atOnce)}`;
+export function ofHosts(noun: string, hosts: readonly string[]): string {
+  return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts)}`;
 }
 
 /** The hosts, and how many of them change at a time. */

@@ -115,7 +115,7 @@ export function namesNamespace({ value }: ManifestObject): boolean {
 }
 
 /** Whether a kind is known to have no namespaces. For a custom resource, that takes its CRD among the objects. */
-export function isClusterScoped(type: GroupKind, objects: readonly ManifestObject[]): boolean {
+function isClusterScoped(type: GroupKind, objects: readonly ManifestObject[]): boolean {
   if (!isCustom(type)) return clusterScopedKinds.includes(type.kind);
   return objects.some((object) => {
     const defined = kindDefinedBy(object);

@@ -41,7 +41,7 @@ export function keyed(value: unknown, name = ""): unknown {
 }
 
 /** The reverse of `keyed`. An item that is `null` becomes the order to delete it. */
-export function listed(value: unknown, name = ""): unknown {
+function listed(value: unknown, name = ""): unknown {
   if (Array.isArray(value)) return value.map((item) => listed(item));
   if (!isTree(value)) return value;
   const [entries, key] = [Object.entries(value), mergeKeys.get(name)];

@@ -43,7 +43,7 @@ export async function readFormerState(stack: string): Promise<FormerState> {
 }
 
 /** The same from what `pulumi stack export --show-secrets` prints. */
-export function formerStateIn(exported: string): FormerState {
+function formerStateIn(exported: string): FormerState {
   const { deployment } = JSON.parse(exported) as {
     deployment: { resources: Partial<StateResource>[] };
   };

@@ -20,11 +20,6 @@ export class Inventory {
     return [...this.own.keys()];
   }
 
-  /** The names of all groups. */
-  get groupNames(): string[] {
-    return [...this.groups.keys()];
-  }
-
   /**
    * Adds hosts to a group.
    *

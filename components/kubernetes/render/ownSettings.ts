@@ -17,7 +17,7 @@ export type Patches = Readonly<Record<string, unknown>>;
  *
  * @param spec the settings without those of the profile, which gives way to a control plane's own arguments too.
  */
-export function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
+function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
   const { cluster } = withProfile(specOfHost(spec, node)).kubernetes;
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
