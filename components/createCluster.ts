@@ -23,8 +23,8 @@ import { workersWait } from "./etcd/restoreProgress";
 import { FormatMark } from "./formatMark";
 import { withFormerKeys, withTrustedKeys } from "./hosts/hostKeys";
 import { Hosts } from "./hosts/hosts";
-import { installAddons } from "./kubernetes/addons";
 import { clusterOn } from "./kubernetes/cluster";
+import { installClusterNetwork } from "./kubernetes/clusterNetwork";
 import { ControlPlanes } from "./kubernetes/controlPlanes";
 import { encryptOlderSecrets, encryptsSecrets } from "./kubernetes/encryption";
 import { parseHealth } from "./kubernetes/health";
@@ -159,7 +159,7 @@ export async function createCluster(
 
   // New nodes join, and the workers are updated.
   const joined = controlPlanes.join(updated);
-  const addons = installAddons(cluster, joined);
+  const addons = installClusterNetwork(cluster, joined);
   let joinsAfter = spec.restore === undefined ? updated : addons;
   if (hosts.hasWaitingWorkers) {
     // The restore has brought all control planes back, so a worker may now fail the run.

@@ -78,8 +78,8 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
     (name: string, login: SshLogin): RunStep =>
     async (step, parameters) => {
       // A node that has been drained is converted, whoever has the lock by then.
-      if (step === "drain-node" || step === "convert-node")
-        await lock?.confirm(step === "drain-node");
+      if (step === "begin-conversion-turn" || step === "convert-node")
+        await lock?.confirm(step === "begin-conversion-turn");
       const run = async (script: string): Promise<SshResult> => {
         // The host ends the step first, with a better message.
         const milliseconds = (timeLimit(step) + 60) * 1000;

@@ -33,13 +33,16 @@ export function turnsOf(
   const runFor = (node: ReachedNode): ReachedNode["run"] => (othersOf(node)[0] ?? node).run;
   const end: ConversionTurns["end"] = async (node, KIND) => {
     const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(controlPlanes) };
-    await withProgress(`${node.name}: returning`, runFor(node)("return-node", turn));
+    await withProgress(`${node.name}: returning`, runFor(node)("end-conversion-turn", turn));
   };
   const take: ConversionTurns["take"] = async (node, KIND, what, work) => {
     const turn = { NODE: node.name, KIND, ...rules, API_SERVERS: addresses(othersOf(node)) };
     const printed = await withProgress(
       `${node.name}: ${KIND === "drain" ? "draining" : "looking at its pods"}`,
-      runFor(node)("drain-node", { ...turn, DRAIN_SECONDS: String(options.drainSeconds) }),
+      runFor(node)("begin-conversion-turn", {
+        ...turn,
+        DRAIN_SECONDS: String(options.drainSeconds),
+      }),
     );
     for (const warning of warningsIn(printed)) say(`warning: ${warning}`);
     await withProgress(`${node.name}: ${what}`, work());

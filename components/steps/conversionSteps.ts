@@ -24,9 +24,9 @@ export interface ConversionSteps {
     KUBERNETES_REPOSITORY: string;
     KUBERNETES_KEY: string;
   };
-  "drain-node": ConversionTurn & { DRAIN_SECONDS: string };
+  "begin-conversion-turn": ConversionTurn & { DRAIN_SECONDS: string };
   "convert-node": { HOST_NAME: string };
-  "return-node": ConversionTurn;
+  "end-conversion-turn": ConversionTurn;
   "convert-endpoint": {
     HOST_NAME: string;
     ROLE: Role;

@@ -15,8 +15,8 @@ const longSteps: readonly Step[] = [
   ...(["reconcile-members", "backup", "rehearse-restore", "fetch-snapshot"] as const),
   ...(["restore-etcd", "restore-control-plane", "stop-etcd", "take-over-etcd"] as const),
   ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
-  ...(["stage-conversion", "drain-node", "convert-node", "convert-records"] as const),
-  ...(["begin-turn", "end-turn", "return-node"] as const),
+  ...(["stage-conversion", "begin-conversion-turn", "convert-node", "convert-records"] as const),
+  ...(["begin-turn", "end-turn", "end-conversion-turn"] as const),
 ];
 
 /**

@@ -42,7 +42,7 @@ const on =
     if (step === "read-layout") return layouts[name] ?? "";
     const { NODE, STAGE } = parameters as Record<string, string>;
     await record([name, STAGE ?? step, NODE].join(" ").trim(), parameters);
-    return step === "drain-node" ? warning : "";
+    return step === "begin-conversion-turn" ? warning : "";
   };
 
 const cluster: Cluster = {
@@ -70,13 +70,13 @@ it("converts the nodes that need it, workers first, and drains each from another
   await run();
   expect(order()).toEqual([
     ...["read", "confirm", "w1 stage-conversion", "cp1 stage-conversion"],
-    ...["cp1 drain-node w1", "w1 convert-node", "cp1 return-node w1"],
-    ...["cp2 drain-node cp1", "cp1 convert-node", "cp2 return-node cp1"],
+    ...["cp1 begin-conversion-turn w1", "w1 convert-node", "cp1 end-conversion-turn w1"],
+    ...["cp2 begin-conversion-turn cp1", "cp1 convert-node", "cp2 end-conversion-turn cp1"],
   ]);
   expect(Object.fromEntries(calls)).toMatchObject({
     "w1 stage-conversion": { KUBERNETES_VERSION: "1.34.3", CONTAINERD_PACKAGE: "containerd.io" },
-    "cp2 drain-node cp1": { API_SERVERS: "10.0.0.2 10.0.0.3", DRAIN_SECONDS: "60" },
-    "cp2 return-node cp1": { API_SERVERS: "10.0.0.1 10.0.0.2 10.0.0.3" },
+    "cp2 begin-conversion-turn cp1": { API_SERVERS: "10.0.0.2 10.0.0.3", DRAIN_SECONDS: "60" },
+    "cp2 end-conversion-turn cp1": { API_SERVERS: "10.0.0.1 10.0.0.2 10.0.0.3" },
   });
   expect(said).not.toContain("API to be down");
 });
@@ -91,7 +91,7 @@ it("does nothing beside another operation, except in a dry run", async () => {
 
 it.each([
   ...["confirm", "cp1 stage-conversion"],
-  ...["cp1 drain-node w1", "w1 convert-node", "cp1 return-node w1"],
+  ...["cp1 begin-conversion-turn w1", "w1 convert-node", "cp1 end-conversion-turn w1"],
 ])("does nothing more after %s has failed", async (call) => {
   failing = call;
   await expect(run()).rejects.toThrow("it failed");
@@ -99,7 +99,8 @@ it.each([
 });
 
 describe("a node's turn", () => {
-  const steps = () => ["cp1 drain-node w1", "cp1 return-node w1"].map((call) => calls.get(call));
+  const steps = () =>
+    ["cp1 begin-conversion-turn w1", "cp1 end-conversion-turn w1"].map((call) => calls.get(call));
   const taint = (name: string, key: string, effect = "NoSchedule") =>
     change(name, { node: { spec: { taints: [{ key, effect }] } } });
 
@@ -132,20 +133,22 @@ describe("a node's turn", () => {
   });
 
   it.each([
-    ["kubeadm-ha convert", "cp1 drain-node cp3"],
-    ["pulumi up", "cp1 drain-node w1"],
+    ["kubeadm-ha convert", "cp1 begin-conversion-turn cp3"],
+    ["pulumi up", "cp1 begin-conversion-turn w1"],
   ])("that %s has begun makes %s the first", async (by, first) => {
     const annotations = { "kubeadm-ha/turn": JSON.stringify({ kind: "drain", by }) };
     change("cp3", { node: { metadata: { annotations } } });
     await run();
-    expect(order().find((call) => call.includes("drain"))).toBe(first);
+    expect(order().find((call) => call.includes("begin-conversion-turn"))).toBe(first);
   });
 
   it("whose node has returned is ended before any drain", async () => {
     const turn = JSON.stringify({ kind: "returned", by: "kubeadm-ha convert" });
     change("cp3", { node: { metadata: { annotations: { "kubeadm-ha/turn": turn } } } });
     await run();
-    expect(order().find((call) => /drain|return/.test(call))).toBe("cp1 return-node cp3");
+    expect(order().find((call) => call.includes("-conversion-turn"))).toBe(
+      "cp1 end-conversion-turn cp3",
+    );
   });
 });
 
@@ -208,10 +211,10 @@ it("moves no node before all certificates have the endpoint, and drains none for
   await run({ endpoint: "api.test:443" });
   expect(order().slice(5)).toEqual([
     ...["confirm", "cp1 certify", "cp2 certify", "cp3 certify"],
-    ...["cp2 drain-node cp1", "cp1 use", "cp2 return-node cp1"],
-    ...["cp1 drain-node cp2", "cp2 use", "cp1 return-node cp2"],
-    ...["cp1 drain-node cp3", "cp3 use", "cp1 return-node cp3"],
-    ...["cp1 drain-node w1", "w1 use", "cp1 return-node w1"],
+    ...["cp2 begin-conversion-turn cp1", "cp1 use", "cp2 end-conversion-turn cp1"],
+    ...["cp1 begin-conversion-turn cp2", "cp2 use", "cp1 end-conversion-turn cp2"],
+    ...["cp1 begin-conversion-turn cp3", "cp3 use", "cp1 end-conversion-turn cp3"],
+    ...["cp1 begin-conversion-turn w1", "w1 use", "cp1 end-conversion-turn w1"],
     "cp1 convert-records",
   ]);
   const kinds = [...calls.values()].flatMap(({ KIND }: any) => KIND ?? []);
@@ -230,7 +233,9 @@ it("refuses a node that is not Ready, unless its conversion is under way; then t
     node: { metadata: { annotations: { "kubeadm-ha/converting": "schedulable" } } },
   });
   await run();
-  expect(order().find((call) => call.includes("drain"))).toBe("cp1 drain-node cp3");
+  expect(order().find((call) => call.includes("begin-conversion-turn"))).toBe(
+    "cp1 begin-conversion-turn cp3",
+  );
 });
 
 it("finishes the first host before it asks the API, but not in a dry run", async () => {

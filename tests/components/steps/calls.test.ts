@@ -159,9 +159,9 @@ it.each(["begin-turn", "end-turn", "preview-turns"] as const)(
 it.each([
   "read-layout",
   "stage-conversion",
-  "drain-node",
+  "begin-conversion-turn",
   "convert-node",
-  "return-node",
+  "end-conversion-turn",
   "convert-endpoint",
   "convert-records",
 ] as const)("%s brings every function that it calls", (step) => {

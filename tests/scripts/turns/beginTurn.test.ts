@@ -195,7 +195,7 @@ describe("an eviction that is refused", () => {
     };
     const { stderr } = host.run(
       ["bash", "-s"],
-      assignments(turn) + conversionProgram("drain-node"),
+      assignments(turn) + conversionProgram("begin-conversion-turn"),
     );
     expect(stderr).toContain("raise --drain-seconds; then run the same `kubeadm-ha convert` again");
     expect(cluster.cordoned()).toEqual(cordoned);

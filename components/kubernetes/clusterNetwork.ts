@@ -10,10 +10,10 @@ import type { JoinedNode } from "./join";
 import { addonParameters } from "./render/addonParameters";
 
 /**
- * Registers what runs in the cluster itself: kube-proxy, CoreDNS and the pod network. They follow the members' check, which refuses
- * settings that would break the network of a running cluster.
+ * Registers the step `addons`, which installs kube-proxy, CoreDNS and the pod network. It follows the members' check, which refuses settings
+ * that would break the network of a running cluster. The setting `addons` belongs to `components/addons/`.
  */
-export function installAddons(
+export function installClusterNetwork(
   cluster: Cluster,
   controlPlanes: readonly JoinedNode[],
 ): remote.Command {
