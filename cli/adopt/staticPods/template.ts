@@ -1,5 +1,4 @@
 // Turns the texts that the control planes have of one file into one text with placeholders.
-import { listAt } from "../../../config/schema/fragments/tree";
 import type { HostAddress } from "../../../config/schema/spec";
 
 /** The values of all static pods' placeholders. */
