@@ -27,7 +27,7 @@ export function documentedCommand(name: string, help: Help): Command {
     .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
 }
 
-/** The same with the options that choose a cluster, which `readStack` takes. */
+/** A command with its help, and with the options that choose a cluster, which `readStack` takes. */
 export function stackCommand(name: string, help: Help): Command {
   return documentedCommand(name, help)
     .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")

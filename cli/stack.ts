@@ -40,7 +40,7 @@ export interface Stack {
   readonly settings: StackSettings;
   /** The SSH private key, if it is a secret of the stack. */
   readonly sshPrivateKey: string | undefined;
-  /** Those of the stack file. A program that passes them as an argument has none here. */
+  /** The registries' passwords in the stack file. A program that passes them as an argument has none here. */
   readonly registryPasswords: RegistryPasswords;
   /** The text of the stack file. That of a program has no settings of the cluster. */
   readonly file: string;

@@ -94,7 +94,7 @@ export class StackHosts {
     return this.capture(host, step, command, inputOf(parameters) + formatGuard(), timeLimit);
   }
 
-  /** The same for a step that brings its own program. */
+  /** Runs a step that brings its own program. */
   inspect<S extends InspectionStep>(
     host: string,
     step: S,

@@ -26,7 +26,7 @@ interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
   readonly urn: string;
   readonly type: string;
   readonly parent?: string;
-  /** It has been replaced, and waits for its deletion. */
+  /** Whether the resource has been replaced, and waits for its deletion. */
   readonly delete?: boolean;
 }
 

@@ -103,7 +103,7 @@ function resolved(file: StackFile): ClusterConfig {
 interface Secrets {
   /** As a stack file has them. */
   readonly texts: Readonly<Partial<Record<SecretKey, string>>>;
-  /** Those that a preview does not know, or that mocks have made up. */
+  /** The secrets that a preview does not know, or that mocks have made up. */
   readonly unread: readonly SecretKey[];
 }
 

@@ -23,7 +23,7 @@ import { describeStackedMembers } from "./stackedMembers";
 import { describeStaticPods } from "./staticPods/describe";
 import { describeWayToApi } from "./wayToApi";
 
-/** Those that read only the nodes. */
+/** The describers that read only the nodes. */
 const describers: readonly Describer[] = [
   describeWayToApi,
   describeLocalProxy,

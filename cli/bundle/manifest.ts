@@ -46,7 +46,7 @@ const aptPackage = z.object({
 const repository = z.object({
   /** The folder below `web/apt` with this bundle's signed index and its key.asc. With a slash after it, it is `mirror.apt.suite`. */
   suite: inside,
-  /** That of the key that has signed the index, and nothing else. */
+  /** The fingerprint of the key that has signed the index, and nothing else. */
   fingerprint: z.string(),
   packages: z.array(aptPackage),
 });
@@ -54,7 +54,7 @@ const repository = z.object({
 const image = z.object({
   /** The reference as the stack file or a manifest has it. */
   source: z.string(),
-  /** That of the copy. If only one platform was copied, the origin has it as a part of its index. */
+  /** The digest of the copy. If only one platform was copied, the origin has it as a part of its index. */
   digest,
   /** The architectures for Linux that the copy has. */
   architectures: z.array(z.string()),
@@ -72,7 +72,7 @@ const schema = z.object({
   architectures: z.array(architecture),
   /** The stack's version of Kubernetes, and then those of an upgrade's route. */
   kubernetes: z.array(z.string()).min(1),
-  /** Those of `--image` and `--package`. A later run in the same folder keeps them, unless it names others. */
+  /** The values of `--image` and `--package`. A later run in the same folder keeps them, unless it names others. */
   further: z.object({ images: z.array(z.string()), packages: z.array(z.string()) }),
   apt: repository,
   images: z.array(image),

@@ -116,7 +116,7 @@ function projectRoot(): string {
   );
 }
 
-/** It changes with each installation that changes a package. @throws Failure if a list has a login. */
+/** A digest that changes with each installation that changes a package. @throws Failure if a list has a login. */
 function digestOf(root: string): string {
   const hash = createHash("sha256").update(platform);
   for (const name of [...lists, "node_modules/.package-lock.json"]) {

@@ -19,7 +19,7 @@ const flagsOf = ({ short, long }: Option): string[] => [short ?? [], long ?? []]
 const choicesOf = (command: Command): string[] =>
   command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
 
-/** It also runs in the bash 3.2 of macOS, and in zsh's imitation of bash. Where it offers nothing, the shell offers files. */
+/** The script for bash. It also runs in the bash 3.2 of macOS, and in zsh's imitation of bash. Where it offers nothing, the shell offers files. */
 function bash(program: Command): string {
   const all = commandsIn(program);
   const withValue = all.flatMap((command) =>

@@ -15,7 +15,7 @@ export type ObjectAnswer = {
   readonly source: number;
   readonly apiVersion: string;
   readonly kind: string;
-  /** It is also set for a kind without namespaces. */
+  /** The object's namespace, which is also set for a kind without namespaces. */
   readonly namespace: string;
   readonly name: string;
 } & (

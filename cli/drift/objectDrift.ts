@@ -30,7 +30,7 @@ export interface TakenFields extends NamedObject {
 
 /** What was found of the objects of the pod network, metrics-server and the add-ons. */
 export interface ObjectDrift {
-  /** They are `incomplete` if some or all could not be checked. */
+  /** The state of the objects: `incomplete` if some or all could not be checked. */
   readonly state: "clean" | "drifted" | "incomplete" | "skipped";
   /** Why they are incomplete or skipped, and what to do. */
   readonly reason?: string;

@@ -67,7 +67,7 @@ async function run(
   process.stdout.write(options.json === true ? json : memberTable(members));
 }
 
-/** It is not tried on another host after a failure, because the first one may still be at work. */
+/** Defragments the members. No other host tries after a failure, because the first one may still be at work. */
 async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
   await hosts.lock("kubeadm-ha etcd defragment");
   try {

@@ -2,7 +2,7 @@
 export interface Finding {
   /** `source` is a server that fails as a whole. */
   readonly kind: "source" | "package" | "conflict" | "image" | "archive" | "unchecked";
-  /** The same for all hosts and downloads that have this cause. */
+  /** What is wrong, in equal words for all hosts and downloads that have this cause. */
   readonly problem: string;
 }
 

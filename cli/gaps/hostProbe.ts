@@ -27,7 +27,7 @@ export interface Answer {
 export interface Access {
   /** Certificates that are trusted besides the host's own. */
   readonly ca?: string | undefined;
-  /** It does not follow a redirect to another server. */
+  /** The header `Authorization`, which a redirect does not take to another server. */
   readonly authorization?: string | undefined;
 }
 

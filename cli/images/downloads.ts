@@ -35,7 +35,7 @@ export interface Downloads {
   readonly images: readonly Download[];
   /** Without their dependencies. `version` is Kubernetes' own, without the package's revision; `null` where any will do. */
   readonly packages: readonly { readonly name: string; readonly version: string | null }[];
-  /** Those of an external etcd, for each processor architecture. */
+  /** The release archives of an external etcd, for each processor architecture. */
   readonly archives: readonly Download[];
   /** Why the list may be incomplete. */
   readonly warnings: readonly string[];

@@ -17,7 +17,7 @@ import { KubeconfigFile } from "./kubeconfigFile";
 export interface Merged {
   /** The file that has the credential. */
   readonly file: string;
-  /** It is the current one now. */
+  /** The merged context, which is the current context now. */
   readonly context: string;
   /** The one that was current before; empty if there was none. */
   readonly formerContext: string;

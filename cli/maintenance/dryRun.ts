@@ -21,7 +21,7 @@ export interface HostPreview {
 
 /** What a maintenance would do. */
 export interface MaintenancePreview extends TurnPreview {
-  /** Those that have something to do, in their order. */
+  /** The hosts that have something to do, in their order. */
   readonly hosts: readonly HostPreview[];
 }
 

@@ -124,7 +124,7 @@ function plain(
 
 /** How Prometheus checks a component's certificate. */
 const issuedByCa = { ca_file: accessFiles.caCertificate };
-/** These certificates were issued by no CA. */
+/** The TLS settings for servers whose certificates no CA has issued. */
 const selfSigned = { insecure_skip_verify: true };
 
 function secured(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {

@@ -22,7 +22,7 @@ export function jumpIn({ proxyJump, proxyCommand }: Proxy): Target | string | un
   return { host: target.host, user, port: port || undefined };
 }
 
-/** The same for arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
+/** {@link jumpIn} for arguments of ssh, such as `-J jump` or `-o ProxyCommand="…"`. */
 export function jumpInArguments(text: string): Target | string | undefined {
   const { options } = sshOptionsOf(wordsOf(text) ?? []);
   const proxyJump = options.get("J") ?? options.get("proxyjump");

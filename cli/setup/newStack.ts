@@ -23,7 +23,7 @@ export interface NewStack {
   readonly passphrase: string | undefined;
   /** Pulumi has yet to log in to the backend on this machine. */
   readonly needsLogin: boolean;
-  /** It exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
+  /** Whether the stack exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
   readonly exists: boolean;
 }
 

@@ -55,7 +55,7 @@ export async function survey(
   return logIn(resolved, { keyFile: entry?.keyFile, bastion: entry?.bastion }, keys, context);
 }
 
-/** The same for further hosts, with the key and the jump host that have worked for others. */
+/** Asks further hosts about themselves, with the key and the jump host that have worked for others. */
 export async function surveyMore(
   wanted: readonly WantedHost[],
   access: Access,

@@ -30,7 +30,7 @@ export function parseYamlDocuments(text: string, source: string): unknown[] {
   return values.filter((value) => value !== null);
 }
 
-/** The same for a text with one document; `null` if it is empty. */
+/** The value of a YAML text with one document; `null` if the text is empty. */
 export function parseYaml(text: string, source: string): unknown {
   const [value = null, ...more] = parseYamlDocuments(text, source);
   if (more.length === 0) return value;

@@ -94,7 +94,7 @@ export interface NodeFacts {
   readonly ready: boolean;
   /** Only there if the pod network says that it does not work on this node. */
   readonly networkUnavailable?: true;
-  /** Those of `DiskPressure`, `MemoryPressure` and `PIDPressure` that hold. Only there if any does. */
+  /** Which of the conditions `DiskPressure`, `MemoryPressure` and `PIDPressure` hold. Only there if any does. */
   readonly pressure?: readonly string[];
   /** What keeps ordinary pods away: `cordoned`, or `taint KEY`. */
   readonly closedBy?: string;

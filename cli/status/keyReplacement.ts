@@ -6,7 +6,7 @@ import type { KeyReplacementFacts } from "./facts";
 
 /** A replacement of keys that the stack file asks for. */
 export interface KeyReplacement {
-  /** That of the stack file. */
+  /** The phase in the stack file. */
   readonly phase: ReplacementPhase;
   /** Whether a run has brought all hosts to that phase. */
   readonly hasEnded: boolean;

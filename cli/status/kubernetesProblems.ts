@@ -152,7 +152,7 @@ function readyNodes(seen: Seen): readonly Part[] {
   return nodes.filter((one) => isUp(one) && !troubled.has(one.name) && !restarting.has(one.name));
 }
 
-/** Those of them whose kubelets answer an API server. The others may not report the state of their pods. */
+/** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
 function workingNodes(seen: Seen): readonly Part[] {
   const codes = [...seen.readings.kubelets.values()];
   return readyNodes(seen).filter(
@@ -160,7 +160,7 @@ function workingNodes(seen: Seen): readonly Part[] {
   );
 }
 
-/** Those of them on which nothing is known to be wrong with the pods of the pod network. */
+/** The working nodes on which nothing is known to be wrong with the pods of the pod network. */
 export function networkedNodes(seen: Seen): readonly Part[] {
   const missing = new Set(missingDaemons(seen).map(({ name }) => name));
   return workingNodes(seen).filter(({ name }) => !missing.has(name));

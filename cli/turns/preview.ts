@@ -30,7 +30,7 @@ const effects = {
 export interface AffectedApplication {
   /** `namespace/name`, as in `mayInterrupt`. */
   readonly application: string;
-  /** That of the pods' owner, such as `Deployment`. */
+  /** The kind of the pods' owner, such as `Deployment`. */
   readonly kind: string;
   readonly effect: keyof typeof effects;
   readonly why?: string;

@@ -60,9 +60,9 @@ export function requireOnTheWay(via: readonly string[], target: string): void {
 
 /** What decides about the patch releases on the way. */
 export interface Choices {
-  /** Those that the user has named. */
+  /** The releases that the user has named. */
   readonly via: readonly string[];
-  /** Those whose packages the hosts can get. */
+  /** The releases whose packages the hosts can get. */
   readonly offered: readonly string[];
 }
 

@@ -78,8 +78,8 @@ export function applyManifests(
 }
 
 /**
- * It has a CA of its own, because Kubernetes would accept a certificate of the cluster's CA as a user. That CA is replaced whenever the
- * front proxy's CA, which serves the same connection, is replaced or extended.
+ * metrics-server has a CA of its own, because Kubernetes would accept a certificate of the cluster's CA as a user. That CA is replaced
+ * whenever the front proxy's CA, which serves the same connection, is replaced or extended.
  */
 function metricsServer(
   { name: prefix, pki }: Cluster,

@@ -56,7 +56,7 @@ export interface StepOptions {
   readonly options?: pulumi.CustomResourceOptions;
 }
 
-/** The same for a step that has other reasons to run than its parameters. */
+/** The options of a step that has other reasons to run than its parameters. */
 export interface RepeatedStepOptions extends StepOptions {
   /** No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. */
   readonly runsAgainFor?: Readonly<Record<string, pulumi.Input<string>>>;

@@ -10,7 +10,7 @@ export interface DialledHost {
   readonly bastion?: SshLogin | undefined;
   /** The login needs the SSH agent. Default: false. */
   readonly usesAgent?: boolean;
-  /** It is the last available host of its role, so validation refuses `maintenance` for it. Default: false. */
+  /** Whether this is the last available host of its role, so validation refuses `maintenance` for it. Default: false. */
   readonly isLast?: boolean;
   /** Its entry has left the stack file. Default: false. */
   readonly isRemoved?: boolean;

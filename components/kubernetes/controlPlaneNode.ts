@@ -27,7 +27,7 @@ export interface ControlPlaneSettings {
  */
 export class ControlPlaneNode extends pulumi.ComponentResource {
   readonly host: Host;
-  /** It has the cluster's keys, the users' files, and with stacked etcd the settings of backups. */
+  /** The step that installs the cluster's keys, the users' files, and with stacked etcd the settings of backups. */
   readonly secretsInstalled: remote.Command;
   private updated?: remote.Command;
 

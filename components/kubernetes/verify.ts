@@ -23,7 +23,7 @@ import { heldKubeletsParameter } from "./render/versions";
 export interface Reconciled {
   /** See `reconcileMembers`, and `ControlPlanes.applyOwnSettings`, which follows it. */
   readonly nodes: remote.Command;
-  /** The same for an external etcd; it prints its members' ids. */
+  /** The step that reconciles the members of an external etcd, and prints their ids. */
   readonly etcd: remote.Command | undefined;
   /** See `ControlPlanes.verifyKubelets`. */
   readonly kubelets: remote.Command | undefined;

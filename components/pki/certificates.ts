@@ -51,7 +51,7 @@ export interface CertificatesArgs {
 export class Certificates {
   constructor(private readonly args: CertificatesArgs) {}
 
-  /** The same for keys and certificates that a change of keys deletes. */
+  /** A creator of keys and certificates that a change of keys deletes. */
   deletable(): Certificates {
     return new Certificates({ ...this.args, isDeletable: true });
   }

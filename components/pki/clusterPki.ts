@@ -69,7 +69,7 @@ export class ClusterPki extends RecordKeeper {
   readonly droppedKeys: DroppedKeysParameters;
   /** The certificate of the Kubernetes CA, or those of both during a replacement (PEM, not secret). */
   readonly caCertificate: pulumi.Output<string>;
-  /** The same for the front proxy's CA. */
+  /** The certificate of the front proxy's CA, or those of both during a replacement (PEM, not secret). */
   readonly frontProxyCertificate: pulumi.Output<string>;
   /** Such a CA was given, so it may be an intermediate one. */
   readonly hasOwnCa: boolean;

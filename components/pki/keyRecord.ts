@@ -67,7 +67,7 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
   );
 }
 
-/** That of a new cluster, or of one that has its first keys and no record of them. */
+/** The keys' state of a new cluster, or of one that has its first keys and no record of them. */
 function firstState(
   stack: StackState,
   { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,

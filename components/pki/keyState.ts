@@ -7,7 +7,7 @@ import type { OwnKeyName } from "../../config/sources/ownKeys";
 export interface KeyVersion {
   /** Tells its resources from those of other keys for the same purpose. The first key has 1, and later ones any higher number. */
   readonly generation: number;
-  /** The same for a later certificate of this key. */
+  /** Tells the resources of a later certificate of this key from those of earlier certificates. */
   readonly renewal?: number;
   /** The key, if it comes from the secret `pki`. The secret has only the newest key, so this may be the only copy in the stack. */
   readonly given?: GivenKey;
@@ -89,7 +89,7 @@ export function keySuffix({ generation }: KeyVersion): string {
   return generation === 1 ? "" : `-${generation}`;
 }
 
-/** The same for the key's certificate, and for the certificates that live as long as it does. */
+/** What the resources' names end with for a key's certificate, and for the certificates that live as long as it does. */
 export function certificateSuffix(version: KeyVersion): string {
   return keySuffix(version) + (version.renewal === undefined ? "" : `-renewal-${version.renewal}`);
 }

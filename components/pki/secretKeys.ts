@@ -19,7 +19,7 @@ export interface SecretKeysArgs {
 export interface SecretKeys {
   /** The API servers' configuration with them (secret). */
   readonly configuration: pulumi.Output<string>;
-  /** Those that are generated. */
+  /** The resources of the keys that are generated. */
   readonly resources: readonly pulumi.Resource[];
 }
 

@@ -12,7 +12,7 @@ import type { StackState } from "./state";
 /** An intermediate release, and the members that have a step for it. */
 export interface IntermediateEtcd {
   readonly release: string;
-  /** Those that still need the release. */
+  /** The members that still need the release. */
   readonly waiting: readonly string[];
   /** Also those whose step has run. They keep it, so that the run after an upgrade has no changes. */
   readonly hosts: readonly string[];

@@ -87,9 +87,9 @@ export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
 /** What an action does besides that which its kind says. */
 export interface Effects extends Partial<Pick<Action, "restarts" | "mayRestart" | "apiAway">> {
-  /** It deletes objects of the user's. */
+  /** Whether the action deletes objects of the user's. */
   readonly erases?: boolean;
-  /** It ends pods or locks clients out, even if no service restarts. */
+  /** Whether the action ends pods or locks clients out, even if no service restarts. */
   readonly interrupts?: boolean;
 }
 

@@ -12,7 +12,7 @@ import type { Wanted } from "./wanted";
 export interface Unfinished {
   /** The parts that such a run may have changed halfway. */
   readonly parts: ReadonlySet<string>;
-  /** Those whose steps run once more, because that run has asked for something else than this one. */
+  /** The parts whose steps run once more, because that run has asked for something else than this one. */
   readonly repeated: ReadonlySet<string>;
   /** The repeated parts of which this run asks what the last successful run has asked. */
   readonly setBack: ReadonlySet<string>;

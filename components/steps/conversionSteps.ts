@@ -19,7 +19,7 @@ export interface ConversionSteps {
     HOST_NAME: string;
     KEYS_FOLDER: string;
     CONTAINERD_PACKAGE: string;
-    /** That of the node's kubelet. */
+    /** The version of the node's kubelet. */
     KUBERNETES_VERSION: string;
     KUBERNETES_REPOSITORY: string;
     KUBERNETES_KEY: string;

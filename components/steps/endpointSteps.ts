@@ -28,7 +28,7 @@ export interface EndpointSteps {
     FORMER_ENDPOINT: string;
     /** See `mentionPattern`; empty if only the load balancers have moved. */
     FORMER_PATTERN: string;
-    /** Those at which only the former load balancers answer, separated by spaces. */
+    /** The addresses at which only the former load balancers answer, separated by spaces. */
     FORMER_ADDRESSES: string;
   };
 }

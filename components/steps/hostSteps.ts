@@ -2,9 +2,9 @@ import type { Role } from "../../config/facts/topology";
 
 /** The versions of Kubernetes on a node. */
 export interface VersionParameters {
-  /** That of its kubelet. */
+  /** The version of the node's kubelet. */
   KUBERNETES_VERSION: string;
-  /** That of the control planes, which its kubeadm and kubectl have too. Only given to a worker that is held back. */
+  /** The version of the control planes, which the node's kubeadm and kubectl have too. Only given to a worker that is held back. */
   CLUSTER_VERSION?: string;
 }
 
@@ -24,7 +24,7 @@ export interface HostSteps {
     MINIMUM_DISK_MIB: string;
     /** Whether the kubelet and kubeadm are set to start on a host with cgroup v1. */
     CGROUP_V1: "accepted" | "refused";
-    /** That of the host's kubelet. This and the next six are empty where the host is not a node. */
+    /** The version of the host's kubelet. This and the next six are empty where the host is not a node. */
     KUBERNETES_VERSION: string;
     CONTAINERD_PACKAGE: string;
     POD_SUBNET: string;
@@ -98,7 +98,7 @@ export interface HostSteps {
       CONTAINERD_PACKAGE: string;
       /** The configuration for containerd 1, in version 2. */
       CONTAINERD_CONFIG: string;
-      /** The same for containerd 2, in version 3. */
+      /** The configuration for containerd 2, in version 3. */
       CONTAINERD_2_CONFIG: string;
       /** How many files a process in a pod may open. */
       OPEN_FILES: string;

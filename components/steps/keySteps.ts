@@ -30,7 +30,7 @@ export interface DroppedKeysParameters {
 export interface RestoredKeysParameters {
   /** The Kubernetes CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_CAS?: string;
-  /** The same for the front proxy. */
+  /** The front proxy's CAs that the hosts trust. Only given once the cluster's keys have changed. */
   CURRENT_PROXY_CAS?: string;
   HAS_REVOKED?: "yes";
 }
@@ -42,7 +42,7 @@ export interface KeySteps {
   "end-key-change": {
     HOST_NAME: string;
     KEYS_STAGE: string;
-    /** That of the last replacement. */
+    /** The phase of the last replacement. */
     PHASE: ReplacementPhase | "none";
     /** Its keys, separated by spaces. */
     REPLACED: string;

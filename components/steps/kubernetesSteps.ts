@@ -51,7 +51,7 @@ export interface KubernetesSteps {
     /** With the join credential. */
     JOIN_KUBECONFIG: string;
   };
-  /** It gets the parameters of an existing etcd only if backups are enabled. */
+  /** This step gets the parameters of an existing etcd only if backups are enabled. */
   "take-over": ExistingEtcdParameters & {
     HOST_NAME: string;
     ADDRESS: string;
@@ -123,7 +123,7 @@ export interface KubernetesSteps {
       NETWORK_PLUGIN: CniSpec["plugin"];
       OTHER_NETWORKS: string;
       CILIUM_SETTINGS: string;
-      /** Those to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
+      /** The namespaces to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
       EXEMPT_NAMESPACES?: string;
       /** Given at the end of a restore: the step only warns of pods that could not be created again. */
       ONLY_POD_SECURITY?: "yes";

@@ -9,7 +9,7 @@ import { readManifest, type ManifestObject } from "../sources/manifest";
 export interface ChartDocument {
   /** Its file below the chart's folder, such as `templates/secret.yaml`. */
   readonly source: string;
-  /** It begins with `---`, and ends with a line break. */
+  /** The document, which begins with `---`, and ends with a line break. */
   readonly text: string;
   readonly objects: readonly ManifestObject[];
   /** What is wrong with it. That may quote an object's name. */

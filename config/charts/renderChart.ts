@@ -24,7 +24,7 @@ import { awaitNextSecond, firstZone, secondZone, unsteadiness } from "./unsteadi
 export interface RenderedChart {
   /** What the hosts get. It may have secrets in any object. */
   readonly applied: Addon;
-  /** The same with {@link standIn} for each entry of `chartSecrets`. */
+  /** The add-on with {@link standIn} for each entry of `chartSecrets`. */
   readonly shown: Addon;
   /** Where Helm could give another result: warnings for the plan of the chart's change, each with its fix and without secrets. */
   readonly cautions: readonly string[];

@@ -13,7 +13,7 @@ export interface Capabilities {
 
 /** One rendering of a chart. */
 export interface TemplateCall extends Capabilities {
-  /** They go to Helm's standard input. */
+  /** The chart's values, which go to Helm's standard input. */
   readonly values: unknown;
   /** Whether the values need not fit the chart's schema. Default: false. */
   readonly skipsSchema?: boolean;

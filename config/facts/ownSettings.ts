@@ -48,7 +48,7 @@ export function hasEntries(section: Tree | undefined): section is Tree {
   return section !== undefined && Object.keys(section).length > 0;
 }
 
-/** Those of an entry's own settings that are not empty. */
+/** An entry's own settings, without the empty sections. */
 export function ownSettingsOf(entry: Entry): OwnSettings {
   const { kubelet, kubeletArguments, containerdSettings, cluster, patches } = entry;
   const all = { kubelet, kubeletArguments, containerdSettings, cluster, patches };

@@ -6,7 +6,7 @@ import { healthPaths } from "./files";
 
 /** What a control demands of a setting's value. */
 export interface Demand {
-  /** It continues the words "the setting must". */
+  /** The demand as a text that continues the words "the setting must". */
   readonly text: string;
   /**
    * @param items the value, split at its commas; of an argument that is given several times, all values.

@@ -39,7 +39,7 @@ export function canonicalAddress(text: string): string {
   return isIPv6(text) ? new Netmask(text).base : text;
 }
 
-/** The same for each address or network in a list with commas, such as kubeadm's `podSubnet` or the kubelet's `node-ip`. */
+/** The canonical spelling of each address or network in a list with commas, such as kubeadm's `podSubnet` or the kubelet's `node-ip`. */
 export function canonicalList(text: string): string {
   return text
     .split(",")

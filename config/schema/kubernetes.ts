@@ -8,7 +8,7 @@ const { lowest, highest } = supportedMinors;
 
 const argumentCharacters = "letters, digits and .,:=/@+~_-, without a dash in front";
 
-/** It needs no quoting in a shell. */
+/** The value of a kubelet's argument, which needs no quoting in a shell. */
 const kubeletArgumentValue = z
   .union(
     [

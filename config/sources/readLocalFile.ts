@@ -10,7 +10,7 @@ export function readLocalFile(file: string): string | undefined {
   return typeof bytes === "string" ? undefined : new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** The same for a file that is no text. */
+/** The bytes of a file on the machine that runs Pulumi; `undefined` if it cannot be read. */
 export function readLocalBytes(file: string): Buffer | undefined {
   const bytes = bytesOf(file);
   return typeof bytes === "string" ? undefined : bytes;
@@ -46,7 +46,7 @@ export function absolutePath(file: string): string {
   return resolve(baseFolder, file.replace(/^~(?=\/)/, homedir()));
 }
 
-/** It stops at the limit, because the size of a pipe or a device is not known before. */
+/** Reads a file up to the limit, because the size of a pipe or a device is not known before. */
 function bytesOf(file: string): Buffer | "unreadable" | "too large" {
   let descriptor: number | undefined;
   try {

@@ -41,7 +41,7 @@ export class StackFiles {
     return `${controlPlaneFilesPath}/${name}`;
   }
 
-  /** Those for `kubernetes.files`, or those for the secret `secretFiles`. */
+  /** The files for `kubernetes.files`, or those for the secret `secretFiles`. */
   of(kind: "plain" | "secret"): Readonly<Record<string, string>> {
     return Object.fromEntries(
       [...this.texts].filter(([, text]) => isPublicFile(text) === (kind === "plain")),

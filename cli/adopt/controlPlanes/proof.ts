@@ -24,7 +24,7 @@ export interface Change {
 
 /** What restarts a control plane's static pods apart from their manifests. */
 export interface Circumstances {
-  /** Those whose certificates are renewed. */
+  /** The static pods whose certificates are renewed. */
   readonly renewed: readonly Component[];
   /** Whether the folder of the stack's files changes. */
   readonly getsFiles: boolean;

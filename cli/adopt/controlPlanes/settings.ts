@@ -83,7 +83,7 @@ export function commonOf<T>([first = [], ...others]: readonly (readonly T[])[]):
   return first.filter((one) => others.every((list) => has(list, one)));
 }
 
-/** The same for patches. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
+/** The patches that all control planes have. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
 export function commonEditsOf(ofHosts: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
   const common = commonOf(ofHosts);
   const apart = beyond(common, ofHosts.flat()).filter(({ path }) => path[1] === "volumes");

@@ -23,7 +23,7 @@ export interface StaticPod {
 
 /** A folder or file of the host that the component's container sees. */
 export interface HostMount {
-  /** That of its volume. */
+  /** The name of the mount's volume. */
   readonly name: string;
   readonly hostPath: string;
   readonly mountPath: string;

@@ -24,7 +24,7 @@ export interface RunningEtcd {
 interface Entry {
   readonly name: string;
   readonly peerUrls: string;
-  /** That of its only peer URL, if that has the usual form; else empty. */
+  /** The address of the member's only peer URL, if that has the usual form; else empty. */
   readonly address: string;
   readonly isVoter: boolean;
 }

@@ -12,7 +12,7 @@ import { note } from "./remarks";
 
 const setting = "containerd.runtimes.runc.base_runtime_spec";
 
-/** These differ between versions of containerd, or the kubelet sets them for each container. */
+/** The fields that differ between versions of containerd, or that the kubelet sets for each container. */
 const uncompared = [
   ...["ociVersion", "process.rlimits"],
   ...["linux.cgroupsPath", "linux.maskedPaths", "linux.readonlyPaths"],

@@ -42,7 +42,7 @@ export async function readFormerState(stack: string): Promise<FormerState> {
   return formerStateIn(await runPulumi(["stack", "export", "--show-secrets", "--stack", stack]));
 }
 
-/** The same from what `pulumi stack export --show-secrets` prints. */
+/** Reads a state of format 1 from what `pulumi stack export --show-secrets` prints. */
 function formerStateIn(exported: string): FormerState {
   const { deployment } = JSON.parse(exported) as {
     deployment: { resources: Partial<StateResource>[] };

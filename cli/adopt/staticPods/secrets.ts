@@ -26,7 +26,7 @@ export class PodSecrets {
       .join("\n");
   }
 
-  /** The same for a file that a pod mounts, which may be a key as a whole. */
+  /** The text of a file that a pod mounts, with placeholders for its secrets. The file may be a key as a whole. */
   hideInFile(path: string, text: string): string {
     return text.includes("PRIVATE KEY") ? this.placeholder(path, text) : this.hide(path, text);
   }

@@ -56,7 +56,7 @@ export class Section {
     );
   }
 
-  /** The same for a cluster address. */
+  /** The first of some keys that has a value, as a cluster address. */
   address(...keys: readonly string[]): string | undefined {
     const text = this.text(...keys);
     const problem = text === undefined ? undefined : machineAddress.safeParse(text).error;

@@ -9,7 +9,7 @@ import type { AddonSummary } from "../summaries";
 export interface DeliveryFacts {
   /** The summaries of the add-ons, in the same order. */
   readonly wanted: readonly AddonSummary[];
-  /** Those of the last run. */
+  /** The add-ons of the last run. */
   readonly former: readonly AddonSummary[];
   /** The add-ons that are applied in any case. */
   readonly due: readonly AddonSummary[];

@@ -31,7 +31,7 @@ export function containerdConfig(settings: Tree): string {
   return fileOf(2, { [criPlugins.server]: criSettings(settings) });
 }
 
-/** The same configuration for containerd 2, in version 3. Each setting goes where containerd's own conversion would put it. */
+/** The configuration of containerd 2, in version 3. Each setting goes where containerd's own conversion would put it. */
 export function containerd2Config(settings: Tree): string {
   const { sandbox_image: sandbox, cni, containerd, ...rest } = criSettings(settings);
   const [server, others] = split(rest, serverKeys);

@@ -5,7 +5,7 @@ import { header } from "../../text/header";
 /** The cluster's CA certificate on a load balancer host: the health check accepts only API servers of this cluster. */
 export const haproxyCaFile = "/var/lib/kubeadm-ha/pki/ca.crt";
 
-/** The same certificate, marked as trusted by `configure-load-balancer`. Without the mark, HAProxy would look for an intermediate CA's root. */
+/** The CA certificate, which `configure-load-balancer` has marked as trusted. Without the mark, HAProxy would look for an intermediate CA's root. */
 export const haproxyTrustedCaFile = "/var/lib/kubeadm-ha/pki/trusted-ca.pem";
 
 /** The path of HAProxy's statistics socket. */
@@ -17,7 +17,7 @@ export const haproxyBackend = "kubernetes-backend";
 /** The settings of {@link haproxyConfig} from the stack file. */
 export interface HaproxySettings {
   readonly port: number;
-  /** That of the former endpoint, if these hosts still serve it. */
+  /** The port of the former endpoint, if these hosts still serve it. */
   readonly formerPort?: number | undefined;
   readonly check: { readonly intervalMs: number; readonly fall: number; readonly rise: number };
   /** Where `/metrics` and `/healthz` are served, in addition to the loopback address. */

@@ -9,7 +9,7 @@ export interface KeepalivedSettings {
   /** Time between advertisements, in multiples of 10 ms. */
   readonly advertIntervalMs: number;
   readonly virtualIp: string;
-  /** That of the former endpoint, which moves with the other one. */
+  /** The former endpoint's virtual IP, which moves with the current virtual IP. */
   readonly formerVirtualIp?: string | undefined;
   readonly own: HostAddress;
   /** The other load balancers. */
@@ -73,7 +73,7 @@ ${formerAddress(settings)}  track_script {
 `;
 }
 
-/** It is left out of the advertisements, so the peers still agree while one after the other drops it. */
+/** The former virtual IP is left out of the advertisements, so the peers still agree while one after the other drops it. */
 function formerAddress({ virtualIp, formerVirtualIp = virtualIp }: KeepalivedSettings): string {
   if (formerVirtualIp === virtualIp) return "";
   return `  virtual_ipaddress_excluded {

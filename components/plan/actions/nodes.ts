@@ -61,7 +61,7 @@ function order({ kept, wanted }: Situation, hosts: readonly string[]): string {
   return first + orderOfWorkers(wanted.spec, workers);
 }
 
-/** It names the limit of a pool only if that holds some of these workers back. */
+/** The order of these workers in words. A pool's limit is only named if it holds some of them back. */
 function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   const { workersAtOnce } = spec.kubernetes.rollout;
   const changing = new Set(workers);

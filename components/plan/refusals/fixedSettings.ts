@@ -91,7 +91,7 @@ function isOurs(plugin: string): boolean {
 
 type CiliumSettings = Record<"version" | "routing" | "replaceKubeProxy" | "encryption", string>;
 
-/** Those of the cluster, and those of the stack file; `undefined` for another pod network. */
+/** Cilium's settings in the cluster, and those in the stack file; `undefined` for another pod network. */
 function ciliumSettings(situation: Situation): (CiliumSettings | undefined)[] {
   const { effective, cniManifest } = situation.wanted;
   const { CILIUM_SETTINGS } = networkCheckParameters(effective, cniManifest);

@@ -98,7 +98,7 @@ export function nodeMaskOf({ cluster }: Settings["kubernetes"]): number {
   return Number(own.at(-1) ?? 24);
 }
 
-/** The same for IPv6. */
+/** The prefix length of the IPv6 subnet that the controller manager gives each node. */
 export function ipv6NodeMaskOf({ cluster }: Settings["kubernetes"]): number {
   return Number(
     argumentValues(cluster["controllerManager"], "node-cidr-mask-size-ipv6").at(-1) ?? 64,

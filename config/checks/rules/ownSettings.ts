@@ -62,7 +62,7 @@ function nodeProblems(shared: Shared, path: string, entry: OwnSettings): Problem
   return addedProblems(nodeRules, shared, specOfHost(shared, { ...entry, cluster: {} }), path);
 }
 
-/** It is checked without the shared lists, so that a message has the index of the entry's own list. */
+/** Checks an entry's own `cluster` without the shared lists, so that a message has the index of the entry's own list. */
 function clusterProblems(shared: Shared, path: string, given: Tree): Problem[] {
   const foreign = foreignPaths(given, "").map((one) => `${path}.cluster.${one}`);
   const kubernetes = { ...shared.kubernetes, cluster: given };
