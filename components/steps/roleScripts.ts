@@ -35,6 +35,8 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   // os/
   packages: everyHost,
   debian: everyHost,
+  "debian-repositories": everyHost,
+  "debian-dpkg": everyHost,
   "debian-updates": everyHost,
 
   // inspection/

@@ -3,7 +3,7 @@ import { minor as minorOf } from "semver";
 import type { MirrorSpec } from "../../../config/schema/spec";
 import { newestReleasedMinor } from "../../../config/facts/versions";
 
-/** The mirror's line for apt's sources; empty without a mirror. os/debian.sh installs the key. */
+/** The mirror's line for apt's sources; empty without a mirror. os/debian-repositories.sh installs the key. */
 export function mirrorSource(mirror: MirrorSpec["apt"]): string {
   if (mirror === undefined) return "";
   const { url, suite, components } = mirror;

@@ -1,4 +1,5 @@
-# What Debian and Ubuntu update and restart by themselves: unattended-upgrades and needrestart. The rules of debian.sh apply.
+# Updates of Debian and Ubuntu: what unattended-upgrades and needrestart leave alone, and what a maintenance installs. The rules of
+# debian.sh apply.
 
 # Both programs read these files whenever they run, also if they are installed later. The names sort last, so that a file of the host
 # that assigns the whole list does not drop our entries.
@@ -75,4 +76,56 @@ unfinished_updates() {
 install_updates_of() {
   run_or_die "the updates of $* cannot be installed" "try \`apt-get install --only-upgrade $*\` on this host, then $RUN_AGAIN" \
     apt_retry apt_of_host install --only-upgrade --no-remove "$@"
+}
+
+# refresh_package_lists: ends the step if one of the host's sources does not answer.
+refresh_package_lists() {
+  run_or_die "the package lists cannot be updated" \
+    "correct this host's own package sources (/etc/apt), or remove those that it cannot reach: without any, it only reboots and restarts" \
+    apt_retry apt_of_host update --error-on=any
+}
+
+# pending_updates: prints a line for each package that has an update, or whose installation was interrupted.
+pending_updates() {
+  apt_of_host upgrade --simulate 2>>"$LOG" | awk '$1 == "Inst"' && dpkg_unfinished
+}
+
+# finish_interrupted_updates: does nothing if no installation was interrupted.
+finish_interrupted_updates() {
+  dpkg_interrupted || return 0
+  dpkg_finish
+  dpkg_reinstall_half_unpacked apt_retry apt_of_host install
+}
+
+# install_updates: leaves the packages that are on hold, such as the kubelet, as they are.
+install_updates() {
+  # Each new kernel is another package, so a small /boot would be full one day. apt keeps the running kernel and the newest.
+  attempt apt_of_host purge '?and(?garbage,?name(^linux-))'
+  run_or_die "the operating system's updates cannot be installed" "try \`apt-get upgrade\` on this host, then $RUN_AGAIN" \
+    apt_retry apt_of_host upgrade
+}
+
+# reboot_needed: succeeds if the system asks for a reboot, or if a kernel was installed since the last boot, which Debian itself does
+# not report.
+reboot_needed() {
+  local booted
+  booted=$(awk '$1 == "btime" { print $2 }' /proc/stat)
+  [[ -e /run/reboot-required || -n $(find /boot -maxdepth 1 -name 'vmlinuz-*' -newerct "@$booted" 2>/dev/null || true) ]]
+}
+
+# apt_of_host ARGUMENT...: runs apt-get with the host's own package sources, the source of containerd.io, and the host's HTTP proxy.
+apt_of_host() {
+  (
+    unset NEEDRESTART_SUSPEND
+    PROXY_EXCEPTIONS=localhost use_proxy
+    list=sources.list
+    # apt refuses two entries of one repository with different keys.
+    if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" &&
+      ! grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}}; then
+      list=/run/kubeadm-ha/sources.list
+      write_if_changed $list 0644 "$(cat "$CONTAINERD_SOURCE" /etc/apt/sources.list 2>/dev/null || true)"
+    fi
+    "${APT[@]}" -o "Dir::Etc::sourcelist=$list" -o Dir::Etc::sourceparts=sources.list.d \
+      -o APT::Get::Upgrade-Allow-New=true "$@"
+  )
 }

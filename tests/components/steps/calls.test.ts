@@ -179,5 +179,5 @@ it("only the files of Debian in os/ run apt or dpkg", () => {
       .filter(([, file]) => ofDebian(file))
       .map(([name]) => name)
       .sort(),
-  ).toEqual(["debian", "debian-trial", "debian-updates"]);
+  ).toEqual(["debian", "debian-dpkg", "debian-repositories", "debian-trial", "debian-updates"]);
 });

@@ -162,6 +162,7 @@ describe.each([...typed.keys()])("%s", (step) => {
       "lib",
       "proxy",
       "debian",
+      "debian-repositories",
       "packages",
       "node",
       "cluster",
