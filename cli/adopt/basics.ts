@@ -1,5 +1,5 @@
-import type { Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { network } from "../../config/schema/network";
 import type { Description } from "./description";
 import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../components/text/merge";
+import { isTree, type Tree } from "../../config/schema/fragments/tree";
 import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
 import type { Overrides } from "../setup/overrides";

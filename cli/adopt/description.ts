@@ -1,4 +1,4 @@
-import type { Tree } from "../../components/text/merge";
+import type { Tree } from "../../config/schema/fragments/tree";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 
 /** Something that the user has to know before the takeover. It never quotes a secret. */

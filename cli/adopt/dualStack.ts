@@ -1,9 +1,9 @@
 // kubeadm's record has the networks of both families in one list, and a stack file has those of IPv6 in a section of their own.
 import { isIPv6 } from "node:net";
 
-import { merge, type Tree } from "../../components/text/merge";
+import { merge } from "../../components/text/merge";
 import type { Subnets } from "../../config/facts/dualStack";
-import { listAt } from "../../config/schema/fragments/tree";
+import { listAt, type Tree } from "../../config/schema/fragments/tree";
 import { canonicalAddress, canonicalList } from "../../config/schema/ipv6";
 import type { Description, Finding } from "./description";
 import { obstacle } from "./findings";

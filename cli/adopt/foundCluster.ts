@@ -1,6 +1,6 @@
 import type { InspectionSteps } from "../../components/steps/inspectionSteps";
-import type { Tree } from "../../components/text/merge";
 import type { Role } from "../../config/facts/topology";
+import type { Tree } from "../../config/schema/fragments/tree";
 
 /** A host of a running cluster. Nothing that can be asked of it changes it. */
 export interface FoundHost {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import type { Tree } from "../../components/text/merge";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { ipv4 } from "../../config/schema/values";
 import { Failure } from "../failure";
 import type { FoundNode } from "./foundCluster";

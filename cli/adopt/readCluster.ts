@@ -1,5 +1,5 @@
-import { isTree, type Tree } from "../../components/text/merge";
 import { jsonIn } from "../../config/json";
+import { isTree, type Tree } from "../../config/schema/fragments/tree";
 import { Failure } from "../failure";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";

@@ -1,6 +1,5 @@
-import { isTree, type Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import type { HostAddress } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { parseYaml } from "../setup/usersFile";

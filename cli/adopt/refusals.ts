@@ -1,7 +1,7 @@
 import { parse } from "semver";
 
-import type { Tree } from "../../components/text/merge";
 import { supportedMinors } from "../../config/facts/versions";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { dottedName } from "../../config/schema/values";
 import type { Finding } from "./description";
 import { familyRefusals } from "./dualStack";

@@ -1,7 +1,7 @@
-import { isTree, type Tree } from "../../components/text/merge";
 import { conflictWarnings } from "../../config/checks/rules/all";
 import { validPartOf } from "../../config/checks/validPart";
 import type { Role } from "../../config/facts/topology";
+import { isTree, type Tree } from "../../config/schema/fragments/tree";
 import { specSchema } from "../../config/schema/spec";
 import { commonLogin, withAccess } from "../setup/loginSettings";
 import type { Overrides } from "../setup/overrides";

@@ -2,9 +2,8 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import type { Tree } from "../../components/text/merge";
 import { localFileProblems } from "../../config/checks/localFileProblems";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { valueAt, type Tree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
 import { resolvePathsFrom } from "../../config/sources/readLocalFile";
 import {

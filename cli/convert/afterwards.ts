@@ -3,8 +3,9 @@ import { basename } from "node:path/posix";
 
 import { stringify } from "yaml";
 
-import { merge, type Tree } from "../../components/text/merge";
+import { merge } from "../../components/text/merge";
 import { manifestsFolder } from "../../config/facts/staticPods";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { uncertifiedEndpoint } from "../adopt/controlPlanes/certificates";
 import type { Examination } from "../adopt/examine";
 import { obstacleOf } from "../adopt/findings";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 
-import type { Tree } from "../../components/text/merge";
 import { isKubernetesNode, type Role } from "../../config/facts/topology";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { cidr, hostOrAddress, machineAddress } from "../../config/schema/values";
 import { networkIn } from "../setup/facts";
 import { commonLogin, withAccess } from "../setup/loginSettings";

@@ -1,6 +1,6 @@
-import { isTree, merge, type Tree } from "../../components/text/merge";
+import { merge } from "../../components/text/merge";
 import type { SshLogin } from "../../config/facts/logins";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import type { Access } from "./connections";
 
 /** The section `ssh` with the user and the port that most hosts have. */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { isTree } from "../../components/text/merge";
+import { isTree } from "../../config/schema/fragments/tree";
 import { dnsLabel } from "../../config/schema/values";
 import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";

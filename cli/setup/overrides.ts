@@ -1,7 +1,7 @@
 import type { z } from "zod";
 
-import { isTree, merge, type Tree } from "../../components/text/merge";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { merge } from "../../components/text/merge";
+import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import { secretKeys } from "../../config/sources/stackFile";
 import { settingOf } from "../../config/sources/stackText";
 import { Failure } from "../failure";

@@ -1,6 +1,6 @@
 import { Document, isMap, isScalar } from "yaml";
 
-import type { Tree } from "../../components/text/merge";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { stackFileOf, type StackFile } from "../../config/sources/stackFile";
 import { parseStackText } from "../../config/sources/stackText";
 import type { NewStack } from "./newStack";

@@ -4,9 +4,9 @@ import { parse as parseToml } from "smol-toml";
 
 import { criPlugins } from "../../config/facts/containerd";
 import { staticPods } from "../../config/facts/ownSettings";
-import { asTree, valueAt } from "../../config/schema/fragments/tree";
+import { asTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
-import { merge, type Tree } from "../text/merge";
+import { merge } from "../text/merge";
 import { groupBy } from "./groupBy";
 import type { NodeService } from "./parameterEffects";
 import type { Parameters } from "./state";

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { minor } from "semver";
 
-import type { Tree } from "../text/merge";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { kubeletSettings } from "./nodeSettings";
 import type { Parameters } from "./state";
 

@@ -1,7 +1,5 @@
 import { isTree, type Tree } from "../../config/schema/fragments/tree";
 
-export { isTree, type Tree };
-
 /**
  * Merges the user's configuration over the generated one. Objects are merged key by key; everything else, including lists, is
  * replaced. `null` removes a generated key.

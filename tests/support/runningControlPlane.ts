@@ -4,7 +4,7 @@ import {
   type KubeadmCluster,
 } from "../../components/kubernetes/render/kubeadmCluster";
 import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
-import type { Tree } from "../../components/text/merge";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { kubeadmCluster } from "./kubeadmCluster";
 import { addressOf, RunningNode } from "./runningNode";
 import type { Outcome } from "./sandbox";

@@ -5,9 +5,10 @@ import path from "node:path";
 
 import { loadAll } from "js-yaml";
 
-import { merge, type Tree } from "../../components/text/merge";
+import { merge } from "../../components/text/merge";
 import { ciliumVersion } from "../../config/facts/cilium";
 import { supportedMinors } from "../../config/facts/versions";
+import type { Tree } from "../../config/schema/fragments/tree";
 
 const goModule = `github.com/cilium/cilium@v${ciliumVersion}`;
 const chartFolder = "install/kubernetes/cilium";

@@ -4,8 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import { minor } from "semver";
 
 import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
-import type { Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { canonicalAddress } from "../../../config/schema/ipv6";
 import type { Spec } from "../../../config/schema/spec";
 import { addressIn } from "../../../config/schema/values";

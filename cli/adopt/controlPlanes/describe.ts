@@ -1,6 +1,6 @@
 import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
-import { merge, type Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { merge } from "../../../components/text/merge";
+import { valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { Describer, Description } from "../description";
 import type { FoundCluster } from "../foundCluster";
 import { certificateNameSettings, reportRenewals } from "./certificates";

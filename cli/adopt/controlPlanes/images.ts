@@ -1,7 +1,7 @@
 import { coerce } from "semver";
 
-import type { Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import type { Report } from "./findings";
 import { changed, type Intent } from "./intent";
 import { containerOf, type StaticPod } from "./staticPod";

@@ -1,7 +1,8 @@
 // What a static pod is to be after the takeover: what runs now, with the changes that the product makes on purpose or cannot avoid.
 import { isDeepStrictEqual } from "node:util";
 
-import { merge, type Tree } from "../../../components/text/merge";
+import { merge } from "../../../components/text/merge";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { editRecord, joinControlPlane, removeNode } from "../fixes";
 import type { Report } from "./findings";
 import { containerOf, flagOf, hostMountsOf, onHost, treeAt } from "./staticPod";

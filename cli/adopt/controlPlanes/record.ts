@@ -1,11 +1,10 @@
 // What only kubeadm's record says, and what it says in vain.
-import { isTree, type Tree } from "../../../components/text/merge";
 import { argumentsOf } from "../../../config/checks/rules/extraArgs";
 import { staticPods } from "../../../config/facts/ownSettings";
 import { kubeadmApi, kubeadmValidityHours } from "../../../config/facts/versions";
 import { readKubernetes } from "../../../config/schema/fragments/fragments";
 import { secondsOf } from "../../../config/schema/fragments/scalars";
-import { valueAt, without } from "../../../config/schema/fragments/tree";
+import { isTree, valueAt, without, type Tree } from "../../../config/schema/fragments/tree";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import type { Spec } from "../../../config/schema/spec";
 import { editRecord } from "../fixes";

@@ -1,10 +1,10 @@
 import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
 import type { KubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
 import { podPatches } from "../../../components/kubernetes/render/ownSettings";
-import type { Tree } from "../../../components/text/merge";
 import { specOfHost, type OwnSettings } from "../../../config/facts/ownSettings";
 import { kubeadmApi, kubeadmValidityHours } from "../../../config/facts/versions";
 import { readKubernetes } from "../../../config/schema/fragments/fragments";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { containerd, kubernetes } from "../../../config/schema/kubernetes";
 import { network } from "../../../config/schema/network";
 import { Failure } from "../../failure";

@@ -1,4 +1,4 @@
-import { isTree } from "../../../components/text/merge";
+import { isTree } from "../../../config/schema/fragments/tree";
 import { redactor } from "../../support/redact";
 import type { Edit } from "./edits";
 import type { Report } from "./findings";

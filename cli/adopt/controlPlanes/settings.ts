@@ -1,10 +1,11 @@
 // The settings that turn kubeadm's plain manifests into the intended ones, and their places in the stack file.
 import { isDeepStrictEqual } from "node:util";
 
-import { merge, type Tree } from "../../../components/text/merge";
+import { merge } from "../../../components/text/merge";
 import { argumentNameProblems } from "../../../config/checks/rules/argumentNames";
 import { staticPods, type ownComponentKeys } from "../../../config/facts/ownSettings";
 import type { KubeadmApi } from "../../../config/facts/versions";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { editsBetween, patchOf, type Edit } from "./edits";
 import { containerOf, hostMountsOf, treeAt, type Component, type StaticPod } from "./staticPod";

@@ -2,9 +2,8 @@ import { posix } from "node:path";
 
 import { parse } from "yaml";
 
-import { isTree, type Tree } from "../../../components/text/merge";
 import type { staticPods } from "../../../config/facts/ownSettings";
-import { asTree, valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, isTree, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { keyed } from "./edits";
 
 /** The name of one of kubeadm's static pods, and of its container. */
@@ -86,8 +85,7 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
 
 /** The object at a path with dots; an empty one if there is none. */
 export function treeAt(root: unknown, path: string): Tree {
-  const value = valueAt(root, path);
-  return asTree(value);
+  return asTree(valueAt(root, path));
 }
 
 /** The component's own container. */

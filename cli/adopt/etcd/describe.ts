@@ -1,9 +1,9 @@
 import { z } from "zod";
 
-import type { Tree } from "../../../components/text/merge";
 import { etcdReleases } from "../../../components/hosts/packages";
 import { etcdPorts } from "../../../config/facts/ports";
 import { etcdAccessFiles, externalEtcdFiles } from "../../../config/facts/topology";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { Failure } from "../../failure";
 import type { Overrides } from "../../setup/overrides";
 import type { Description, Finding } from "../description";

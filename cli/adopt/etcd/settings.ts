@@ -2,9 +2,9 @@
 import { isIPv4 } from "node:net";
 
 import { etcdEnvironment, etcdUnit } from "../../../components/etcd/render/member";
-import type { Tree } from "../../../components/text/merge";
 import { etcdPorts } from "../../../config/facts/ports";
 import { externalEtcd, serverName } from "../../../config/schema/etcd";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import type { Finding } from "../description";
 import type { Member } from "./member";
 import type { RunningEtcd } from "./members";

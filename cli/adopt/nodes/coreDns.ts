@@ -1,7 +1,6 @@
-import type { Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { kubeadmApi } from "../../../config/facts/versions";
-import { listAt, valueAt } from "../../../config/schema/fragments/tree";
+import { listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";

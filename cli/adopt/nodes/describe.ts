@@ -1,7 +1,6 @@
 import { minor } from "semver";
 
-import type { Tree } from "../../../components/text/merge";
-import { listAt } from "../../../config/schema/fragments/tree";
+import { listAt, type Tree } from "../../../config/schema/fragments/tree";
 import { forAll } from "../../setup/forAll";
 import type { Describer, Description } from "../description";
 import { isDualStack } from "../dualStack";

@@ -1,6 +1,5 @@
-import { isTree } from "../../../components/text/merge";
 import { apiOf, originOf, splitUrl } from "../../../config/facts/registries";
-import { asTree } from "../../../config/schema/fragments/tree";
+import { asTree, isTree } from "../../../config/schema/fragments/tree";
 import { httpUrl } from "../../../config/schema/values";
 import { tomlTree } from "./containerdDump";
 

@@ -1,6 +1,5 @@
-import type { Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { FoundCluster } from "../foundCluster";
 import { isStacked } from "../record";
 import type { Containerd } from "./containerd";

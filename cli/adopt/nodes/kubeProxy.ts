@@ -1,9 +1,8 @@
 import { minor } from "semver";
 
-import { isTree, type Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../config/facts/ports";
-import { listAt, valueAt } from "../../../config/schema/fragments/tree";
+import { isTree, listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { isAmong, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
 
 /** kubeadm's DaemonSet, with the defaults that the API adds. */

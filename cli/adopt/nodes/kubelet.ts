@@ -1,6 +1,5 @@
 import { kubeletConfiguration } from "../../../components/kubernetes/render/kubeadm";
-import { isTree, type Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { addressIn, cidr } from "../../../config/schema/values";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";

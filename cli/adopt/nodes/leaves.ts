@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../components/text/merge";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 
 /** One setting. Its keys may have dots, as `memory.available` does. A list is a single value. */
 export interface Leaf {

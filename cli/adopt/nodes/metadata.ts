@@ -1,6 +1,5 @@
-import type { Tree } from "../../../components/text/merge";
 import { zoneLabel } from "../../../config/facts/pools";
-import { asTree, listAt, valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { FoundNode } from "../foundCluster";
 import { textAt } from "../record";
 import { naming, note, type Remark } from "./remarks";

@@ -3,9 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 
 import { kubeletLogins } from "../../../components/hosts/render/registries";
 import { registryConfigPath } from "../../../components/kubernetes/render/containerd";
-import { isTree, type Tree } from "../../../components/text/merge";
 import { hostOf, splitUrl } from "../../../config/facts/registries";
-import { asTree, listAt, valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, isTree, listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { registries as schema } from "../../../config/schema/registries";
 import type { Description } from "../description";
 import { textAt } from "../record";

@@ -1,9 +1,8 @@
 // containerd does not start without the file that `base_runtime_spec` names, and a new machine lacks that file.
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../components/text/merge";
 import { jsonIn } from "../../../config/json";
-import { listAt, valueAt, without } from "../../../config/schema/fragments/tree";
+import { isTree, listAt, valueAt, without, type Tree } from "../../../config/schema/fragments/tree";
 import { containerd } from "../../../config/schema/kubernetes";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";

@@ -1,6 +1,6 @@
 import { parse } from "yaml";
 
-import { isTree, type Tree } from "../../../components/text/merge";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 
 /** Reads a configuration as Kubernetes does, for which `yes` is true and the last of two equal keys counts. `undefined` if it is none. */
 export function yamlTree(text: string | undefined): Tree | undefined {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { isTree, type Tree } from "../../../components/text/merge";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 import { machineAddress } from "../../../config/schema/values";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";

@@ -1,4 +1,4 @@
-import { isTree } from "../../../components/text/merge";
+import { isTree } from "../../../config/schema/fragments/tree";
 import { Failure } from "../../failure";
 import { parseYamlDocuments, readUsersFile } from "../../setup/usersFile";
 import type { HostList } from "./hostList";

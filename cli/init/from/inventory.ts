@@ -1,4 +1,4 @@
-import type { Tree } from "../../../components/text/merge";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { Failure } from "../../failure";
 
 interface Group {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import type { Tree } from "../../../components/text/merge";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
 import { jumpInArguments } from "../../setup/jumpOption";

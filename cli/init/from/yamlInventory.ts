@@ -1,4 +1,4 @@
-import { isTree, type Tree } from "../../../components/text/merge";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 import { Failure } from "../../failure";
 import { Inventory } from "./inventory";
 

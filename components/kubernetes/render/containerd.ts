@@ -9,9 +9,9 @@ import {
   snapshotKeys,
 } from "../../../config/facts/containerd";
 import { defaultMirrorApis, splitUrl } from "../../../config/facts/registries";
-import { asTree } from "../../../config/schema/fragments/tree";
+import { asTree, type Tree } from "../../../config/schema/fragments/tree";
 import type { Spec } from "../../../config/schema/spec";
-import { merge, type Tree } from "../../text/merge";
+import { merge } from "../../text/merge";
 
 /** Placeholder for the sandbox (pause) image. The host replaces it: only the installed kubeadm knows which image it needs. */
 export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";

@@ -1,10 +1,10 @@
 import { createHmac } from "node:crypto";
 
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 import {
   controlPlaneFilesPath,
   type ControlPlaneFiles,
 } from "../../../config/sources/controlPlaneFiles";
-import { isTree, type Tree } from "../../text/merge";
 import { yamlDocument } from "../../text/yaml";
 
 /** kubeadm's components that read such files. */

@@ -1,8 +1,9 @@
 import { apiServerPort, metricsPorts } from "../../../config/facts/ports";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 import type { HostAddress, NodeSpec } from "../../../config/schema/spec";
 import { kubeadmApi } from "../../../config/facts/versions";
 import { clusterConfiguration, type KubeadmCluster } from "./kubeadmCluster";
-import { isTree, merge, type Tree } from "../../text/merge";
+import { merge } from "../../text/merge";
 import { yamlDocument, yamlDocuments } from "../../text/yaml";
 
 /** containerd's CRI socket, as the kubelet and kubeadm need it. */

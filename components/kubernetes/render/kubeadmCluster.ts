@@ -1,7 +1,7 @@
 import { subnetList, type Subnets } from "../../../config/facts/dualStack";
 import { etcdPorts } from "../../../config/facts/ports";
 import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
-import { asTree } from "../../../config/schema/fragments/tree";
+import { asTree, isTree, type Tree } from "../../../config/schema/fragments/tree";
 import type { NamedSpec } from "../../../config/schema/spec";
 import {
   certificateNamesOf,
@@ -13,7 +13,7 @@ import {
 import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
 import { withFilesFolder } from "./controlPlaneFiles";
 import { encryptionArguments } from "./encryption";
-import { isTree, merge, type Tree } from "../../text/merge";
+import { merge } from "../../text/merge";
 
 /** The settings that all kubeadm configurations of a cluster have in common. */
 export interface KubeadmCluster {

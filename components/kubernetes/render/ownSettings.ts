@@ -1,8 +1,8 @@
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
 import { withProfile } from "../../../config/profile/withProfile";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
-import type { Tree } from "../../text/merge";
 import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 

@@ -8,8 +8,9 @@ import { parse, stringify } from "smol-toml";
 import type { Description, Finding } from "../../../../cli/adopt/description";
 import type { FoundNode } from "../../../../cli/adopt/foundCluster";
 import { describeNodes } from "../../../../cli/adopt/nodes/describe";
-import { merge, type Tree } from "../../../../components/text/merge";
+import { merge } from "../../../../components/text/merge";
 import { validate } from "../../../../config/checks/validate";
+import type { Tree } from "../../../../config/schema/fragments/tree";
 import { stackFile } from "../../../support/stackFile";
 
 export const fixture = (name: string) => readFileSync(join(__dirname, "fixtures", name), "utf8");
