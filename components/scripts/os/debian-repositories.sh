@@ -1,4 +1,5 @@
 # apt's repositories and their keys. The rules and the variables of debian.sh apply.
+# shellcheck disable=SC2153 # debian.sh sets APT_SOURCES.
 
 # trust_mirror: installs the mirror's key, if the stack has a mirror.
 trust_mirror() {
