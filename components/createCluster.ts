@@ -89,7 +89,11 @@ export async function createCluster(
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
-  const pinned = { ...withFormerKeys(state, given), repeats: run.begun.repeats };
+  const pinned = {
+    ...withFormerKeys(state, given),
+    repeats: run.begun.repeats,
+    shortensKey: !state.hasOpenSshKey,
+  };
   new FormatMark(name, opts);
   new Settings(name, "settings", pinned, opts);
   const config = await withTrustedKeys(state, pinned, parent);

@@ -42,6 +42,8 @@ export interface GivenEncryptionKey {
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
+  /** Whether the steps get that key in its shortest format: see `StackState.hasOpenSshKey`. Default: false. */
+  readonly shortensKey?: boolean;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
   /** The user's own CNI manifest (`network.cni.plugin: manifest`), or the objects of the pod network's chart. */

@@ -2,6 +2,7 @@ import type { types } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import type { SshLogin } from "../../config/facts/logins";
+import { shortestKey } from "../../config/sources/sshPrivateKey";
 
 /** Seconds in which a TCP connection must come about. */
 const perDialTimeout = 10;
@@ -13,11 +14,13 @@ const perDialTimeout = 10;
  *   five. So by default `ConnectionHooks` retry instead, where that may help.
  */
 export function connectionOf(
-  { logins, bastion, sshPrivateKey }: Pick<ClusterConfig, "logins" | "bastion" | "sshPrivateKey">,
+  config: Pick<ClusterConfig, "logins" | "bastion" | "sshPrivateKey" | "shortensKey">,
   hostName: string,
   dialErrorLimit = 0,
 ): types.input.remote.ConnectionArgs {
-  const login = loginOf({ logins }, hostName);
+  const { bastion, sshPrivateKey, shortensKey } = config;
+  const login = loginOf(config, hostName);
+  const privateKey = shortensKey === true ? sshPrivateKey?.apply(shortestKey) : sshPrivateKey;
   const connection = ({
     host,
     port,
@@ -27,7 +30,7 @@ export function connectionOf(
     host,
     port,
     user,
-    ...(sshPrivateKey !== undefined && { privateKey: sshPrivateKey }),
+    ...(privateKey !== undefined && { privateKey }),
     ...(hostKey !== undefined && { hostKey }),
     dialErrorLimit,
     perDialTimeout,

@@ -47,11 +47,11 @@ export async function withTrustedKeys(
   return known;
 }
 
-function jumpHost({ spec, sshPrivateKey }: ClusterConfig, login: SshLogin): StepTarget {
+function jumpHost(config: ClusterConfig, login: SshLogin): StepTarget {
   const name = "ssh.bastion";
-  const direct = { logins: new Map([[name, login]]), bastion: undefined, sshPrivateKey };
+  const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
   const connection = connectionOf(direct, name, retriesOfFirstLogin);
-  const host = { name, login, usesAgent: spec.ssh.agent };
+  const host = { name, login, usesAgent: config.spec.ssh.agent };
   return { connection, host, roles: [], generation: 1, isOutOfReach: false };
 }
 

@@ -76,6 +76,8 @@ export interface StackState {
   readonly keyRecord: string | undefined;
   /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
   readonly credentials: number | undefined;
+  /** Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again. */
+  readonly hasOpenSshKey: boolean;
   readonly runs: Runs;
   readonly surroundings: Surroundings;
   /** Whether the state has this resource, of a type that {@link isRemembered}. */
@@ -157,6 +159,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
     pins: pinsIn(outputs) ?? settings,
     keyRecord: text("pki", "keys"),
     credentials: credentials.length > 0 ? Math.max(...credentials) : undefined,
+    hasOpenSshKey: own.some((step) => /BEGIN OPENSSH/.test(connection(step)?.privateKey ?? "")),
     runs: { begun: run("begun"), ended: run("ended") },
     surroundings: { kubernetesProviders: [] },
     printed: (step) => text(step, "stdout") ?? "",
@@ -171,7 +174,7 @@ export function stackState(cluster: string, resources: Resources): StackState {
 type Steps = Pick<StackState, "has" | "registered" | "applied" | "login">;
 
 /** A Command's connection, which also has the private key. */
-type Connection = SshLogin & { readonly proxy?: SshLogin };
+type Connection = SshLogin & { readonly proxy?: SshLogin; readonly privateKey?: string };
 
 function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
   if (connection === undefined) return undefined;

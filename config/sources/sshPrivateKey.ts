@@ -41,23 +41,45 @@ export function keyForOpenSsh(text: string): string {
   return `${(end === -1 ? key : key.slice(0, end + 1)).join("\n")}\n`;
 }
 
-/** Each part of OpenSSH's format has its length in front of it, so a missing line shows. */
+/**
+ * An Ed25519 key in OpenSSH's format as PKCS #8, which is less than a third as long. Any other text stays as it is. Pulumi's SSH library
+ * reads both formats, but older versions of `ssh` only read OpenSSH's.
+ */
+export function shortestKey(text: string): string {
+  const [, base64 = ""] =
+    /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)/.exec(keyForOpenSsh(text)) ?? [];
+  if (openSshFault(base64) !== undefined) return text;
+  // Two numbers with which OpenSSH checks a passphrase come first. The pair is the private half and the public half.
+  const [type, , pair] = fieldsIn(openSshFields(base64)[4] ?? Buffer.alloc(0), 8);
+  if (type?.toString() !== "ssh-ed25519" || pair?.length !== 64) return text;
+  const [d, x] = [pair.toString("base64url", 0, 32), pair.toString("base64url", 32)];
+  const key = createPrivateKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", d, x } });
+  return key.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
 function openSshFault(base64: string): PrivateKeyFault | undefined {
+  const [cipher, , , , privateKey] = openSshFields(base64);
+  if (cipher !== undefined && cipher.toString() !== "none") return "encrypted";
+  return privateKey === undefined ? "damaged" : undefined;
+}
+
+/** The cipher, the key derivation and its options, the public key and the private key. A damaged key has fewer fields. */
+function openSshFields(base64: string): Buffer[] {
   const blob = Buffer.from(base64, "base64");
-  if (blob.subarray(0, magic.length).toString("latin1") !== magic) return "damaged";
-  let position = magic.length;
-  const part = (): string => {
-    const start = position + 4;
-    position = start > blob.length ? Infinity : start + blob.readUInt32BE(position);
-    return blob.subarray(start, position).toString("latin1");
-  };
-  const cipher = part();
-  if (position <= blob.length && cipher !== "none") return "encrypted";
-  // The key derivation and its options, the number of keys, the public key and the private key.
-  part();
-  part();
-  position += 4;
-  part();
-  part();
-  return position > blob.length ? "damaged" : undefined;
+  if (blob.toString("latin1", 0, magic.length) !== magic) return [];
+  const head = fieldsIn(blob, magic.length).slice(0, 3);
+  // The number of keys stands between the options and the public key.
+  const keys = head.reduce((end, { length }) => end + 4 + length, magic.length + 4);
+  return head.length < 3 ? head : [...head, ...fieldsIn(blob, keys)];
+}
+
+/** The whole fields from a position on. Each has its length in front of it, so a missing line shows. */
+function fieldsIn(bytes: Buffer, position: number): Buffer[] {
+  const fields: Buffer[] = [];
+  for (let start = position + 4; start <= bytes.length;) {
+    const end = start + bytes.readUInt32BE(start - 4);
+    if (end <= bytes.length) fields.push(bytes.subarray(start, end));
+    start = end + 4;
+  }
+  return fields;
 }

@@ -1,11 +1,12 @@
 import { execFileSync } from "node:child_process";
+import { createPublicKey } from "node:crypto";
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { localFileProblems } from "../../../config/checks/localFileProblems";
-import { privateKeyFault } from "../../../config/sources/sshPrivateKey";
+import { privateKeyFault, shortestKey } from "../../../config/sources/sshPrivateKey";
 import { validate } from "../../../config/checks/validate";
 import { stackFile } from "../../support/stackFile";
 
@@ -137,4 +138,27 @@ it("a secret of the stack must be a key without a passphrase, too", () => {
   expect(localFileProblems({ ssh }, withPassphrase)).toEqual([
     expect.objectContaining({ path: "sshPrivateKey" }),
   ]);
+});
+
+describe("the shortest format of a key", () => {
+  const given = generated("short", "-t", "ed25519");
+
+  it.each([
+    ["as it is", given],
+    ["with Windows line endings and text around it", `a\n${given}b`.replaceAll("\n", "\r\n")],
+  ])("is the same Ed25519 key, from a file %s", (_, text) => {
+    const short = shortestKey(text);
+    expect(short).toMatch(/^-----BEGIN PRIVATE KEY-----\n.{64}\n-----END PRIVATE KEY-----\n$/);
+    const [, published = ""] = readFileSync(join(directory, "short.pub"), "utf8").split(" ");
+    expect(createPublicKey(short).export({ format: "jwk" }).x).toBe(
+      Buffer.from(published, "base64").subarray(-32).toString("base64url"),
+    );
+  });
+
+  it.each([
+    ["another type", generated("other", "-t", "ecdsa")],
+    ["a passphrase", withPassphrase],
+    ["a missing line", given.replace(/\n.{70}\n(.+\n-----END)/, "\n$1")],
+    ["no text", ""],
+  ])("leaves a key with %s as it is", (_, text) => expect(shortestKey(text)).toBe(text));
 });
