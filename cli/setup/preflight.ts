@@ -40,16 +40,14 @@ export async function preflight(
       ...ipv6Parameter(entry),
     };
     const ofAdoption = adoptParameter(settings.spec, name);
-    const parameters = assignments({
+    const parameters = {
       // A new cluster has no id yet, so a host of any cluster is one of another.
       ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: adopt?.clusterId ?? "new" },
       ...ofAdoption,
       ...{ ...ofRole, SUSPECTED: ofRole.SUSPECTED + suspected },
-    });
+    };
     const script =
-      withSudo(name, login.user) +
-      parameters +
-      preflightProgram({ ...ofRole, ...ofAdoption, ROLE: role });
+      withSudo(name, login.user) + assignments(parameters) + preflightProgram(parameters);
     const { code, stdout, stderr } = await connections.run(access, login, script);
     if (code === 255) throw cannotConnect(access, login, stderr);
     const problem =

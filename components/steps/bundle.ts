@@ -57,23 +57,9 @@ export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string,
   ]);
 }
 
-/** The program of a preflight, which runs before anything is installed on a host. */
-export function preflightProgram({
-  ADOPT,
-  ROLE,
-  IPV6_ADDRESS,
-}: {
-  readonly ADOPT?: unknown;
-  readonly ROLE?: unknown;
-  readonly IPV6_ADDRESS?: unknown;
-}): string {
-  const text = preflightText(
-    script,
-    ADOPT !== undefined,
-    ROLE === "worker",
-    IPV6_ADDRESS !== undefined,
-  );
-  return `${formatGuard()}${compact(text)}run_step preflight\n`;
+/** The program of a preflight with exactly these parameters. It runs before anything is installed on a host. */
+export function preflightProgram(parameters: object): string {
+  return `${formatGuard()}${compact(preflightText(script, { ...parameters }))}run_step preflight\n`;
 }
 
 const registryLibraries: Readonly<Record<RegistryStep, readonly string[]>> = {

@@ -1,42 +1,55 @@
+import { withoutComments } from "./compact";
+
 /** The files of every preflight, in the order in which they are read. */
 const ownFiles = [
-  "lib",
-  "peers",
-  "sftp",
-  "preflight-warnings",
-  "former-network",
-  "former-installer",
-  "preflight",
+  ...["lib", "peers", "sftp", "former-network", "former-installer"],
+  ...["preflight-servers", "preflight-ipv6", "preflight-warnings", "preflight"],
 ];
 /** Files that only run on a host with the parameter `ADOPT`. */
 const adoptionFiles = ["etcd-service", "settings-digest", "adoptee"];
 /** What these files answer on every other host. */
 const withoutAdoption = "is_adoptee() { false; }\nhas_changed_since_adopt() { false; }\n";
-/** Files of which a preflight needs only some functions. */
+/** Files of which a preflight needs only functions. */
 const libraries = ["versions", "debian"];
 
+/** A function of several lines, as shfmt writes it. */
+const definition = /^(\w+)\(\) \{\n[^]*?^\}\n/gm;
+/** A line `[[ -z $NAME ]] || function` or `[[ $NAME == word ]] || function`, perhaps with one argument. */
+const guardedCall = /^ +\[\[ (?:-z \$(\w+)|\$(\w+) == (\w+)) \]\] \|\| \w+(?: (?:<<<)?"\$\w+")?$/gm;
+
 /**
- * The shell text that a preflight needs. Pulumi's state has it twice for each host, so of other files it gets only the functions that
- * it names itself.
+ * The shell text that a preflight needs. Pulumi's state has it twice for each host, so it lacks the calls that the script itself would
+ * skip with these parameters, and the functions that nothing calls.
  *
  * @param script reads a script by its name.
- * @param isAdoptee whether the host is to be taken over.
+ * @param parameters all that the preflight gets. A value that is not known yet leaves nothing out.
  */
 export function preflightText(
   script: (name: string) => string,
-  isAdoptee: boolean,
-  isWorker: boolean,
-  hasIpv6: boolean,
+  parameters: Readonly<Record<string, unknown>>,
 ): string {
-  const own = [
-    isAdoptee ? adoptionFiles.map(script).join("") : withoutAdoption,
-    isWorker ? "" : script("preflight-servers"),
-    hasIpv6 ? script("preflight-ipv6") : "",
-    ...ownFiles.map(script),
+  const read = (name: string): string => withoutComments(script(name));
+  const whole = [
+    ...libraries.flatMap((name) => read(name).match(definition) ?? []),
+    parameters["ADOPT"] === undefined ? withoutAdoption : adoptionFiles.map(read).join(""),
+    ...ownFiles.map(read),
   ].join("");
-  const words = new Set(own.split(/\W+/));
-  const functions = libraries
-    .flatMap((name) => [...script(name).matchAll(/^(\w+)\(\) \{\n[^]*?^\}\n/gm)])
-    .filter(([, name = ""]) => words.has(name));
-  return functions.map(([text]) => text).join("") + own;
+  // Any other variable may be set by the script.
+  const valueOf = (name: string): unknown =>
+    parameters[name] ?? (whole.includes(`"\${${name}:=}"`) ? "" : undefined);
+  return withoutUnused(
+    whole.replace(guardedCall, (line, empty?: string, name: string = "", word: string = "") =>
+      valueOf(empty ?? name) === word ? ":" : line,
+    ),
+  );
+}
+
+/** A text without the functions that neither `run_step` nor the lines outside of functions name, directly or not. */
+function withoutUnused(text: string): string {
+  const functions = new Map([...text.matchAll(definition)].map(([all, name]) => [name, all]));
+  const used = new Set(["run_step", ...text.replace(definition, "").split(/\W+/)]);
+  for (const name of used) {
+    for (const word of functions.get(name)?.split(/\W+/) ?? []) used.add(word);
+  }
+  return text.replace(definition, (all, name: string) => (used.has(name) ? all : ""));
 }

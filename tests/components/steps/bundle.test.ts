@@ -16,7 +16,7 @@ const preparations: [PrepareStep, Role][] = [
 ];
 
 it("a preflight brings its whole program, which shellcheck accepts", () => {
-  const program = preflightProgram({ ADOPT: "d1" });
+  const program = preflightProgram({ ADOPT: "d1", LOWEST_CONTAINERD: "2.0" });
   expect(program).toMatch(/\nrun_step preflight\n$/);
   // Parameters are set in front of the program, and the comments that allow quoted dollar signs and unquoted lists are gone.
   const check = spawnSync(

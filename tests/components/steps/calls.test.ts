@@ -99,8 +99,11 @@ describe.each(hosts.map((roles) => [roles]))("on a host that is %j", (roles) => 
   });
 });
 
-it("a preflight brings every function that it calls, once", () => {
-  const { defines, calls } = parse(preflightProgram({ ADOPT: "d1", IPV6_ADDRESS: "2001:db8::1" }));
+it.each([
+  { ADOPT: "d1", IPV6_ADDRESS: "2001:db8::1", LOWEST_CONTAINERD: "2.0" },
+  { ADOPT: "d1", ROLE: "worker", KERNEL_NEEDS: "", SUSPECTED: "", REACH: "", VIRTUAL_IP: "" },
+])("a preflight with %j brings every function that it calls, once", (parameters) => {
+  const { defines, calls } = parse(preflightProgram(parameters));
   // run_step neither takes the lock nor writes a baseline for a preflight.
   const unused = ["take_lock", "begin_baseline", "save_baseline"];
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);

@@ -13,7 +13,7 @@ function parsed(program: string) {
 }
 
 it.each([
-  ["preflight", preflightText(scriptText, true, false)],
+  ["preflight", preflightText(scriptText, { ADOPT: "d1" })],
   ...["begin-teardown", "claim", "run-upload"].map((name) => [name, scriptText(name)]),
 ])("the compact program of %s means the same", (_, program) => {
   expect(compact(program).length).toBeLessThan(program.length);

@@ -15,6 +15,7 @@ LATE_WARNING=''
 # A preflight that fails must not end with status 1, which means that sudo has refused.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
+# A host is only sent the functions that its parameters do not rule out (components/steps/preflightText.ts).
 main() {
   check_system
   check_resources
@@ -24,14 +25,14 @@ main() {
   [[ $ROLE == worker ]] || check_control_plane
   check_ports
   check_swap
-  check_cgroups
+  [[ $CGROUP_V1 == accepted ]] || check_cgroups
   check_memory_cgroup
-  check_kernel
+  [[ -z $KERNEL_NEEDS ]] || check_kernel
   check_kubelet
   check_containerd
-  check_containerd_version
-  check_reach
-  check_suspected <<<"$SUSPECTED"
+  [[ -z $LOWEST_CONTAINERD ]] || check_containerd_version
+  [[ -z $REACH ]] || check_reach
+  [[ -z $SUSPECTED ]] || check_suspected <<<"$SUSPECTED"
   if ((${#FINDINGS[@]} > 0)); then
     {
       printf '%s: does not meet the requirements of its role, %s; nothing was changed:\n' "$HOST_NAME" "$ROLE"
@@ -43,7 +44,7 @@ main() {
   identities
   routes
   printf %s "$LATE_WARNING"
-  warn_of_other_interface <<<"$SUSPECTED"
+  [[ -z $SUSPECTED ]] || warn_of_other_interface <<<"$SUSPECTED"
   warn_of_networks
   [[ -z $IPV6_ADDRESS ]] || warn_of_ipv6
   warn_of_name_servers
@@ -192,7 +193,7 @@ check_swap() {
 # The host must reach the API's endpoint. While nothing listens there a refused connection is good enough: packets go there and come
 # back.
 check_reach() {
-  [[ -n $REACH && ! -f $MARKER ]] || return 0
+  [[ ! -f $MARKER ]] || return 0
   local address=${REACH% *} port=${REACH#* } answer
   # shellcheck disable=SC2016 # expanded by the inner shell
   answer=$(timeout 8 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$address" "$port" 2>&1) && return 0
@@ -204,7 +205,7 @@ check_reach() {
 
 # The kubelet of Kubernetes 1.35 and later does not start on cgroup v1 unless it is told to.
 check_cgroups() {
-  [[ $CGROUP_V1 == accepted || -e /sys/fs/cgroup/cgroup.controllers ]] ||
+  [[ -e /sys/fs/cgroup/cgroup.controllers ]] ||
     finding "uses cgroup v1, on which this Kubernetes does not start; add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot (to keep cgroup v1: kubernetes.kubelet.failCgroupV1: false, and SystemVerification in kubernetes.ignorePreflightErrors)"
 }
 
@@ -269,7 +270,6 @@ check_containerd() {
 # Where the version is not known before the installation, the preparation checks it.
 check_containerd_version() {
   local version fix="update it with \`kubeadm-ha maintenance\`, or on a new host with the package manager"
-  [[ -n $LOWEST_CONTAINERD ]] || return 0
   version=$(installed_version "$CONTAINERD_PACKAGE")
   if [[ $CONTAINERD_PACKAGE == containerd && -n $(distributions_containerd "$SYSTEM") ]]; then
     version=${version:-$(distributions_containerd "$SYSTEM")} fix="set containerd.package: containerd.io (kubeadm-ha/docs/configure/containerd.md)"
