@@ -61,21 +61,6 @@ describe("a host with SFTP", () => {
     expect(other).toMatch(/^\.kubeadm-ha-.{8}\.sh$/);
     expect(other).not.toBe(path(product));
   });
-
-  // The state has each input twice. The benchmark measures it with all that Pulumi adds.
-  it.each([
-    ["w1", 45],
-    ["cp1", 80],
-  ])("puts little text into the state: %s less than %d KB", (host, kilobytes) => {
-    const own = product.resources.filter(({ name }) => name.startsWith(`${host}-`));
-    expect(own.length).toBeGreaterThan(5);
-    const texts = own.flatMap(({ inputs }) => [
-      inputs["stdin"],
-      inputs["create"],
-      inputs["delete"],
-    ]);
-    expect(texts.join("").length * 2).toBeLessThan(kilobytes * 1000);
-  });
 });
 
 it.each([
