@@ -71,7 +71,11 @@ export function stateMeasurements({ worker, controlPlane }: StateSizes): Measure
   ];
 }
 
-/** The line for the creation of so many workers. A run that was stopped has no duration, and so no line. */
-export function creation(workers: number, { seconds, stopped }: Cost): Measurement[] {
-  return stopped ? [] : [{ what: `${workers} workers created`, value: seconds, unit: "s" }];
+/** The lines for the creation of so many workers. A run that was stopped has no duration and no peak, and so no lines. */
+export function creation(workers: number, { seconds, memory, stopped }: Cost): Measurement[] {
+  if (stopped) return [];
+  return [
+    { what: `${workers} workers created`, value: seconds, unit: "s" },
+    { what: `${workers} workers created: memory`, value: memory / 1e6, unit: "MB" },
+  ];
 }
