@@ -57,6 +57,9 @@ describe("the figures of many workers", () => {
   it("end with the largest creation", () => {
     const state = { worker: 1, controlPlane: 1 };
     const all = figures([size(10, cost(20), cost(1)), size(100, cost(90), cost(1))], state);
-    expect(all.measurements.at(-1)).toEqual({ what: "100 workers created", value: 90, unit: "s" });
+    expect(all.measurements.slice(-2)).toEqual([
+      { what: "100 workers created", value: 90, unit: "s" },
+      { what: "100 workers created: memory", value: 600, unit: "MB" },
+    ]);
   });
 });
