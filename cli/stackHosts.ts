@@ -18,6 +18,7 @@ import type { Role } from "../config/facts/topology";
 import { missingSshAgent } from "../config/sources/sshAgent";
 import { lockForCommand } from "./commandLock";
 import { Failure, TimedOut, Unreachable } from "./failure";
+import { endingSignals } from "./signals";
 import { attachSsh, loginsAtOnce, runSsh } from "./sshClient";
 import type { Stack } from "./stack";
 
@@ -52,7 +53,7 @@ export class StackHosts {
     if (noAgent !== undefined) throw new Failure(noAgent);
     this.access = new StackAccess(stack.settings, stack.sshPrivateKey);
     process.once("exit", () => this.access.remove());
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    for (const signal of endingSignals) {
       process.once(signal, () => {
         process.stderr.write(advice);
         process.exit(130);
@@ -90,7 +91,7 @@ export class StackHosts {
     return this.capture(host, step, command, inputOf(parameters) + formatGuard(), timeLimit);
   }
 
-  /** The same for a step that brings its own program. */
+  /** Runs a step that brings its own program. */
   inspect<S extends InspectionStep>(
     host: string,
     step: S,

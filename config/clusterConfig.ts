@@ -1,8 +1,7 @@
-import { createHash } from "node:crypto";
-
 import * as pulumi from "@pulumi/pulumi";
 
 import { renderCharts, type RenderedCharts } from "./charts/renderCharts";
+import { sha256Of } from "./sha256";
 import { addonsOf, type Addon } from "./sources/addons";
 import { parseBackupCredentials, type BackupCredentials } from "./sources/backupCredentials";
 import { readCaFile } from "./sources/caFile";
@@ -42,6 +41,8 @@ export interface GivenEncryptionKey {
 export interface ClusterConfig extends StackSettings {
   /** The SSH private key as a secret; `undefined` if an SSH agent is used. */
   readonly sshPrivateKey: pulumi.Output<string> | undefined;
+  /** Whether the steps get that key in its shortest format: see `StackState.hasOpenSshKey`. Default: false. */
+  readonly shortensKey?: boolean;
   /** The public key of the mirror's apt repository, ASCII-armored. */
   readonly aptKey: string | undefined;
   /** The user's own CNI manifest (`network.cni.plugin: manifest`), or the objects of the pod network's chart. */
@@ -132,7 +133,7 @@ function givenKeys(secret: string): GivenKeys {
 }
 
 function givenEncryptionKey(key: string): GivenEncryptionKey {
-  return { key: pulumi.secret(key), digest: createHash("sha256").update(key).digest("hex") };
+  return { key: pulumi.secret(key), digest: sha256Of(key) };
 }
 
 /** Pulumi shows a RunError without a stack trace. */

@@ -1,5 +1,5 @@
-import type { Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
+import type { Tree } from "../../config/schema/fragments/tree";
 import { network } from "../../config/schema/network";
 import type { Description } from "./description";
 import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
@@ -33,7 +33,7 @@ export function unchangeableSettings(cluster: FoundCluster): Tree {
 }
 
 /** The cluster's name, version, endpoint and networks as a part of the stack file. */
-export function basicSettings(cluster: FoundCluster): Tree {
+function basicSettings(cluster: FoundCluster): Tree {
   const { configuration, version } = cluster;
   const { host, port } = endpointIn(configuration);
   const defaults = network.parse(undefined);

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../components/text/merge";
+import { isTree, type Tree } from "../../config/schema/fragments/tree";
 import { withProgress } from "../progress";
 import { forAll } from "../setup/forAll";
 import type { Overrides } from "../setup/overrides";
@@ -23,7 +23,7 @@ import { describeStackedMembers } from "./stackedMembers";
 import { describeStaticPods } from "./staticPods/describe";
 import { describeWayToApi } from "./wayToApi";
 
-/** Those that read only the nodes. */
+/** The describers that read only the nodes. */
 const describers: readonly Describer[] = [
   describeWayToApi,
   describeLocalProxy,

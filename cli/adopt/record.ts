@@ -1,6 +1,5 @@
-import { isTree, type Tree } from "../../components/text/merge";
 import { apiServerPort } from "../../config/facts/ports";
-import { valueAt } from "../../config/schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import type { HostAddress } from "../../config/schema/spec";
 import { Failure } from "../failure";
 import { parseYaml } from "../setup/usersFile";
@@ -24,12 +23,6 @@ export async function readRecord(get: FoundCluster["get"]): Promise<Tree> {
 export function textAt(tree: unknown, path: string): string {
   const value = valueAt(tree, path);
   return typeof value === "string" ? value : "";
-}
-
-/** The list at a path with dots; empty if there is none. */
-export function listAt(tree: unknown, path: string): readonly unknown[] {
-  const value = valueAt(tree, path);
-  return Array.isArray(value) ? value : [];
 }
 
 /** The version of Kubernetes, without a leading v. */

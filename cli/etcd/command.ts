@@ -2,6 +2,7 @@ import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../components/steps/records";
 import { etcdMembersOf } from "../../config/facts/topology";
+import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
@@ -62,11 +63,11 @@ async function run(
   );
   if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
   const members = membersIn(printed, all);
-  const json = `${JSON.stringify({ version: 1, members }, undefined, 2)}\n`;
+  const json = jsonText({ version: 1, members });
   process.stdout.write(options.json === true ? json : memberTable(members));
 }
 
-/** It is not tried on another host after a failure, because the first one may still be at work. */
+/** Defragments the members. No other host tries after a failure, because the first one may still be at work. */
 async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
   await hosts.lock("kubeadm-ha etcd defragment");
   try {

@@ -2,6 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 
 import { isMap, isScalar, isSeq, parseDocument, type Document, type Pair, YAMLMap } from "yaml";
 
+import { jsonText } from "../../config/json";
 import { encodingOf } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
 import { writePrivateFile } from "../privateFile";
@@ -89,7 +90,7 @@ export class KubeconfigFile {
   save(): void {
     if (!this.isChanged) return;
     const text = this.isJson
-      ? `${JSON.stringify(this.document, undefined, 2)}\n`
+      ? jsonText(this.document)
       : this.document.toString({ lineWidth: 0, indentSeq: false });
     writePrivateFile(this.path, text + this.rest);
   }

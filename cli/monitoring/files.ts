@@ -1,5 +1,6 @@
 import type { ClientAccess } from "../../components/outputs";
 import { yamlDocument } from "../../components/text/yaml";
+import { jsonText } from "../../config/json";
 import type { NamedSpec } from "../../config/schema/spec";
 import { alertsOf } from "./alerts";
 import { chartValues } from "./chartValues";
@@ -20,7 +21,7 @@ export function monitoringFiles(
   return {
     "scrape.yml": yamlDocument({ scrape_configs: scrapeJobs(spec) }),
     "rules.yml": yamlDocument({ groups: [{ name: `kubeadm-ha-${spec.name}`, rules: alerts }] }),
-    "dashboard.json": `${JSON.stringify(dashboard(spec), undefined, 2)}\n`,
+    "dashboard.json": jsonText(dashboard(spec)),
     "values.yaml": yamlDocument(chartValues(spec, alertsOf(spec, { source: "hosts", runbooks }))),
     [accessFiles.caCertificate]: access.caCertificate,
     [accessFiles.clientCertificate]: access.clientCertificate,

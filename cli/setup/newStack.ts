@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { isTree } from "../../components/text/merge";
+import { isTree } from "../../config/schema/fragments/tree";
 import { dnsLabel } from "../../config/schema/values";
 import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";
@@ -23,7 +23,7 @@ export interface NewStack {
   readonly passphrase: string | undefined;
   /** Pulumi has yet to log in to the backend on this machine. */
   readonly needsLogin: boolean;
-  /** It exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
+  /** Whether the stack exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
   readonly exists: boolean;
 }
 

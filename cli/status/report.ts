@@ -1,5 +1,6 @@
 import { styleText } from "node:util";
 
+import { jsonText } from "../../config/json";
 import type { ChosenStack, StackOptions } from "../configuration";
 import { withProgress } from "../progress";
 import { readStack } from "../stack";
@@ -40,7 +41,7 @@ export async function report(
     wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
   const status = await (what === undefined ? looking : withProgress(what, looking));
   const text = options.json
-    ? `${JSON.stringify(status, undefined, 2)}\n`
+    ? jsonText(status)
     : options.metrics
       ? metricsOf(status)
       : picture(status, new Date(), (color, words) => styleText(color, words));

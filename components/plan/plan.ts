@@ -14,6 +14,13 @@ export type Service =
   | "static-pod"
   | "pod-network";
 
+/** The static pods of a control plane, without etcd. */
+export const controlPlaneServices: readonly Service[] = [
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+];
+
 /** A service on one host. */
 export interface Restart {
   readonly host: string;
@@ -80,9 +87,9 @@ export const planFileVariable = "KUBEADM_HA_PLAN_FILE";
 
 /** What an action does besides that which its kind says. */
 export interface Effects extends Partial<Pick<Action, "restarts" | "mayRestart" | "apiAway">> {
-  /** It deletes objects of the user's. */
+  /** Whether the action deletes objects of the user's. */
   readonly erases?: boolean;
-  /** It ends pods or locks clients out, even if no service restarts. */
+  /** Whether the action ends pods or locks clients out, even if no service restarts. */
   readonly interrupts?: boolean;
 }
 

@@ -1,8 +1,7 @@
 // Makes setting the stack file back a way out (docs/develop/design.md#setting-the-stack-file-back). Pulumi keeps the inputs of a step's last
 // success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
-import { createHash } from "node:crypto";
-
 import { hostEntriesOf, nodesOf, type HostEntry } from "../../config/facts/topology";
+import { sha256Of } from "../../config/sha256";
 import { summariesOf } from "../addons/summaries";
 import { imagesConfiguration } from "../kubernetes/render/kubeadm";
 import { addonsPart, clusterPart } from "../steps/repeats";
@@ -13,7 +12,7 @@ import type { Wanted } from "./wanted";
 export interface Unfinished {
   /** The parts that such a run may have changed halfway. */
   readonly parts: ReadonlySet<string>;
-  /** Those whose steps run once more, because that run has asked for something else than this one. */
+  /** The parts whose steps run once more, because that run has asked for something else than this one. */
   readonly repeated: ReadonlySet<string>;
   /** The repeated parts of which this run asks what the last successful run has asked. */
   readonly setBack: ReadonlySet<string>;
@@ -125,5 +124,5 @@ export function askedOf(wanted: Wanted): RunRecord["asked"] {
 }
 
 function digest(value: unknown): string {
-  return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 12);
+  return sha256Of(JSON.stringify(value)).slice(0, 12);
 }

@@ -1,5 +1,5 @@
 // How a plan words lists and differences.
-import { isTree } from "../text/merge";
+import { isTree } from "../../config/schema/fragments/tree";
 
 /** "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
 export function listed(words: readonly string[], most = 5): string {
@@ -9,8 +9,8 @@ export function listed(words: readonly string[], most = 5): string {
 }
 
 /** "the kubelet of w1", or "the kubelets of w1 and w2, one after the other". */
-export function ofHosts(noun: string, hosts: readonly string[], atOnce = 1): string {
-  return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts, atOnce)}`;
+export function ofHosts(noun: string, hosts: readonly string[]): string {
+  return `the ${noun}${hosts.length > 1 ? "s" : ""} of ${inTurn(hosts)}`;
 }
 
 /** The hosts, and how many of them change at a time. */

@@ -19,14 +19,14 @@ export interface ConversionSteps {
     HOST_NAME: string;
     KEYS_FOLDER: string;
     CONTAINERD_PACKAGE: string;
-    /** That of the node's kubelet. */
+    /** The version of the node's kubelet. */
     KUBERNETES_VERSION: string;
     KUBERNETES_REPOSITORY: string;
     KUBERNETES_KEY: string;
   };
-  "drain-node": ConversionTurn & { DRAIN_SECONDS: string };
+  "begin-conversion-turn": ConversionTurn & { DRAIN_SECONDS: string };
   "convert-node": { HOST_NAME: string };
-  "return-node": ConversionTurn;
+  "end-conversion-turn": ConversionTurn;
   "convert-endpoint": {
     HOST_NAME: string;
     ROLE: Role;

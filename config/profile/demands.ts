@@ -1,12 +1,12 @@
 import yaml from "js-yaml";
 
-import { isTree, valueAt } from "../schema/fragments/tree";
+import { isTree, listAt, valueAt } from "../schema/fragments/tree";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { healthPaths } from "./files";
 
 /** What a control demands of a setting's value. */
 export interface Demand {
-  /** It continues the words "the setting must". */
+  /** The demand as a text that continues the words "the setting must". */
   readonly text: string;
   /**
    * @param items the value, split at its commas; of an argument that is given several times, all values.
@@ -86,11 +86,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function listAt(root: unknown, path: string): readonly unknown[] {
-  const list = valueAt(root, path);
-  return Array.isArray(list) ? list : [];
 }
 
 /** An AuthenticationConfiguration. */

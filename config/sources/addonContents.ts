@@ -1,8 +1,7 @@
 // All that a run must know of an add-on's objects. Reading megabytes of CRDs takes seconds, so the cache keeps this of a chart.
-import { createHash } from "node:crypto";
-
 import type { GroupKind } from "../facts/kinds";
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
+import { sha256Of } from "../sha256";
 import {
   apisDefinedBy,
   hookEvents,
@@ -77,6 +76,17 @@ export function readContents(addon: Addon, shown = addon): AddonContents {
   };
 }
 
+const known = new Map<string, AddonContents>();
+
+/** {@link readContents} for an add-on that several parts of a run ask for: each text is read once. */
+export function knownContents(addon: Addon): AddonContents {
+  const { namespace, skippedHooks, manifest, release } = addon;
+  const key = JSON.stringify([namespace, skippedHooks, manifest, release?.hooks]);
+  const contents = known.get(key) ?? readContents(addon);
+  known.set(key, contents);
+  return contents;
+}
+
 /**
  * An object's entry in a list.
  *
@@ -109,7 +119,7 @@ export function digestOf(value: unknown, ignoredKeys: readonly string[] = []): s
     if (!isTree(inner)) return inner;
     return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
   });
-  return createHash("sha256").update(text).digest("hex").slice(0, 20);
+  return sha256Of(text).slice(0, 20);
 }
 
 function shownOf(object: ManifestObject): unknown {

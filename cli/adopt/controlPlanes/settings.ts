@@ -1,10 +1,11 @@
 // The settings that turn kubeadm's plain manifests into the intended ones, and their places in the stack file.
 import { isDeepStrictEqual } from "node:util";
 
-import { merge, type Tree } from "../../../components/text/merge";
+import { merge } from "../../../components/text/merge";
 import { argumentNameProblems } from "../../../config/checks/rules/argumentNames";
 import { staticPods, type ownComponentKeys } from "../../../config/facts/ownSettings";
 import type { KubeadmApi } from "../../../config/facts/versions";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { editsBetween, patchOf, type Edit } from "./edits";
 import { containerOf, hostMountsOf, treeAt, type Component, type StaticPod } from "./staticPod";
@@ -83,7 +84,7 @@ export function commonOf<T>([first = [], ...others]: readonly (readonly T[])[]):
   return first.filter((one) => others.every((list) => has(list, one)));
 }
 
-/** The same for patches. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
+/** The patches that all control planes have. A mount or a container may need a volume, so a pod whose volumes differ shares nothing. */
 export function commonEditsOf(ofHosts: readonly (readonly PodEdit[])[]): readonly PodEdit[] {
   const common = commonOf(ofHosts);
   const apart = beyond(common, ofHosts.flat()).filter(({ path }) => path[1] === "volumes");

@@ -2,9 +2,8 @@ import { posix } from "node:path";
 
 import { parse } from "yaml";
 
-import { isTree, type Tree } from "../../../components/text/merge";
 import type { staticPods } from "../../../config/facts/ownSettings";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { asTree, isTree, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import { keyed } from "./edits";
 
 /** The name of one of kubeadm's static pods, and of its container. */
@@ -23,7 +22,7 @@ export interface StaticPod {
 
 /** A folder or file of the host that the component's container sees. */
 export interface HostMount {
-  /** That of its volume. */
+  /** The name of the mount's volume. */
   readonly name: string;
   readonly hostPath: string;
   readonly mountPath: string;
@@ -86,8 +85,7 @@ function flagsIn(words: readonly string[], component: Component): Flags | undefi
 
 /** The object at a path with dots; an empty one if there is none. */
 export function treeAt(root: unknown, path: string): Tree {
-  const value = valueAt(root, path);
-  return isTree(value) ? value : {};
+  return asTree(valueAt(root, path));
 }
 
 /** The component's own container. */

@@ -1,13 +1,12 @@
 import { minor } from "semver";
 
-import { isTree, type Tree } from "../../../components/text/merge";
 import { kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../config/facts/ports";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { isTree, listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { Description } from "../description";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
 import { editsOf } from "./kubeProxyPod";
 import { isAmong, isAt, isZero, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";

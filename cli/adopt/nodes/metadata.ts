@@ -1,12 +1,11 @@
-import { isTree, type Tree } from "../../../components/text/merge";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { zoneLabel } from "../../../config/facts/pools";
+import { asTree, listAt, valueAt, type Tree } from "../../../config/schema/fragments/tree";
 import type { FoundNode } from "../foundCluster";
-import { listAt, textAt } from "../record";
+import { textAt } from "../record";
 import { naming, note, type Remark } from "./remarks";
 
 const role = "node-role.kubernetes.io/control-plane";
 const excluding = "node.kubernetes.io/exclude-from-external-load-balancers";
-const zone = "topology.kubernetes.io/zone";
 
 const ofKubelet = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
 const ofCloud =
@@ -33,19 +32,20 @@ export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly 
   const taints = allTaints.filter((taint) => taint !== dedicating && !ofStates.test(taint.key));
 
   const found = valueAt(node, "metadata.labels");
-  const all = isTree(found) ? found : {};
+  const all = asTree(found);
   const ofKubeadm = [...(isControlPlane ? [role] : []), ...(dedicating ? [excluding] : [])];
   const isForeign = (key: string): boolean =>
     ofOperators.test(key) || (textAt(node, "spec.providerID") !== "" && ofCloud.test(key));
   const labels = Object.entries(all).filter(
-    ([key]) => key !== zone && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
+    ([key]) =>
+      key !== zoneLabel && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
   );
   const foreign = Object.keys(all)
     .filter(isForeign)
     .map((key) => key.replace(/\/.*/, "/…"));
   return {
     entry: {
-      ...(zone in all && { zone: all[zone] }),
+      ...(zoneLabel in all && { zone: all[zoneLabel] }),
       ...(isControlPlane && dedicating === undefined && { schedulable: true }),
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       ...(taints.length > 0 && { taints }),

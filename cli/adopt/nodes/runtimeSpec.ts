@@ -1,11 +1,9 @@
 // containerd does not start without the file that `base_runtime_spec` names, and a new machine lacks that file.
 import { isDeepStrictEqual } from "node:util";
 
-import { isTree, type Tree } from "../../../components/text/merge";
-import { valueAt, without } from "../../../config/schema/fragments/tree";
+import { jsonIn } from "../../../config/json";
+import { isTree, listAt, valueAt, without, type Tree } from "../../../config/schema/fragments/tree";
 import { containerd } from "../../../config/schema/kubernetes";
-import { jsonIn } from "../../json";
-import { listAt } from "../record";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";
 import { pathOf } from "./leaves";
@@ -13,7 +11,7 @@ import { note } from "./remarks";
 
 const setting = "containerd.runtimes.runc.base_runtime_spec";
 
-/** These differ between versions of containerd, or the kubelet sets them for each container. */
+/** The fields that differ between versions of containerd, or that the kubelet sets for each container. */
 const uncompared = [
   ...["ociVersion", "process.rlimits"],
   ...["linux.cgroupsPath", "linux.maskedPaths", "linux.readonlyPaths"],

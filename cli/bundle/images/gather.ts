@@ -4,12 +4,14 @@ import path from "node:path";
 
 import type { Logins } from "../../../config/charts/download";
 import type { Architecture } from "../../../config/facts/etcdReleases";
+import { ociDigestOf } from "../../../config/sha256";
 import { Failure } from "../../failure";
 import { isReference, parseReference } from "../../images/reference";
+import { warn } from "../../print";
 import { withProgress } from "../../progress";
 import { layout, type BundledImage } from "../manifest";
 import { forEachImage } from "./batch";
-import { digestOf, hexOf, parseManifest, platformsOf, readCopy, type Copy } from "./content";
+import { hexOf, parseManifest, platformsOf, readCopy, type Copy } from "./content";
 import { RegistryFault } from "./faults";
 import { nameInMirror } from "./names";
 import { Skopeo } from "./skopeo";
@@ -38,7 +40,7 @@ export function gatherImages(
       if (!(error instanceof RegistryFault) || digest === undefined) throw error;
       if (readCopy(path.join(folder, folderOf(digest)), digest) === undefined) throw error;
       const [cause] = error.message.split("\n");
-      process.stderr.write(`warning: the bundle keeps its earlier ${source}, because ${cause}\n`);
+      warn(`the bundle keeps its earlier ${source}, because ${cause}`);
       return digest;
     };
 
@@ -88,7 +90,7 @@ async function digestToCopy(
   if (digest !== undefined) return digest;
   const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
   const found = parseManifest(text);
-  if (!("manifests" in found)) return digestOf(text);
+  if (!("manifests" in found)) return ociDigestOf(text);
   requireArchitectures(platformsOf(found.manifests.map((one) => one.platform)), architectures);
   // Only the first variant of an architecture runs on all its processors.
   const only = found.manifests.find(
@@ -97,7 +99,7 @@ async function digestToCopy(
       architectures.every((wanted) => wanted === platform.architecture) &&
       [undefined, "v1", "v8"].includes(platform.variant),
   );
-  return only?.digest ?? digestOf(text);
+  return only?.digest ?? ociDigestOf(text);
 }
 
 function requireArchitectures(platforms: readonly string[], wanted: readonly string[]): void {

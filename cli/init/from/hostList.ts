@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { isTree, type Tree } from "../../../components/text/merge";
+import { isTree, type Tree } from "../../../config/schema/fragments/tree";
 import { machineAddress } from "../../../config/schema/values";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { Failure } from "../../failure";
@@ -56,7 +56,7 @@ export class Section {
     );
   }
 
-  /** The same for a cluster address. */
+  /** The first of some keys that has a value, as a cluster address. */
   address(...keys: readonly string[]): string | undefined {
     const text = this.text(...keys);
     const problem = text === undefined ? undefined : machineAddress.safeParse(text).error;

@@ -1,4 +1,4 @@
-import type { Tree } from "../../../components/text/merge";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import { Failure } from "../../failure";
 
 interface Group {
@@ -18,11 +18,6 @@ export class Inventory {
   /** All hosts, in the order of the file. */
   get hosts(): string[] {
     return [...this.own.keys()];
-  }
-
-  /** The names of all groups. */
-  get groupNames(): string[] {
-    return [...this.groups.keys()];
   }
 
   /**

@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 
+import { sha256Of } from "../../../config/sha256";
 import type { Addon } from "../../../config/sources/addons";
 import { removedReleases } from "../due";
 import type { AddonSummary } from "../summaries";
@@ -9,7 +9,7 @@ import type { AddonSummary } from "../summaries";
 export interface DeliveryFacts {
   /** The summaries of the add-ons, in the same order. */
   readonly wanted: readonly AddonSummary[];
-  /** Those of the last run. */
+  /** The add-ons of the last run. */
   readonly former: readonly AddonSummary[];
   /** The add-ons that are applied in any case. */
   readonly due: readonly AddonSummary[];
@@ -43,7 +43,7 @@ export function deliveryOf(
   const uninstalls = removedReleases(former, wanted).flatMap(({ namespace, release }) =>
     release?.uninstallHooks ? `${namespace ?? ""} ${release.name}` : [],
   );
-  const formerMetricsMark = createHash("sha256").update(formerMetrics).digest("hex");
+  const formerMetricsMark = sha256Of(formerMetrics);
   return [{ isMetricsDue, formerMetricsMark, uninstalls }, ...lines]
     .map((line) => JSON.stringify(line))
     .join("\n");

@@ -1,8 +1,8 @@
 import { hasEntries, specOfHost, type Entry } from "../../../config/facts/ownSettings";
 import { nodesOf } from "../../../config/facts/topology";
 import { withProfile } from "../../../config/profile/withProfile";
+import type { Tree } from "../../../config/schema/fragments/tree";
 import type { HostAddress, Spec } from "../../../config/schema/spec";
-import type { Tree } from "../../text/merge";
 import { initConfiguration } from "./kubeadm";
 import type { KubeadmCluster } from "./kubeadmCluster";
 
@@ -17,7 +17,7 @@ export type Patches = Readonly<Record<string, unknown>>;
  *
  * @param spec the settings without those of the profile, which gives way to a control plane's own arguments too.
  */
-export function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
+function ownKubeadmCluster(shared: KubeadmCluster, spec: Spec, node: Entry): KubeadmCluster {
   const { cluster } = withProfile(specOfHost(spec, node)).kubernetes;
   return { ...shared, fragments: { ...shared.fragments, cluster } };
 }
