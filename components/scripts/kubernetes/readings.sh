@@ -15,14 +15,15 @@ read_lists() {
 }
 
 # read_together COMMAND...: the command's calls of read_lists ask at the same time, and share one jq, whose start takes longer than a request.
-read_together() (
+read_together() {
+  local READINGS=empty READ_INPUTS=() READ_CERTIFICATE READ_KEY
   [[ -f $ADMIN_CONF ]] || return 0
-  READINGS=empty READ_INPUTS=() READ_CERTIFICATE=$(admin_credential certificate) READ_KEY=$(admin_credential key)
+  READ_CERTIFICATE=$(admin_credential certificate) READ_KEY=$(admin_credential key)
   "$@"
   TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
     def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
     '"$READINGS" 2>>"$LOG" || true
-)
+}
 
 # fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all requests
 # share one connection.
