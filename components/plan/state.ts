@@ -159,7 +159,9 @@ export function stackState(cluster: string, resources: Resources): StackState {
     pins: pinsIn(outputs) ?? settings,
     keyRecord: text("pki", "keys"),
     credentials: credentials.length > 0 ? Math.max(...credentials) : undefined,
-    hasOpenSshKey: own.some((step) => /BEGIN OPENSSH/.test(connection(step)?.privateKey ?? "")),
+    hasOpenSshKey: hosts.some(({ name }) =>
+      /BEGIN OPENSSH/.test(connection(`${name}-preflight`)?.privateKey ?? ""),
+    ),
     runs: { begun: run("begun"), ended: run("ended") },
     surroundings: { kubernetesProviders: [] },
     printed: (step) => text(step, "stdout") ?? "",

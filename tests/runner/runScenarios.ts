@@ -40,6 +40,12 @@ export async function runScenarios(
   const sum = { passed: 0, failed: 0, skipped: 0, recap: [] as string[], late: [] as Candidate[] };
   const ran: Candidate[] = [];
   let [taken, usual] = [steadyingMinutes, steadyingMinutes];
+  // A host that cannot be removed must not cost the results, or keep other groups from running.
+  const removeHosts = (): Promise<void> =>
+    bench.removeHosts().catch((error: unknown) => {
+      sum.failed += 1;
+      sum.recap.push(`the hosts cannot be removed: ${String(error)}`);
+    });
   for (const [i, one] of chosen.entries()) {
     if (bench.isStopped()) break;
     const expected = expectedMinutes(one, ran);
@@ -54,7 +60,7 @@ export async function runScenarios(
     }
     // A run that goes on from a record may find the hosts of an interrupted scenario.
     const hasOldHosts = ran.length === 0 ? record !== undefined : ran.at(-1)?.group !== one.group;
-    if (hasOldHosts) await bench.removeHosts();
+    if (hasOldHosts) await removeHosts();
     if (bench.isStopped()) break;
     bench.print(`\n-- ${one.scenario} (${i + 1} of ${chosen.length}, about ${expected} min)\n`);
     const save = record?.begin(one);
@@ -80,6 +86,6 @@ export async function runScenarios(
   if (bench.isStopped()) {
     sum.failed += 1;
     sum.recap.push("a signal has stopped the scenarios");
-  } else if (ran.length > 0) await bench.removeHosts();
+  } else if (ran.length > 0) await removeHosts();
   return sum;
 }

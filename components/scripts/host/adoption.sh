@@ -16,7 +16,7 @@ adopt_host() {
   # Without this file, a member that is down for a moment would count as one with half of its data, and join etcd again.
   if [[ $ROLE == control-plane && -f $MANIFESTS/etcd.yaml ]] && [[ -d ${COMPLETE_DATA%/*} ]]; then : >"$COMPLETE_DATA"; fi
   # The nodes of a released cluster may know the endpoint's name only from the former stack's `hostsEntries`.
-  if [[ $(owner) == released-* ]]; then disown_hosts_entries; fi
+  if [[ -z $HOSTS_ENTRIES && $(owner) == released-* ]]; then disown_hosts_entries; fi
   if has_first_format; then convert_first_format; fi
   sync "$STATE"
 }

@@ -32,7 +32,8 @@ fetch_lists() {
   found=$(timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(echo "$READ_CERTIFICATE") \
     --key <(echo "$READ_KEY") "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
   case $status in
-    0) printf '%s\n' "$found" ;;
+    # Anything but JSON would end the jq that all readings share.
+    0) [[ $found != '{'* ]] || printf '%s\n' "$found" ;;
     124) echo '"slow"' ;;
   esac
 }

@@ -184,7 +184,7 @@ describe("leave-endpoint", () => {
       `case $* in
         *"get nodes"*) printf 'cp1 True\\nw1 True\\nw2 Unknown\\n' ;;
         *"daemonset kube-proxy -o json") cat /lists/daemonset ;;
-        *"daemonset kube-proxy"*) echo daemonset/kube-proxy ;;
+        *"get daemonsets -A -o jsonpath="*) printf ' kube-system/kube-proxy' ;;
         *"--raw /api/v1/configmaps"*) cat /lists/configmaps || echo '{"items":[]}' ;;
         *"--raw /api/v1/pods"*) cat /lists/pods || echo '{"items":[]}' ;;
         *" -A "*) [[ ! -e /tmp/refused ]] || exit 1; [[ ! -f /lists/$5 ]] || cat "/lists/$5" ;;
