@@ -27,7 +27,8 @@ export const subjects: readonly Subject[] = [
   {
     subject: "The features together",
     groups: ["life"],
-    untested: "the same with external etcd, dual stack or pools",
+    untested:
+      "**this scenario itself, which has yet to run**; the same with external etcd, dual stack or pools",
   },
   {
     subject: "Pulumi",
@@ -74,7 +75,7 @@ export const subjects: readonly Subject[] = [
     groups: ["three", "endpoint", "one-to-three"],
     tested: "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP",
     untested:
-      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer, or in the run of a restore",
+      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with DNS names, nginx, Cilium, pools, an existing load balancer or a restore",
   },
   {
     subject: "[Static pods](../configure/static-pods.md)",
@@ -100,12 +101,13 @@ export const subjects: readonly Subject[] = [
     tested:
       "with flannel also [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
     untested:
-      "several control planes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+      "several control planes; external etcd; an upgrade and a restore, whose tests with flannel have yet to run; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
   },
   {
     subject: "Settings and [pools](../configure/pools.md)",
     groups: ["settings"],
-    untested: "a pool that is more than one minor version behind",
+    untested:
+      "a pool that is more than one minor version behind; a restore with a pool that is behind, whose test has yet to run",
   },
   {
     subject: "[Bundles](../start/air-gapped.md)",
@@ -125,7 +127,7 @@ export const subjects: readonly Subject[] = [
     groups: ["charts"],
     tested: "Helm 4.2.0; the takeover of a release that Helm has installed",
     untested:
-      "dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
+      "a restore or dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
     subject: "[Hardening](../configure/hardening.md)",
@@ -138,7 +140,7 @@ export const subjects: readonly Subject[] = [
     subject: "[Replacing keys](../operate/replacing-keys.md)",
     groups: ["keys", "externalKeys"],
     untested:
-      "a renewed certificate or a Kubernetes CA of your own; a join or a restore between two phases",
+      "a renewed certificate or a Kubernetes CA of your own; calling a replacement off; a join or a restore between two phases; Cilium",
   },
   {
     subject: "[Pipelines](../operate/pipelines.md) and [OIDC](../configure/oidc.md)",
