@@ -1,6 +1,7 @@
 // `kubeadm-ha bundle check`: compares a folder with its manifest, and the manifest with the stack file.
 import { gt } from "semver";
 
+import { kubernetesPackages } from "../../components/hosts/packages";
 import { print, warn } from "../print";
 import { withProgress } from "../progress";
 import { cacheCharts, chartsToBundle } from "./charts";
@@ -57,7 +58,7 @@ function lackingIn(manifest: Manifest, source: Source): string[] {
       (one) => one.name === name && (wanted === undefined || one.version.startsWith(`${wanted}-`)),
     );
   const pinned = [
-    ...versions.flatMap((one) => ["kubeadm", "kubectl", "kubelet"].map((name) => [name, one])),
+    ...versions.flatMap((one) => kubernetesPackages.map((name) => [name, one])),
     ...needs.kubelets.map((one) => ["kubelet", one]),
   ];
   return [

@@ -61,7 +61,7 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
       `At the site, Pulumi's machine must be ${pulumi.platform}, and also needs:`,
       ...pulumi.needs.map((need) => `  ${need}`),
     ];
-    print(lines.join("\n"));
+    print(...lines);
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     throw new Failure(

@@ -9,6 +9,7 @@ import {
   splitUrl,
   type ImageSources,
 } from "../../config/facts/registries";
+import { jsonIn } from "../../config/json";
 import { readCaFile } from "../../config/sources/caFile";
 import type { RegistryPasswords } from "../../config/sources/registryPasswords";
 import { isReference, parseReference } from "../images/reference";
@@ -227,9 +228,5 @@ function isRefusal({ status }: Answer): boolean {
 
 /** openssl may add a message when the server closes the connection. */
 function documentIn({ body }: Answer): Document {
-  try {
-    return JSON.parse(/\{.*\}/.exec(body)?.[0] ?? "{}") as Document;
-  } catch {
-    return {};
-  }
+  return jsonIn(/\{.*\}/.exec(body)?.[0] ?? "") ?? {};
 }

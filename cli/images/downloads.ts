@@ -1,7 +1,7 @@
 import { loadAll, YAMLException } from "js-yaml";
 
 import { metricsServerImage } from "../../components/addons/render/metricsServer";
-import { etcdReleases, packagesOf } from "../../components/hosts/packages";
+import { etcdReleases, kubernetesPackages, packagesOf } from "../../components/hosts/packages";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import type { RenderedCharts } from "../../config/charts/renderCharts";
 import { allPodsOf, imagesOf } from "../../config/facts/staticPods";
@@ -70,7 +70,7 @@ export function downloadsOf(spec: Spec, intermediate?: string, charts?: Rendered
       mirror: inMirror(source, spec),
     })),
     packages: [
-      ...["kubeadm", "kubectl", "kubelet"].map((name) => ({ name, version: kubernetes.version })),
+      ...kubernetesPackages.map((name) => ({ name, version: kubernetes.version })),
       ...heldVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
       ...ofSystem.map((name) => ({ name, version: null })),
     ],

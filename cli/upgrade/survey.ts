@@ -1,6 +1,7 @@
 // Asks the hosts what they can download, and the cluster what stands against an upgrade.
 import { minor, valid } from "semver";
 
+import { kubernetesPackages } from "../../components/hosts/packages";
 import { kubernetesRepository, mirrorSource } from "../../components/hosts/render/apt";
 import type { StackState } from "../../components/plan/state";
 import { etcdChecksumsOf } from "../../config/checks/localFileProblems";
@@ -37,8 +38,6 @@ export interface Offer {
   readonly complaints: readonly string[];
 }
 
-const packageNames = ["kubeadm", "kubectl", "kubelet"];
-
 /** One control plane answers for all nodes, and one etcd host for all of those. */
 export class Survey {
   /** Why images or archives are missing, where that is more than their absence, and what could not be checked. */
@@ -59,14 +58,15 @@ export class Survey {
       ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
       : { SOURCES: [...entries].join("\n") };
     const { lines } = await this.first(this.spec.controlPlanes, (one) =>
-      one.ask("packages", packageNames, sources),
+      one.ask("packages", kubernetesPackages, sources),
     );
     const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
     const versions = new Set(lines.map((line) => line.split(" ")[1] ?? ""));
     return {
       has,
       releases: [...versions].filter(
-        (version) => valid(version) !== null && packageNames.every((name) => has(name, version)),
+        (version) =>
+          valid(version) !== null && kubernetesPackages.every((name) => has(name, version)),
       ),
       complaints: linesAfter("source", lines),
     };
@@ -89,7 +89,7 @@ export class Survey {
       packages: legs
         .map(({ spec }) => spec.kubernetes.version)
         .filter((version) => version !== from)
-        .flatMap((version) => packageNames.map((name) => ({ name, version })))
+        .flatMap((version) => kubernetesPackages.map((name) => ({ name, version })))
         .filter(({ name, version }) => !offer.has(name, version)),
       images: noImages,
       archives: noArchives,

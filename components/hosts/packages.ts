@@ -2,6 +2,9 @@ import { hasEtcd, loadBalancerOfRole, type Role } from "../../config/facts/topol
 import type { Spec } from "../../config/schema/spec";
 import { loadBalancerServices } from "./monitoring";
 
+/** The packages that a node has in the version of Kubernetes. */
+export const kubernetesPackages: readonly string[] = ["kubeadm", "kubectl", "kubelet"];
+
 /** Packages that the product's own steps, the kubelet and kube-proxy use on a node, beside Kubernetes' own. */
 const nodePackages = [
   "ca-certificates",

@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import path from "node:path";
 
+import { kubernetesPackages } from "../../../components/hosts/packages";
 import { writeToCache } from "../../../config/charts/cache";
 import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
@@ -80,10 +81,9 @@ function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
   if (wrong !== undefined) {
     throw new Failure(`"${wrong}" is no name of a package\n  fix: give the name without a version`);
   }
-  const programs = ["kubeadm", "kubectl", "kubelet"];
   return [
     [...new Set(names)].sort(),
-    ...kubernetes.map((version) => programs.map((name) => `${name}=${version}-*`)),
+    ...kubernetes.map((version) => kubernetesPackages.map((name) => `${name}=${version}-*`)),
     ...kubelets.map((version) => [`kubelet=${version}-*`]),
   ];
 }
