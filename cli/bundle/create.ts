@@ -12,6 +12,7 @@ import { jsonText } from "../../config/json";
 import { sha256Of } from "../../config/sha256";
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import { Failure } from "../failure";
+import { unknownReleaseWarning } from "../images/downloads";
 import { packageVersion } from "../packageFolder";
 import { print, warn } from "../print";
 import { withProgress } from "../progress";
@@ -123,8 +124,9 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   };
   const manifest = finish(folder, { ...contents, files }, texts);
   // The downloaded kubeadm has answered the doubt about an unknown release.
-  for (const warning of needs.warnings.filter((text) => !text.startsWith("Kubernetes "))) {
-    warn(`${warning}, with --image`);
+  const answered = kubernetes.map(unknownReleaseWarning);
+  for (const warning of needs.warnings) {
+    if (!answered.includes(warning)) warn(`${warning}, with --image`);
   }
   return manifest;
 }

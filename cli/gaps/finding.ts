@@ -6,6 +6,9 @@ export interface Finding {
   readonly problem: string;
 }
 
+/** The words that begin a line about something that could not be checked. */
+export const uncheckedLabel = "not checked: ";
+
 /** The finding about something that could not be checked. */
 export function unchecked(problem: string): Finding {
   return { kind: "unchecked", problem };

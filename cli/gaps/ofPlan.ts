@@ -8,7 +8,7 @@ import { shownCharts } from "../images/charts";
 import { downloadsOf } from "../images/downloads";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
-import { unchecked } from "./finding";
+import { unchecked, uncheckedLabel } from "./finding";
 import { findGaps, merged, type Gap, type Gaps } from "./gaps";
 import { needsOf } from "./needs";
 
@@ -82,6 +82,6 @@ async function accessOf(
 export function gapLines({ missing, unchecked }: Gaps): string[] {
   const line = ({ problem, hosts }: Omit<Gap, "kind">): string =>
     hosts.length === 0 ? problem : `${listed(hosts)}: ${problem}`;
-  const lines = [...missing.map(line), ...unchecked.map((one) => `not checked: ${line(one)}`)];
+  const lines = [...missing.map(line), ...unchecked.map((one) => uncheckedLabel + line(one))];
   return lines.length > 0 ? lines : ["no package, image or archive is missing"];
 }

@@ -137,17 +137,18 @@ function imagesOfAddon(addon: Addon): readonly string[] {
   return imagesIn(objects.map(({ value }) => value));
 }
 
+/** The warning for a version of Kubernetes whose images this release does not know. */
+export function unknownReleaseWarning(version: string): string {
+  return `Kubernetes ${version} is newer than this kubeadm-ha, and may have other tags of etcd, CoreDNS and pause; compare them with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`;
+}
+
 function warningsOf({
   kubernetes: { version },
   network: { cni },
   addons,
 }: Spec): readonly string[] {
   const warnings = [];
-  if (!areImagesKnown(version)) {
-    warnings.push(
-      `Kubernetes ${version} is newer than this kubeadm-ha, and may have other tags of etcd, CoreDNS and pause; compare them with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`,
-    );
-  }
+  if (!areImagesKnown(version)) warnings.push(unknownReleaseWarning(version));
   if (cni.plugin === "none") warnings.push("add the images of your pod network");
   if (cni.plugin === "manifest" || cni.plugin === "chart") {
     const source = cni.plugin === "chart" ? "the pod network's chart" : cni.file;

@@ -2,6 +2,7 @@
 import { addChecksumsCommand } from "../../config/facts/etcdReleases";
 import type { Spec } from "../../config/schema/spec";
 import { shellPath } from "../../config/sources/shellPath";
+import { uncheckedLabel } from "../gaps/finding";
 import type { Gaps } from "../gaps/gaps";
 import { gapLines } from "../gaps/ofPlan";
 import type { Download } from "../images/downloads";
@@ -55,7 +56,7 @@ export function reportText(report: Report, spec: Spec & { readonly name: string 
   const isComplete =
     isClear({ ...report, removedApis: [] }) &&
     !hasGaps &&
-    !warnings.some((warning) => warning.startsWith("not checked"));
+    !warnings.some((warning) => warning.startsWith(uncheckedLabel));
   return [
     section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
     section(

@@ -11,7 +11,7 @@ import type { HostSpec, Spec } from "../../config/schema/spec";
 import type { RegistryPasswords } from "../../config/sources/registryPasswords";
 import { onFirst } from "../firstHost";
 import { archiveFinding } from "../gaps/files";
-import type { Finding } from "../gaps/finding";
+import { uncheckedLabel, type Finding } from "../gaps/finding";
 import { HostProbe, linesAfter } from "../gaps/hostProbe";
 import { ImageCheck, isAbsent } from "../gaps/images";
 import { aptKeyOf } from "../gaps/needs";
@@ -145,7 +145,7 @@ export class Survey {
     if (finding === undefined) return false;
     const { kind, problem } = finding;
     if (!problem.endsWith("(status 404)") || kind === "unchecked")
-      this.causes.add(kind === "unchecked" ? `not checked: ${problem}` : problem);
+      this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
     return kind !== "unchecked";
   }
 
