@@ -95,7 +95,7 @@ describe("a lost state", () => {
     for (const host of hosts) {
       expect(findingsOf(output, host)).toMatch(
         new RegExp(
-          `belongs to another cluster of kubeadm-ha \\(id \\S+, host ${host}\\);.*restore the state`,
+          `belongs to another cluster of kubeadm-ha \\(id \\S+, host ${host}\\);.*restore or rebuild its state`,
         ),
       );
     }
