@@ -109,6 +109,8 @@ it(
 
     // On a machine with cgroup v1, Kubernetes 1.35 needs `failCgroupV1`, which 1.30 does not have.
     cluster.writeStackFile(example(["cp1"], "1.31.4"));
+    // That setting restarts the kubelet of cp1, which has all pods since the worker's drain. So one of each must be able to move back.
+    await cluster.kubectl("uncordon w1");
     const edited = stackFile();
     const { code, stdout, stderr } = await upgrade(target, "--yes");
     if (code !== 0) throw new Error(stdout + stderr);
