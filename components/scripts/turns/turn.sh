@@ -95,7 +95,7 @@ await_clearance() {
     ((SECONDS - begin < limit)) || state=stop
     [[ $state == wait ]] ||
       die "$(jq -r '.nodes | join(", ")' <<<"$1") cannot be taken out of service now, and no pod there was touched:"$'\n'"$(first_lines "$reasons")" \
-        "${others:+let the turn of $others end; or }give each application a Ready pod on another node, or a node that takes its pods;\
+        "${others:+let the turn of $others end, or if it was interrupted, \`kubectl uncordon\` that node; or }give each application a Ready pod on another node, or a node that takes its pods;\
  or accept the interruption: $(way_on "$blocked"); then $RUN_AGAIN"
     awaiting "${others:+the turn of $others, or }another Ready pod of ${blocked// /, }"
     sleep 2

@@ -258,7 +258,11 @@ describe("a second worker", () => {
     for (const name of ["w1", "w2"]) cluster.addNode(name, { version: "1.34.3" });
     expect(host.begin("w1", "restart")).toEqual(begun);
     host.forget();
-    expectRefused(host.begin("w2", "restart"), "store-1 is its last", "the turn of w1 (pulumi up)");
+    expectRefused(
+      host.begin("w2", "restart"),
+      "store-1 is its last",
+      "the turn of w1 (pulumi up) end, or if it was interrupted, `kubectl uncordon` that node",
+    );
     expect(host.awaited).toContain(
       "the turn of w1 (pulumi up), or another Ready pod of shop/store",
     );
