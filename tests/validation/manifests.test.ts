@@ -10,7 +10,7 @@ import { yamlDocuments } from "../../components/text/yaml";
 import { clusterScopedKinds, isCustom } from "../../config/facts/kinds";
 import { addonsOf } from "../../config/sources/addons";
 import { etcd } from "../../lab/build/recipes/programs";
-import { currentReleases } from "../../lab/build/versions";
+import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { ApiServer, freePort } from "../support/apiServer";
 import { buildFirst, buildReleasesFirst } from "../support/builtPrograms";
 import { keyPair } from "../support/keyPair";
@@ -21,7 +21,11 @@ import { stackFile } from "../support/stackFile";
 
 jest.setTimeout(600_000);
 const releases = currentReleases.slice(0, 1);
-const programsOf = buildReleasesFirst(releases);
+const oldest = "1.30.3";
+const programsOf = buildReleasesFirst([
+  ...releases,
+  ...otherReleases.filter(({ version }) => version === oldest),
+]);
 const folderOf = buildFirst([etcd]);
 const api = new ApiServer();
 
@@ -497,4 +501,13 @@ describe("metrics-server", () => {
       "the cluster has another metrics-server (Deployment metrics-server)",
     );
   });
+});
+
+it.each([
+  ["YAML in flow style", "{ apiVersion: v1, kind: Namespace, metadata: { name: NAME } }\n---\n"],
+  ["JSON", '{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "NAME"}}\n'],
+])("the oldest kubectl reads several objects in %s", async (_, object) => {
+  const TEXT = ["a", "b"].map((name) => object.replace("NAME", name)).join("");
+  const names = `PATH=${programsOf(oldest)}:$PATH objects_in it "$TEXT" | jq -r .metadata.name`;
+  expect(await api.bash(names, "", { TEXT })).toEqual({ code: 0, stdout: "a\nb\n", stderr: "" });
 });

@@ -5,7 +5,7 @@
 # their pods until the caller applies the manifest. If this node does not work, the former settings are put back, and the step ends.
 try_on_this_node() {
   local file=$STATE/former-$1.json objects former now worked=yes left_out
-  objects=$(kubectl patch --local --type merge -p '{}' -o json -f - <<<"$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
+  objects=$(parse_manifest "$3" 2>"$ANSWER" | jq -c '.items[]? // .') ||
     die "the manifest of $1 cannot be read: $(tail -n 1 "$ANSWER")" "correct $2 in the stack file, then $RUN_AGAIN"
   # After an interrupted run the cluster has the new settings, and the file has the former ones.
   if [[ -f $file ]]; then former=$(<"$file"); else former=$(installed_settings "$objects"); fi

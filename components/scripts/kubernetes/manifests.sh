@@ -23,11 +23,18 @@ OBJECT_FUNCTIONS='
   def installed_entry: entry(.metadata.namespace // "-");
   def owner: .metadata.annotations["'$OWNER_ANNOTATION'"];'
 
+# parse_manifest MANIFEST: prints JSON. Before 1.33, kubectl takes every text that begins with a brace for JSON, also YAML in flow style.
+parse_manifest() {
+  local text=$1
+  [[ ! $text =~ ^[[:space:]]*\{ ]] || jq empty <<<"$text" 2>/dev/null || text=$'---\n'$text
+  kubectl patch --local --type merge -p '{}' -o json -f - <<<"$text"
+}
+
 # objects_in WHAT MANIFEST: prints its objects, without what an object has that was saved from a cluster. kubectl's errors may quote the
 # manifest, and are cut there.
 objects_in() {
   local said
-  if ! { said=$({ kubectl patch --local --type merge -p '{}' -o json -f - <<<"$2" |
+  if ! { said=$({ parse_manifest "$2" |
     jq -c '.items[]? // . | del(.metadata | .uid, .resourceVersion, .managedFields, .creationTimestamp, .generation)' >&3; } 2>&1); } 3>&1; then
     die "the manifest of $1 cannot be read: $(head -n 1 <<<"${said%%[\"\'\`\{]*}")" "correct it, then $RUN_AGAIN"
   fi
