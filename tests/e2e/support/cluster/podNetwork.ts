@@ -47,5 +47,7 @@ export async function expectPodNetwork(suite: Suite, nodeCount: number): Promise
 /** What the pod `server` answers to another pod. Both run the lab's web server. */
 export async function askServer(suite: Suite, from: string): Promise<string> {
   const address = await suite.kubectl("get pod server -o jsonpath={.status.podIP}");
+  // Without an address, the pod would ask itself.
+  if (address === "") throw new Error("the pod server has no address yet");
   return suite.kubectl(`exec ${from} -- /web get http://${address}:8080/`);
 }
