@@ -76,6 +76,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 
   // load-balancer/
   backends: loadBalancers,
+  reload: [...loadBalancers, ...controlPlanes],
   "virtual-ip": loadBalancers,
   // A control plane may have been a load balancer in a first run that failed.
   "teardown-load-balancer": [...loadBalancers, ...controlPlanes],

@@ -15,7 +15,7 @@ main() {
   encryption=${encryption:+$(encryption_for_this_host "$encryption")}
   [[ -z $ETCD_ENDPOINTS ]] || try_etcd_access "$ETCD_CA_CERTIFICATE" "$ETCD_CLIENT_CERTIFICATE" "$ETCD_CLIENT_KEY"
   install -d -m 0700 "$PKI" "$PKI/etcd"
-  write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"
+  write_cluster_ca "$CA_CERTIFICATE"
   write_if_changed "$PKI/ca.key" 0600 "$CA_KEY"
   write_replacement_files
   write_if_changed "$PKI/front-proxy-ca.crt" 0600 "$FRONT_PROXY_CA_CERTIFICATE"

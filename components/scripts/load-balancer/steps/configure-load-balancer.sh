@@ -7,8 +7,6 @@ CHECK=$LIBRARY/check-load-balancer
 TRUSTED_CA=$PKI/trusted-ca.pem
 KEEPALIVED=/etc/keepalived/keepalived.conf
 VRRP_RULES=/etc/keepalived/kubeadm-ha.nft
-# These notes are kept in memory, because after a boot the services use the current files anyway.
-RELOAD_NEEDED=/run/kubeadm-ha/reload-needed
 declare -A CONFIGS=([haproxy]=/etc/haproxy/haproxy.cfg [nginx]=/etc/nginx/nginx.conf)
 
 main() {
@@ -42,8 +40,8 @@ refuse_other_load_balancer() {
 configure_balancer() {
   local config=${CONFIGS[$KIND]}
   refuse_dropped_keys "$DROPPED_KEYS" "$CA_CERTIFICATE"
-  if ! contains "$PKI/ca.crt" "$CA_CERTIFICATE" || ! contains "$config" "$BALANCER_CONFIG"; then need_reload "$KIND"; fi
-  write_if_changed "$PKI/ca.crt" 0644 "$CA_CERTIFICATE"
+  contains "$config" "$BALANCER_CONFIG" || need_reload "$KIND"
+  write_cluster_ca "$CA_CERTIFICATE"
   if [[ $BALANCER_CONFIG == *"${TRUSTED_CA##*/}"* ]]; then trust_ca; fi
   keep_last_backend
   write_if_changed "$config.new" 0644 "$BALANCER_CONFIG"
@@ -112,11 +110,6 @@ restart_always() {
   if write_file "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" 0644 < <(printf '%s\n' "${lines[@]}"); then
     run_logged systemctl daemon-reload
   fi
-}
-
-# need_reload SERVICE: notes that its configuration is about to change, so that the next run reloads it if this one is interrupted.
-need_reload() {
-  : >"$RELOAD_NEEDED-$1"
 }
 
 # load SERVICE: makes it use the current configuration; a service that already does is left alone.
