@@ -1,5 +1,6 @@
 import type { StepParameters } from "../../../components/steps/steps";
 import { checked } from "../../support/checkedMembers";
+import { controlPlaneKeys } from "../../support/controlPlaneKeys";
 import { caCertificate } from "../../support/files";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
@@ -59,21 +60,7 @@ describe("certificates-control-plane", () => {
   type Parameters = StepParameters["certificates-control-plane"];
   const install = (more: Partial<Parameters> = {}): Outcome =>
     machine.step("certificates-control-plane", {
-      HOST_NAME: "cp1",
-      BACKUP_SETTINGS: "",
-      FILES: "{}",
-      CA_CERTIFICATE: caCertificate(),
-      CA_KEY: "ca key",
-      FRONT_PROXY_CA_CERTIFICATE: "front proxy certificate",
-      FRONT_PROXY_CA_KEY: "front proxy key",
-      ETCD_CA_CERTIFICATE: "etcd certificate",
-      ETCD_CA_KEY: "etcd key",
-      ETCD_CLIENT_CERTIFICATE: caCertificate(),
-      ETCD_CLIENT_KEY: "client key",
-      SERVICE_ACCOUNT_KEY: "service account key",
-      SERVICE_ACCOUNT_PUBLIC_KEY: "service account public key",
-      ADMIN_KUBECONFIG: "the administrator's kubeconfig",
-      JOIN_KUBECONFIG: "the join credential",
+      ...controlPlaneKeys(),
       ...more,
     });
 

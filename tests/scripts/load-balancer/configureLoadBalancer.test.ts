@@ -5,6 +5,8 @@ import {
 import { nginxConfig } from "../../../components/loadBalancer/render/nginx";
 import type { StepParameters } from "../../../components/steps/steps";
 import { issue, openssl } from "../../support/companyPki";
+import { controlPlaneKeys } from "../../support/controlPlaneKeys";
+import { caCertificate } from "../../support/files";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;
@@ -108,6 +110,17 @@ it("reloads a running load balancer, which keeps its connections", () => {
   expect(configure({ BALANCER_CONFIG: ours("server cp2\n"), CA_CERTIFICATE: "new" })).toEqual(
     succeeded,
   );
+  expect(services()).toEqual(["systemctl reload haproxy"]);
+});
+
+it("reloads HAProxy for a CA that the control plane on its host has got first", () => {
+  configure();
+  const certificate = caCertificate();
+  expect(machine.step("certificates-control-plane", controlPlaneKeys(certificate))).toEqual(
+    succeeded,
+  );
+  machine.forget();
+  expect(configure({ CA_CERTIFICATE: certificate })).toEqual(succeeded);
   expect(services()).toEqual(["systemctl reload haproxy"]);
 });
 
