@@ -19,7 +19,16 @@ etcd-healthcheck-client pki/etcd/healthcheck-client.crt etcd/ca'
 # follow_keys: installs the keys, and leaves the certificates that another CA has signed to renew_certificates. Servers read new
 # certificates at once, and all their clients trust the signing CA since the phase before.
 follow_keys() {
-  local original copy names
+  local names
+  install_keys
+  trust_in_kubeconfigs
+  names=$(certificates_of_other_cas)
+  [[ -z $names ]] || echo "$names" >>"$RENEWING"
+}
+
+# install_keys: replaces the keys in use that differ from ours, and notes which static pods must restart for them.
+install_keys() {
+  local original copy
   while read -r original copy; do
     if cmp -s "$original" "$copy" || ! is_as_installed "$original"; then continue; fi
     note "installing ${copy#"$KUBEADM_PKI"/}"
@@ -27,9 +36,6 @@ follow_keys() {
     sync -d "$NEW_KEYS"
     DRAFT='' write_file "$copy" "$(mode_of_copy "$copy")" <"$original" || true
   done < <(key_copies)
-  trust_in_kubeconfigs
-  names=$(certificates_of_other_cas)
-  [[ -z $names ]] || echo "$names" >>"$RENEWING"
 }
 
 # is_as_installed FILE: a key that somebody has changed in our own folder must not replace the one in use.

@@ -26,18 +26,23 @@ keep_proved_manifests() {
 # undo_manifest_edits: puts back the manifests that somebody has changed or deleted, if no API server answers. An update needs one. While
 # the API works, the update replaces them itself, with all its precautions.
 undo_manifest_edits() {
-  local name file edited=()
+  local name file edited=() readers=()
   for name in $(static_pods); do
     file=$MANIFESTS/$name.yaml
     [[ -f $UPDATED_TEXTS$file && ! -f $STOPPED_MANIFESTS/$name.yaml ]] || continue
-    diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null || edited+=("$name")
+    if ! diff_from "$UPDATED_TEXTS$file" "$file" &>/dev/null; then
+      edited+=("$name")
+    elif reads_changed_files "$file"; then
+      # The wanted files come with the manifests, so the update would no longer see that this pod must restart.
+      readers+=("$name")
+    fi
   done
   if ((${#edited[@]} == 0)) || works kube-apiserver || wait_until 30 "the API" cluster_record clusterId; then return; fi
   note "the API does not answer: undoing manual changes of ${edited[*]}"
   rm -rf "$RENDERED"
   run_logged cp -r "$UPDATED_TEXTS$MANIFESTS" "$RENDERED"
   run_logged cp -a "$WANTED_FILES" "$RENDERED/files"
-  without_kubelet replace_static_pods "$RENDERED" "${edited[@]}"
+  without_kubelet replace_static_pods "$RENDERED" "${edited[@]}" "${readers[@]}"
   wait_until 300 "the API" cluster_record clusterId || die "the Kubernetes API does not answer, although this host has its manifests back" \
     "see /var/log/pods on this host, and the other control planes; etcd needs a majority (kubeadm-ha/docs/repair/disaster-recovery.md)"
 }

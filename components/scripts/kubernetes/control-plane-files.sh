@@ -22,6 +22,7 @@ install_files() {
   done
 }
 
-files_changed() {
-  ! diff -rq "$WANTED_FILES" "$USED_FILES" >>"$LOG" 2>&1
+# reads_changed_files MANIFEST: succeeds if this static pod reads the files, and they are not the wanted ones.
+reads_changed_files() {
+  grep -qsF "$USED_FILES" "$1" && ! diff -rq "$WANTED_FILES" "$USED_FILES" >>"$LOG" 2>&1
 }

@@ -61,6 +61,14 @@ describe("a control plane's update", () => {
   const update = (changes = {}): void =>
     expect(host.update(changes, withBaseline("update"))).toEqual(succeeded);
 
+  /** The API does not answer, and only a repair of its manifest can bring it back. */
+  function breakApi(): void {
+    const answers = "/cluster/api/192.168.1.21:6443";
+    host.extendStub("kubectl", `[[ -e ${answers} ]] || { echo 'no route' >&2; exit 1; }`);
+    shell(`rm ${manifests}/kube-apiserver.yaml /host/{pods,ids}/kube-apiserver ${answers}`);
+    host.forget();
+  }
+
   beforeEach(() => {
     machine = host = new RunningControlPlane();
     host.write("/var/lib/kubelet/pki/kubelet.crt", "");
@@ -100,16 +108,23 @@ describe("a control plane's update", () => {
 
   it("brings back the API, if that is down because of a manual change", () => {
     update();
-    const answers = "/cluster/api/192.168.1.21:6443";
-    host.extendStub("kubectl", `[[ -e ${answers} ]] || { echo 'no route' >&2; exit 1; }`);
-    shell(`rm ${manifests}/kube-apiserver.yaml /host/{pods,ids}/kube-apiserver ${answers}`);
-    host.forget();
+    breakApi();
     update();
     expect(host.started()).toEqual(["kube-apiserver"]);
   });
 
+  it("also restarts the readers of a file that changes in the run that brings the API back", () => {
+    const wanted = "/var/lib/kubeadm-ha/files/scheduler.yaml";
+    const settings = argument("scheduler", "config", "/etc/kubernetes/files/scheduler.yaml");
+    host.write(wanted, "first");
+    update(settings);
+    host.write(wanted, "second");
+    breakApi();
+    update(settings);
+    expect(host.started()).toEqual(["kube-apiserver", "kube-scheduler"]);
+  });
+
   describe("after an update that has failed", () => {
-    const answers = "/cluster/api/192.168.1.21:6443";
     const newEtcd = { etcd: { local: { imageTag: "3.7.3-0" } } };
 
     /** Runs only this beginning of the next update, because the rest would write the files again. */
@@ -119,11 +134,9 @@ describe("a control plane's update", () => {
       expect(outcome).toMatchObject({ code: 0, stderr: "" });
     }
 
-    /** The API does not answer, and only a repair of its manifest can bring it back. @returns the static pods that were started. */
+    /** Breaks the API and repairs it. @returns the static pods that were started. */
     function repairApi(): string[] {
-      host.extendStub("kubectl", `[[ -e ${answers} ]] || { echo 'no route' >&2; exit 1; }`);
-      shell(`rm ${manifests}/kube-apiserver.yaml /host/{pods,ids}/kube-apiserver ${answers}`);
-      host.forget();
+      breakApi();
       beginUpdate("undo_manifest_edits");
       return host.started();
     }
@@ -160,18 +173,20 @@ describe("a control plane's update", () => {
     });
   });
 
-  it("puts back a key in use, but only from an original that is unchanged", () => {
+  it("puts back a key in use and restarts its readers, but only from an original that is unchanged", () => {
     const [original, used] = ["/var/lib/kubeadm-ha/pki/sa.key", "/etc/kubernetes/pki/sa.key"];
     host.bash(
       `HOST_NAME=cp1 BASELINE=certificates; main() { write_if_changed ${original} 0600 key; }; run_step test`,
     );
     update();
+    expect(host.started()).toEqual([]);
     shell(`echo other >${used}`);
     expect(drift.differences("update")).toEqual([`file ${used} changed`]);
     update();
     shell(`echo damaged >${original}`);
     update();
     expect(host.read(used)).toBe("key\n");
+    expect(host.started()).toEqual(["kube-apiserver", "kube-controller-manager", "kube-scheduler"]);
   });
 });
 

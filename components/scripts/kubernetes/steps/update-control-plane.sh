@@ -46,7 +46,12 @@ main() {
   if was_adopted; then add_missing_keys; fi
   render_manifests
   update_kubeadm_rbac
-  [[ -z $KEYS_STAGE ]] || follow_keys
+  if [[ -n $KEYS_STAGE ]]; then
+    follow_keys
+  elif [[ -d $BASELINES/update ]]; then
+    # Somebody may have changed a key. Before its first baseline, a host that is taken over may only have the same key in another format.
+    install_keys
+  fi
   add_certificate_names "$SETTINGS_FILE"
   remove_former_kubeconfig
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
@@ -203,7 +208,7 @@ update_static_pods() {
 # has_changed NAME: succeeds if the static pod's manifest has changed, or the files or keys that it reads.
 has_changed() {
   ! cmp -s "$RENDERED/$1.yaml" "$MANIFESTS/$1.yaml" || [[ $1 == kube-apiserver && -f $NEW_ETCD_CA ]] || grep -qsxF "$1" "$NEW_KEYS" ||
-    { grep -qF "$USED_FILES" "$RENDERED/$1.yaml" && files_changed; }
+    reads_changed_files "$RENDERED/$1.yaml"
 }
 
 # prepare_restart NAME...: makes sure that the API and etcd go on while these static pods restart.
