@@ -24,6 +24,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   lock: everyHost,
   baseline: everyHost,
   files: everyHost,
+  reload: everyHost,
   proxy: everyHost,
   ports: everyHost,
   versions: [...nodes, "etcd"],
@@ -76,7 +77,6 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
 
   // load-balancer/
   backends: loadBalancers,
-  reload: [...loadBalancers, ...controlPlanes],
   "virtual-ip": loadBalancers,
   // A control plane may have been a load balancer in a first run that failed.
   "teardown-load-balancer": [...loadBalancers, ...controlPlanes],

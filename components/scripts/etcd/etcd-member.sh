@@ -119,7 +119,7 @@ install_file() {
 
 # configure_member: writes etcd's settings and unit, and links the programs of the wanted release into /usr/local/bin.
 configure_member() {
-  local name link program changed=no
+  local name link program
   for name in etcd etcdctl etcdutl; do
     link=/usr/local/bin/$name program=/opt/etcd/v$ETCD_VERSION/$name
     [[ $(readlink "$link") != "$program" ]] || continue
@@ -128,10 +128,9 @@ configure_member() {
     mv -Tf "$link.new" "$link"
   done
   write_if_changed "$ETCD_SETTINGS" 0644 "$ETCD_ENVIRONMENT"
-  if write_file "$ETCD_SERVICE" 0644 <<<"${ETCD_UNIT%$'\n'}"; then changed=yes; fi
-  if [[ $changed == yes || $(systemctl show -p NeedDaemonReload --value etcd) == yes ]]; then
-    run_logged systemctl daemon-reload
-  fi
+  # Somebody may have changed a drop-in of the unit.
+  [[ $(systemctl show -p NeedDaemonReload --value etcd) != yes ]] || need_reload systemd
+  write_unit "$ETCD_SERVICE" <<<"${ETCD_UNIT%$'\n'}"
 }
 
 # start_etcd: does not wait, because the service is only ready once etcd has found a leader. The caller waits for that.

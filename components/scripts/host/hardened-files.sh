@@ -31,8 +31,7 @@ harden_files() {
 # watch_cni_files: a pod network writes its files whenever its pod starts, with a mode of its own. Files that are older than the marker are
 # left alone: they are not ours, and after a change the teardown would think that they are.
 watch_cni_files() {
-  local changed=no
-  if write_file "$UNITS/$CNI_MODES.service" 0644; then changed=yes; fi <<UNIT
+  write_file "$UNITS/$CNI_MODES.service" 0644 <<UNIT || true
 # Written by kubeadm-ha.
 [Unit]
 Description=kubeadm-ha: let only root read the pod network's settings
@@ -42,7 +41,7 @@ StartLimitIntervalSec=0
 Type=oneshot
 ExecStart=-/usr/bin/find /etc/cni/net.d -type f -cnewer $MARKER -perm /177 -exec chmod 0600 {} +
 UNIT
-  if write_file "$UNITS/$CNI_MODES.path" 0644; then changed=yes; fi <<UNIT
+  write_file "$UNITS/$CNI_MODES.path" 0644 <<UNIT || true
 # Written by kubeadm-ha.
 [Unit]
 Description=kubeadm-ha: watch the pod network's settings
@@ -54,7 +53,7 @@ MakeDirectory=yes
 [Install]
 WantedBy=paths.target
 UNIT
-  if [[ $changed == yes ]]; then run_logged systemctl daemon-reload; fi
+  # This reloads systemd before it starts the unit.
   run_logged systemctl enable --now "$CNI_MODES.path"
   run_logged systemctl start "$CNI_MODES.service"
 }

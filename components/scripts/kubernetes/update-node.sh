@@ -53,7 +53,7 @@ write_node_settings() {
   INTERRUPTED=no
   if [[ -d $FORMER_NODE_FILES ]]; then INTERRUPTED=yes; else keep_node_files; fi
   write_kubelet_arguments
-  if limit_open_files; then run_logged systemctl daemon-reload; fi
+  if limit_open_files || [[ $INTERRUPTED == yes ]]; then run_logged systemctl daemon-reload; fi
   # This file is in the preparation's baseline.
   [[ ! -f $WANTED_CONTAINERD_TOML ]] || DRAFT='' write_if_changed "$CONTAINERD_TOML" 0644 "$(<"$WANTED_CONTAINERD_TOML")"
   if [[ $UPGRADE == yes ]]; then

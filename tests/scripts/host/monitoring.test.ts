@@ -64,6 +64,19 @@ ExecStopPost=-/usr/sbin/nft -f ${rules}
     expect(machine.calls("nft")).toEqual([`nft -f ${rules}`]);
   });
 
+  it("restarts the exporter with a unit that an interrupted run has written", () => {
+    configure();
+    machine.stub("systemctl", "[[ $1 != daemon-reload ]]");
+    expect(configure({ EXPORTER_UNIT: "another\n" }).code).toBe(1);
+    machine.stub("systemctl");
+    machine.forget();
+    expect(configure({ EXPORTER_UNIT: "another\n" })).toEqual(succeeded);
+    expect(machine.calls("systemctl").filter((call) => /reload|restart/.test(call))).toEqual([
+      "systemctl daemon-reload",
+      "systemctl restart kubeadm-ha-exporter",
+    ]);
+  });
+
   it.each([
     ["keeps the package's own service if it was there before", "", []],
     [

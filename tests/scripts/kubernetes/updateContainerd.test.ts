@@ -36,6 +36,19 @@ describe("the limit of open files", () => {
     ]);
   });
 
+  it("reaches containerd if an interrupted run has written it", () => {
+    update();
+    host.extendStub("systemctl", "[[ $1 != daemon-reload || -e /host/reloads ]] || exit 1");
+    expect(update({ OPEN_FILES: "20000" }).code).toBe(1);
+    host.write("/host/reloads", "");
+    host.forget();
+    expect(update({ OPEN_FILES: "20000" })).toEqual(succeeded);
+    expect(host.calls().filter((call) => /daemon-reload|restart containerd/.test(call))).toEqual([
+      "systemctl daemon-reload",
+      "systemctl restart containerd",
+    ]);
+  });
+
   it("restarts containerd when the setting changes, and is taken back if the node does not work then", () => {
     update();
     expect(update({ OPEN_FILES: "20000" })).toEqual(succeeded);

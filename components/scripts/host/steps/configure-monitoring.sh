@@ -6,14 +6,12 @@ main() {
   write_if_changed "$METRICS_RULES_FILE" 0644 "$METRICS_RULES"
   run_or_die "nftables rejects the rules for metrics" "" nft -f "$METRICS_RULES_FILE"
   to_baseline nftables "inet kubeadm-ha-metrics"
-  if nftables_settings | write_file "$NFTABLES_SETTINGS" 0644; then run_logged systemctl daemon-reload; fi
+  write_unit "$NFTABLES_SETTINGS" < <(nftables_settings)
   schedule write-metrics '*:0/2' "HOST_NAME=$HOST_NAME
 ADDRESS=$ADDRESS"
   run_logged systemctl start --no-block kubeadm-ha-write-metrics
-  if write_file "$EXPORTER_UNIT_FILE" 0644 <<<"${EXPORTER_UNIT%$'\n'}"; then
-    run_logged systemctl daemon-reload
-    run_logged systemctl restart "$EXPORTER"
-  fi
+  write_unit "$EXPORTER_UNIT_FILE" "$EXPORTER" <<<"${EXPORTER_UNIT%$'\n'}"
+  reload_if_needed "$EXPORTER" systemctl restart "$EXPORTER"
   systemctl is-enabled -q "$EXPORTER" || run_logged systemctl enable "$EXPORTER"
   run_logged systemctl start "$EXPORTER"
   service_to_baseline "$EXPORTER"

@@ -107,19 +107,17 @@ stop_other_kind() {
 # restart_always SERVICE [LINE...]: whatever ends it, systemd starts it again, without a limit.
 restart_always() {
   local lines=("[Unit]" "StartLimitIntervalSec=0" "[Service]" "Restart=always" "RestartSec=100ms" "${@:2}")
-  if write_file "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" 0644 < <(printf '%s\n' "${lines[@]}"); then
-    run_logged systemctl daemon-reload
-  fi
+  write_unit "/etc/systemd/system/$1.service.d/kubeadm-ha.conf" < <(printf '%s\n' "${lines[@]}")
 }
 
 # load SERVICE: makes it use the current configuration; a service that already does is left alone.
 load() {
-  if ! systemctl is-active -q "$1"; then
+  if systemctl is-active -q "$1"; then
+    reload_if_needed "$1" systemctl reload "$1"
+  else
     run_logged systemctl restart "$1"
-  elif [[ -e $RELOAD_NEEDED-$1 ]]; then
-    run_logged systemctl reload "$1"
+    rm -f "$RELOAD_NEEDED-$1"
   fi
-  rm -f "$RELOAD_NEEDED-$1"
 }
 
 # activate FILE: replaces it with FILE.new, where they differ.
