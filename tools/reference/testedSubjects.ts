@@ -28,7 +28,7 @@ export const subjects: readonly Subject[] = [
     subject: "The features together",
     groups: ["life"],
     untested:
-      "**this scenario itself, which has yet to run**; the same with external etcd, dual stack or pools",
+      "this scenario in one piece, whose stages have only passed in several calls; the same with external etcd, dual stack or pools",
   },
   {
     subject: "Pulumi",
@@ -75,7 +75,7 @@ export const subjects: readonly Subject[] = [
     groups: ["three", "endpoint", "one-to-three"],
     tested: "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP",
     untested:
-      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with DNS names, nginx, Cilium, pools, an existing load balancer or a restore",
+      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer, or in the run of a restore",
   },
   {
     subject: "[Static pods](../configure/static-pods.md)",
@@ -101,13 +101,12 @@ export const subjects: readonly Subject[] = [
     tested:
       "with flannel also [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
     untested:
-      "several control planes; external etcd; an upgrade and a restore, whose tests with flannel have yet to run; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+      "several control planes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
   },
   {
     subject: "Settings and [pools](../configure/pools.md)",
     groups: ["settings"],
-    untested:
-      "a pool that is more than one minor version behind; a restore with a pool that is behind, whose test has yet to run",
+    untested: "a pool that is more than one minor version behind",
   },
   {
     subject: "[Bundles](../start/air-gapped.md)",
@@ -127,7 +126,7 @@ export const subjects: readonly Subject[] = [
     groups: ["charts"],
     tested: "Helm 4.2.0; the takeover of a release that Helm has installed",
     untested:
-      "a restore or dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
+      "dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
     subject: "[Hardening](../configure/hardening.md)",
@@ -140,7 +139,7 @@ export const subjects: readonly Subject[] = [
     subject: "[Replacing keys](../operate/replacing-keys.md)",
     groups: ["keys", "externalKeys"],
     untested:
-      "a renewed certificate or a Kubernetes CA of your own; calling a replacement off; a join or a restore between two phases; Cilium",
+      "a renewed certificate or a Kubernetes CA of your own; a join or a restore between two phases",
   },
   {
     subject: "[Pipelines](../operate/pipelines.md) and [OIDC](../configure/oidc.md)",
