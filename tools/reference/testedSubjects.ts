@@ -21,14 +21,12 @@ export const subjects: readonly Subject[] = [
     groups: ["ubuntu"],
     tested:
       "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12",
-    untested:
-      "Ubuntu itself; the scenario of the README with Cilium in one piece, which has only passed in parts",
+    untested: "Ubuntu itself",
   },
   {
     subject: "The features together",
     groups: ["life"],
-    untested:
-      "this scenario in one piece, whose stages have only passed in several calls; the same with external etcd, dual stack or pools",
+    untested: "the same with external etcd, dual stack or pools",
   },
   {
     subject: "Pulumi",
