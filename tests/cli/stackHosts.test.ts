@@ -31,13 +31,30 @@ afterAll(() => rmSync(temporary, { recursive: true }));
 const hosts = new StackHosts({ settings } as unknown as Stack);
 
 /** Runs a step with a program in bash instead of `ssh`. */
-function run(program: string, seconds?: number, on = hosts): Promise<string> {
+function run(program: string, on = hosts): Promise<string> {
   // The login user's .bashrc prints a line first.
   const instead = (name: string, args: readonly string[]) =>
     start("bash", ["-c", `echo hello; echo kubeadm-ha:begin; ${program}`, name, ...args]);
   jest.mocked(spawn).mockImplementation(instead);
-  const timeLimit = seconds === undefined ? undefined : AbortSignal.timeout(seconds * 1000);
-  return on.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit);
+  return on.run("cp1", "list-backups", { HOST_NAME: "cp1" });
+}
+
+/** Runs a step whose `ssh` runs a program that prints, and then hangs. Then its time is over, and the clock says that seven seconds have passed. */
+function runTooLong(program: string): Promise<string> {
+  const timeLimit = new AbortController();
+  const clock = jest.spyOn(performance, "now").mockReturnValue(1000);
+  const endTime = (): void => {
+    clock.mockReturnValue(8000);
+    timeLimit.abort();
+    clock.mockRestore();
+  };
+  jest.mocked(spawn).mockImplementation(() => {
+    const child = start("bash", ["-c", `${program}; exec sleep 60`]);
+    for (const output of [child.stdout, child.stderr])
+      output.once("data", () => setImmediate(endTime));
+    return child;
+  });
+  return hosts.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit.signal);
 }
 
 it("a command that connects needs the agent of ssh.agent", () => {
@@ -81,7 +98,7 @@ describe("ssh gets a key that it can read", () => {
     const spec = { ssh: { agent: false, privateKeyFile: file } };
     for (const sshPrivateKey of [undefined, written]) {
       const on = new StackHosts({ settings: { logins, spec }, sshPrivateKey } as unknown as Stack);
-      expect(await run(readKey, undefined, on)).toBe(readFileSync(`${file}.pub`, "utf8"));
+      expect(await run(readKey, on)).toBe(readFileSync(`${file}.pub`, "utf8"));
     }
     expect(readFileSync(file, "utf8")).toBe(written);
   });
@@ -134,15 +151,19 @@ it("a step of a turn brings its program, so it works with the scripts of an earl
 });
 
 it("a host that does not answer is reported when its time is over", async () => {
-  const message = "cp1: cannot connect by SSH: no answer within 1 s";
-  jest.mocked(spawn).mockImplementation(() => start("sleep", ["9"]));
-  const asking = hosts.run("cp1", "list-backups", { HOST_NAME: "cp1" }, AbortSignal.timeout(800));
-  await expect(asking).rejects.toMatchObject({ message, hasBegun: false });
+  const message = "cp1: cannot connect by SSH: no answer within 7 s";
+  await expect(runTooLong("echo connecting >&2")).rejects.toMatchObject({
+    message,
+    hasBegun: false,
+  });
 });
 
 it("a host that has begun the step is reported as slow when its time is over", async () => {
-  const message = "cp1: no answer within 1 s";
-  await expect(run("exec sleep 9", 0.8)).rejects.toMatchObject({ message, hasBegun: true });
+  const message = "cp1: no answer within 7 s";
+  await expect(runTooLong("echo kubeadm-ha:begin")).rejects.toMatchObject({
+    message,
+    hasBegun: true,
+  });
 });
 
 it("at most eight hosts are asked at the same time", () => {
