@@ -29,9 +29,9 @@ if [[ -f $root/.listen ]]; then
   exec 3<&-
 fi
 
-# Without SHELL, each bash would look up its user. Without SHLVL, one whose input is a socket would not read BASH_ENV.
+# Without SHELL, each bash would look up its user.
 code=0
 chroot "$root" /usr/bin/env -i PATH=/stubs:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root SHELL=/bin/bash \
-  SHLVL=1 BASH_ENV=/.clock "$@" || code=$?
+  BASH_ENV=/.clock "$@" || code=$?
 ((${#listeners[@]} == 0)) || kill "${listeners[@]}" 2>/dev/null || true
 exit "$code"

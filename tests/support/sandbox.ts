@@ -1,9 +1,11 @@
 import { spawnSync } from "node:child_process";
 import {
+  closeSync,
   existsSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
   readFileSync,
   readdirSync,
   rmSync,
@@ -322,11 +324,16 @@ export class Sandbox {
       return `${paths.join(" ")} none ${options}\n`;
     });
     this.write("/.fstab", table.join(""));
+    // bash reads a pipe with one system call for each byte, which takes longer than most programs need to run.
+    this.write("/.input", input);
+    const stdin = openSync(join(this.root, ".input"), "r");
+    this.delete("/.input");
     const child = spawnSync(
       "unshare",
       ["--map-root-user", "--mount", "--net", "--ipc", "--", ...enter, ...command],
-      { input, encoding: "utf8", timeout: 60_000, killSignal: "SIGKILL" },
+      { stdio: [stdin, "pipe", "pipe"], encoding: "utf8", timeout: 60_000, killSignal: "SIGKILL" },
     );
+    closeSync(stdin);
     if (child.error !== undefined) throw child.error;
     // Otherwise a test that expects a failure would pass.
     if (child.status === 213) throw new Error(`cannot enter the sandbox: ${child.stderr}`);

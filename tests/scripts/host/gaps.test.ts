@@ -109,8 +109,10 @@ const readRoute: Site["hosts"]["readRoute"] = async (parameters) => {
     /run_step \S+\n$/,
     (last) => `set -a\n${assignments(environment)}set +a\n${last}`,
   );
-  const { code, stdout, stderr } = await attempt("bash", ["-s"], {
-    input: assignments(given) + program,
+  // bash reads a file much faster than a pipe.
+  const input = join(mkdtempSync(join(folder, "question-")), "input");
+  writeFileSync(input, assignments(given) + program);
+  const { code, stdout, stderr } = await attempt("bash", ["-c", 'bash -s <"$0"', input], {
     env: { PATH: `${folder}:${process.env["PATH"]}` },
   });
   expect([code, stderr]).toEqual([0, ""]);
