@@ -4,7 +4,7 @@ import type { Candidate } from "./choice";
 import type { Scenario } from "./scenarios";
 
 /** How long two layers take, in seconds, on the machine for which scenarios.json has its minutes. They build nothing, so a cold cache does not count. */
-const usualSeconds: Readonly<Record<string, number>> = { units: 160, scripts: 360 };
+const usualSeconds: Readonly<Record<string, number>> = { units: 300, scripts: 500 };
 
 /** The share by which a scenario or a build may take longer than expected. */
 const margin = 0.25;
