@@ -6,7 +6,7 @@ import {
   shownCertificates,
 } from "../support/cluster/certificates";
 import { stepTimes } from "../support/cluster/journal";
-import { containerStarts, runsWith } from "../support/cluster/staticPods";
+import { containerStarts, lostLeadership, runsWith } from "../support/cluster/staticPods";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
@@ -55,12 +55,12 @@ describe("settings of a running cluster", () => {
       // Former API servers may have left logs, too.
       const events = `cat /var/log/pods/kube-system_kube-apiserver-*/kube-apiserver/*.log | grep -c '"apiVersion":"audit.k8s.io/v1"'`;
       expect(Number(await stacked.outputOf(name, events))).toBeGreaterThan(0);
-      for (const pod of ["etcd", "kube-controller-manager", "kube-scheduler"]) {
-        expect([name, pod, after.get(`${name} ${pod}`)]).toEqual([
-          name,
-          pod,
-          before.get(`${name} ${pod}`),
-        ]);
+      expect(after.get(`${name} etcd`)).toBe(before.get(`${name} etcd`));
+      for (const pod of ["kube-controller-manager", "kube-scheduler"]) {
+        if (after.get(`${name} ${pod}`) === before.get(`${name} ${pod}`)) continue;
+        // A leader exits if the API server of its host is away for ten seconds (docs/reference/restarts.md).
+        console.log(`${name}: ${pod} has restarted`);
+        expect([name, pod, await lostLeadership(stacked, name, pod)]).toEqual([name, pod, true]);
       }
     }
 

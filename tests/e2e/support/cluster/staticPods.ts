@@ -17,6 +17,16 @@ export async function containerStarts(
   return starts;
 }
 
+/**
+ * Whether a static pod's former container has exited by itself, because it was the leader and could not renew its lease in time. A container
+ * that was stopped logs a cancellation in place of the deadline.
+ */
+export async function lostLeadership(suite: Suite, host: string, pod: string): Promise<boolean> {
+  const formerLog = `"$(ls -t /var/log/pods/kube-system_${pod}-*/${pod}/*.log | sed -n 2p)"`;
+  const lines = await suite.outputOf(host, `grep -i 'failed to renew lease' ${formerLog} || true`);
+  return lines.includes("deadline exceeded");
+}
+
 /** Whether a static pod's process has an argument. */
 export async function runsWith(
   suite: Suite,
