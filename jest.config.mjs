@@ -16,6 +16,9 @@ export const common = {
   },
 };
 
+/** For the projects whose last tests CI leaves out on a slow machine. */
+const timed = { ...common, testEnvironment: "<rootDir>/tests/support/timedEnvironment.mjs" };
+
 export default {
   // By default Jest leaves one core free: on two cores, half of the machine.
   maxWorkers: "100%",
@@ -34,17 +37,17 @@ export default {
       ],
     },
     {
-      ...common,
+      ...timed,
       displayName: "scripts",
       testMatch: ["<rootDir>/tests/scripts/**/*.test.ts"],
     },
     {
-      ...common,
+      ...timed,
       displayName: "validation",
       testMatch: ["<rootDir>/tests/validation/**/*.test.ts"],
     },
     {
-      ...common,
+      ...timed,
       displayName: "engine",
       testMatch: ["<rootDir>/tests/engine/**/*.test.ts"],
     },

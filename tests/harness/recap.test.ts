@@ -18,6 +18,7 @@ function result(tests: readonly { name: string; said?: string }[], unloaded?: st
     numRuntimeErrorTestSuites: unloaded === undefined ? 0 : 1,
     testResults: [
       {
+        name: "/a.test.ts",
         message: unloaded ?? "",
         assertionResults: tests.map(({ name, said }) => ({
           status: said === undefined ? "passed" : "failed",

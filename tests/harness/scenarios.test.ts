@@ -130,6 +130,7 @@ describe("the choice of what fits into the time", () => {
     expect(after(1)).toBe(1);
     expect(after(4000)).toBeCloseTo(2 * after(2000));
     expect(slowness(new Map())).toBe(1);
+    expect(slowness(new Map([["units", 600]]))).toBe(2);
   });
 });
 

@@ -32,10 +32,10 @@ export interface Budget {
 export function slowness(seconds: ReadonlyMap<string, number>): number {
   let [taken, usual] = [0, 0];
   for (const [layer, expected] of Object.entries(usualSeconds)) {
-    taken += seconds.get(layer) ?? expected;
-    usual += expected;
+    taken += seconds.get(layer) ?? 0;
+    usual += seconds.has(layer) ? expected : 0;
   }
-  return Math.max(1, taken / usual);
+  return taken > usual ? taken / usual : 1;
 }
 
 /** The versions of Kubernetes that scenarios need. */
@@ -69,12 +69,19 @@ export function usualMinutes(some: readonly Candidate[]): number {
 }
 
 /**
- * Whether tasks of these usual minutes end in time. Only the longest gets the margin, because the runner looks at the clock again before
- * each scenario.
+ * The time to keep free for tasks of these usual minutes. Only the longest gets the margin, because the runner looks at the clock again
+ * before each scenario.
+ *
+ * @param slow see {@link slowness}.
  */
-export function fits(minutes: readonly number[], budget: Omit<Budget, "buildMinutes">): boolean {
+export function minutesFor(minutes: readonly number[], slow: number): number {
   const usual = minutes.reduce((sum, one) => sum + one, margin * Math.max(...minutes));
-  return usual * budget.slowness + reservedMinutes <= budget.minutesLeft;
+  return usual * slow + reservedMinutes;
+}
+
+/** Whether tasks of these usual minutes end in time. */
+export function fits(minutes: readonly number[], budget: Omit<Budget, "buildMinutes">): boolean {
+  return minutesFor(minutes, budget.slowness) <= budget.minutesLeft;
 }
 
 /**

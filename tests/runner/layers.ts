@@ -3,6 +3,7 @@ import { runJest } from "./jest";
 import type { Outcome } from "./recap";
 import { testScenarios, type Request } from "./scenarioLayer";
 import { staticChecks } from "./staticChecks";
+import { buildOwed, inTime } from "./timedLayers";
 
 /** A kind of test, with the program that runs it. */
 export interface Layer {
@@ -18,13 +19,14 @@ export interface Layer {
   run(wanted: Request, taken: ReadonlyMap<string, number>): Promise<Outcome>;
 }
 
-/** All layers, the fastest first. */
+/** All layers, in the order in which they run. */
 export const layers: readonly Layer[] = [
   ...staticChecks,
   { name: "units", run: () => runJest(["--selectProjects", "unit"]) },
-  { name: "scripts", slow: true, run: () => runJest(["--selectProjects", "scripts"]) },
+  { name: "builds", slow: true, run: buildOwed },
+  { name: "scripts", slow: true, run: inTime("scripts") },
   { name: "go", slow: true, run: goTests },
-  { name: "validation", slow: true, run: () => runJest(["--selectProjects", "validation"]) },
-  { name: "engine", slow: true, run: () => runJest(["--selectProjects", "engine"]) },
+  { name: "validation", slow: true, run: inTime("validation") },
+  { name: "engine", slow: true, run: inTime("engine") },
   { name: "e2e", run: testScenarios },
 ];

@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
+import path from "node:path";
 
 import { z } from "zod";
 
+import { checkout } from "../../lab/lab";
 import { diagnostics } from "../../lab/pulumiOutput";
 
 /** How many tests of a layer passed and failed. */
@@ -10,7 +12,9 @@ export interface Outcome {
   readonly failed: number;
   /** Those that did not run. Default: none. */
   readonly skipped?: number;
-  /** What the end of the output says about the scenarios that were left out, and about the record. */
+  /** Whether tests were skipped because the time was up. Default: false. */
+  readonly isCutShort?: boolean;
+  /** What the end of the output says about the tests that were left out, and about the record. */
   readonly closing?: string;
   /** What a layer that runs beside others has to print. */
   readonly output?: string;
@@ -26,6 +30,7 @@ const resultSchema = z.object({
   numRuntimeErrorTestSuites: z.int(),
   testResults: z.array(
     z.object({
+      name: z.string(),
       message: z.string(),
       assertionResults: z.array(
         z.object({
@@ -63,6 +68,18 @@ export function jestOutcome(file: string, code: number): Outcome {
       );
     }),
   };
+}
+
+/** A line for each test file in Jest's result that has skipped tests, with their number. */
+export function skippedByFile(file: string): string {
+  return (read(file)?.testResults ?? [])
+    .flatMap(({ name, assertionResults: all }) => {
+      const { length } = all.filter(({ status }) => status === "pending");
+      return length === 0
+        ? []
+        : [`  ${path.relative(checkout, name)}: ${length} of ${all.length}\n`];
+    })
+    .join("");
 }
 
 function read(file: string): z.output<typeof resultSchema> | undefined {

@@ -100,21 +100,24 @@ async function main(selection: Selection): Promise<void> {
     }
     process.stdout.write(`\n== ${layer.name}\n`);
     const outcome = await (started.get(layer) ?? timed(layer, wanted));
-    const { passed, failed, skipped = 0, recap = [], output = "", seconds } = outcome;
+    const { passed, failed, skipped = 0, recap = [], output = "", isCutShort, seconds } = outcome;
+    const late = isCutShort ? `, ${skipped} not run for lack of time` : "";
     process.stdout.write(
-      `${output}== ${layer.name}: ${passed} passed, ${failed} failed (${duration(seconds)})\n`,
+      `${output}== ${layer.name}: ${passed} passed, ${failed} failed${late} (${duration(seconds)})\n`,
     );
     sum.passed += passed;
     sum.failed += failed;
     sum.skipped += skipped;
     recaps.push(...recap);
     closing += outcome.closing ?? "";
-    taken.set(layer.name, seconds);
-    // A layer in which no test ran has failed.
-    if (failed > 0 || passed === 0) bad.push(layer.name);
+    // A part of a layer says nothing about the machine's speed.
+    if (!isCutShort) taken.set(layer.name, seconds);
+    // A layer in which no test ran has failed, unless it had no time.
+    if (failed > 0 || (passed === 0 && !isCutShort)) bad.push(layer.name);
   }
   const total = duration(performance.now() / 1000);
-  const verdict = bad.length === 0 ? "all layers passed" : `failed layers: ${bad.join(", ")}`;
+  const green = sum.skipped === 0 ? "all layers passed" : "all tests that ran passed";
+  const verdict = bad.length === 0 ? green : `failed layers: ${bad.join(", ")}`;
   for (const recap of recaps) process.stdout.write(`\nfailed: ${recap}\n`);
   if (closing !== "") process.stdout.write(`\n${closing}`);
   const skipped = sum.skipped === 0 ? "" : `; ${sum.skipped} tests were skipped`;
@@ -138,7 +141,11 @@ new Command("npm test --")
     "--until <commit>",
     "with --part ci: the end of those changes (default: the working tree)",
   )
-  .option("--minutes <number>", "begin no scenario that would end later than this", positiveNumber)
+  .option(
+    "--minutes <number>",
+    "leave out the scenarios and the slow layers' tests that would end later than this",
+    positiveNumber,
+  )
   .option(
     "--record [file]",
     "keep the scenarios' results, and skip those that have one (default: .lab/scenario-record.json)",
