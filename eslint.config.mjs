@@ -78,4 +78,21 @@ export default tseslint.config(
   layer(["components/{*/render,network,steps,text}/**/*.ts"], forbidden.pulumi),
   layer(["components/plan/**/!(announce|runRecords).ts"], forbidden.pulumi),
   layer(["config/**/*.ts"], forbidden.components),
+  {
+    files: ["index.ts", "{cli,components,config,library,tools}/**/*.ts"],
+    ignores: ["config/yaml.ts", "config/yamlDocument.ts"],
+    rules: {
+      "no-restricted-syntax": [
+        "error",
+        ...[
+          "ImportDeclaration[source.value=/^(js-)?yaml$/] > :not(ImportSpecifier, Literal)",
+          "ImportDeclaration[source.value=/^(js-)?yaml$/] > [imported.name=/^(load|loadAll|parse)$/]",
+          "MemberExpression[property.name=/^toJS(ON)?$/]",
+        ].map((selector) => ({
+          selector,
+          message: "Read YAML with config/yaml.ts or config/yamlDocument.ts, which bound aliases.",
+        })),
+      ],
+    },
+  },
 );

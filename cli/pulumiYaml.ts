@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 
-import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
+import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
 
 import { isTree } from "../config/schema/fragments/tree";
 import { invisibleIn, retype } from "../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
+import { ExcessiveAliases, loadYamlDocuments } from "../config/yaml";
 import { Failure } from "./failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
@@ -73,10 +74,13 @@ export function readPulumiYaml(
     );
   }
   try {
-    const top = loadAll(text, undefined, { schema })[0] ?? {};
+    const top = loadYamlDocuments(text, { schema })[0] ?? {};
     if (isTree(top)) return { text, top };
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
+    if (error instanceof ExcessiveAliases) {
+      throw new Failure(`${shown} cannot be read: ${error.reason}\n  fix: use fewer aliases`);
+    }
     // The error's own message quotes the lines around it, which may have a secret.
     const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
     const fix =

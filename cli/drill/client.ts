@@ -1,8 +1,7 @@
 import { Agent, request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import yaml from "js-yaml";
-
+import { loadYaml } from "../../config/yaml";
 import { acknowledged, longestGap, type Attempt } from "./downtime";
 
 /** The labels that Kubernetes recommends, which admission policies often demand. */
@@ -45,7 +44,7 @@ interface Kubeconfig {
 
 /** The access that a stack's kubeconfig describes. */
 export function accessOf(kubeconfig: string): Access {
-  const { clusters, users } = yaml.load(kubeconfig) as Kubeconfig;
+  const { clusters, users } = loadYaml(kubeconfig) as Kubeconfig;
   const [{ cluster }] = clusters;
   const [{ user }] = users;
   return {

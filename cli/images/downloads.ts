@@ -1,4 +1,4 @@
-import { loadAll, YAMLException } from "js-yaml";
+import { YAMLException } from "js-yaml";
 
 import { metricsServerImage } from "../../components/addons/render/metricsServer";
 import { etcdReleases, kubernetesPackages, packagesOf } from "../../components/hosts/packages";
@@ -16,6 +16,7 @@ import { etcdVersionOf, hostEntriesOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { addonsOf, hookEvents, hooksOf, objectsOf, type Addon } from "../../config/sources/addons";
 import { readLocalFile } from "../../config/sources/readLocalFile";
+import { loadYamlDocuments } from "../../config/yaml";
 import { Failure } from "../failure";
 import { imagesIn } from "./imagesIn";
 import { firstMirrorOf, parseReference, prefixOf } from "./reference";
@@ -125,7 +126,7 @@ function inMirror(image: string, spec: Spec): string | null {
 function imagesOfManifest(file: string): readonly string[] {
   try {
     // Like kubectl, this accepts a key that is there twice.
-    return imagesIn(loadAll(readLocalFile(file) ?? "", null, { json: true }));
+    return imagesIn(loadYamlDocuments(readLocalFile(file) ?? "", { json: true }));
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     throw new Failure(`${file} (network.cni.file) is not valid YAML: ${error.reason}`);

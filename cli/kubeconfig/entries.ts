@@ -1,8 +1,7 @@
 import { X509Certificate } from "node:crypto";
 
-import { parse } from "yaml";
-
 import { certificatesIn } from "../../config/sources/pem";
+import { parseYamlValue } from "../../config/yamlDocument";
 
 /** The lists of a kubeconfig, each with the key that has an entry's fields. */
 export const lists = { clusters: "cluster", users: "user", contexts: "context" } as const;
@@ -23,7 +22,7 @@ export interface Access {
 
 /** Reads such a kubeconfig. */
 export function accessIn(kubeconfig: string): Access {
-  const { clusters, users } = parse(kubeconfig) as {
+  const { clusters, users } = parseYamlValue(kubeconfig) as {
     clusters: [{ name: string; cluster: Fields }];
     users: [{ name: string; user: Fields }];
   };

@@ -4,6 +4,8 @@ import { isMap, isScalar, isSeq, parseDocument, type Document, type Pair, YAMLMa
 
 import { jsonText } from "../../config/json";
 import { encodingOf } from "../../config/sources/readLocalFile";
+import { ExcessiveAliases } from "../../config/yaml";
+import { documentValue } from "../../config/yamlDocument";
 import { Failure } from "../failure";
 import { writePrivateFile } from "../privateFile";
 import { lists, type Fields, type List } from "./entries";
@@ -33,7 +35,7 @@ export class KubeconfigFile {
     const [error] = this.document.errors;
     if (error !== undefined)
       throw this.invalid(`line ${error.linePos?.[0].line ?? 1} is not valid YAML`);
-    if (this.document.toJS() === null) {
+    if (this.value() === null) {
       this.document.contents = this.document.createNode({ apiVersion: "v1", kind: "Config" });
     }
     const top = this.document.contents;
@@ -49,7 +51,7 @@ export class KubeconfigFile {
 
   /** The fields of an entry; `undefined` if there is none with this name. */
   find(list: List, name: string): Fields | undefined {
-    const all = this.document.toJS() as Partial<Record<List, (Fields | null)[] | null>>;
+    const all = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
     const entry = all[list]?.find((one) => one?.["name"] === name);
     return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
   }
@@ -93,6 +95,17 @@ export class KubeconfigFile {
       ? jsonText(this.document)
       : this.document.toString({ lineWidth: 0, indentSeq: false });
     writePrivateFile(this.path, text + this.rest);
+  }
+
+  private value(): unknown {
+    try {
+      return documentValue(this.document);
+    } catch (error) {
+      // The library's own message names an alias, which may be a password that lacks its quotes.
+      throw this.invalid(
+        error instanceof ExcessiveAliases ? error.reason : "an alias is not valid",
+      );
+    }
   }
 
   private read(): string {

@@ -2,9 +2,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { isMap, isScalar, parse, parseDocument, stringify } from "yaml";
+import { isMap, isScalar, parseDocument, stringify } from "yaml";
 
 import { without, type Tree } from "../../config/schema/fragments/tree";
+import { documentValue, parseYamlValue } from "../../config/yamlDocument";
 import { Failure } from "../failure";
 import { runPulumi } from "../pulumi";
 
@@ -19,7 +20,7 @@ export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
 export async function withSecrets(text: string, stack: string, secrets: Secrets): Promise<string> {
   if (Object.keys(secrets).length === 0) return text;
   const document = parseDocument(text);
-  const encryption = without(document.toJS() as Tree, "config");
+  const encryption = without(documentValue(document) as Tree, "config");
   const { config = {}, ...used } = await encrypted(encryption, stack, secrets);
   // Pulumi chooses a salt if the file has none.
   for (const [key, value] of Object.entries(used)) if (!document.has(key)) document.set(key, value);
@@ -53,7 +54,7 @@ async function encrypted(encryption: Tree, stack: string, secrets: Secrets): Pro
         await runPulumi([...command, "--path", `${name}["${entry}"]`], value);
       }
     }
-    return parse(readFileSync(file, "utf8")) as Tree;
+    return parseYamlValue(readFileSync(file, "utf8")) as Tree;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,6 +1,7 @@
 import { parseAllDocuments } from "yaml";
 
 import { readLocalFile, whyUnreadable } from "../../config/sources/readLocalFile";
+import { documentValue } from "../../config/yamlDocument";
 import { Failure } from "../failure";
 
 /** The text of a file that an option names. @throws Failure */
@@ -21,7 +22,7 @@ export function parseYamlDocuments(text: string, source: string): unknown[] {
     try {
       const [error] = document.errors;
       if (error !== undefined) throw error;
-      return document.toJS({ maxAliasCount: 10_000 }) as unknown;
+      return documentValue(document);
     } catch (error) {
       const [reason = ""] = (error as Error).message.split(/:?\n/);
       throw new Failure(`${source} is not valid YAML: ${reason}`);

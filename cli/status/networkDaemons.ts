@@ -1,7 +1,8 @@
-import { YAMLException, loadAll } from "js-yaml";
+import { YAMLException } from "js-yaml";
 
 import { readLocalFile } from "../../config/sources/readLocalFile";
 import type { Spec } from "../../config/schema/spec";
+import { loadYamlDocuments } from "../../config/yaml";
 import { Failure } from "../failure";
 import type { Stack } from "../stack";
 import { appliedIn } from "../state";
@@ -45,7 +46,7 @@ export function daemonsIn(manifest: string, usual = "default"): readonly Network
   let objects: readonly (ManifestObject | null)[];
   try {
     // Like kubectl, this accepts a key that is there twice.
-    objects = loadAll(manifest, null, { json: true }) as (ManifestObject | null)[];
+    objects = loadYamlDocuments(manifest, { json: true }) as (ManifestObject | null)[];
   } catch (error) {
     // No run can have applied it.
     if (error instanceof YAMLException) return [];

@@ -5,9 +5,6 @@ import { Failure } from "../failure";
 import type { Project } from "../project";
 import { readPulumiYaml } from "../pulumiYaml";
 
-/** Far more values than Pulumi can pass on. Only aliases that contain each other or themselves have as many. */
-const most = { values: 1_000_000, levels: 1000 };
-
 /**
  * A stack file as Pulumi would pass it to the program, with the defaults of Pulumi.yaml, but with its secrets still encrypted.
  *
@@ -35,9 +32,8 @@ export function sealedStackFile(
   }
   const written = new Map([...ownOf(defaultsOf(project), project), ...ownOf(config, project)]);
   const encrypted = new Set<string>();
-  let count = 0;
   const texts = [...written].map(([key, value]) => {
-    const passed = passedOn(value, key, 0) ?? "";
+    const passed = passedOn(value, key) ?? "";
     return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
   });
   return {
@@ -52,18 +48,15 @@ export function sealedStackFile(
   };
 
   /** Go writes the keys of a map in sorted order. */
-  function passedOn(value: unknown, key: string, level: number): unknown {
-    if (++count > most.values || level > most.levels) {
-      throw new Failure(`${fileName} has aliases in ${key} that do not end\n  fix: remove them`);
-    }
+  function passedOn(value: unknown, key: string): unknown {
     if (isSecret(value)) {
       encrypted.add(key);
       return "[secret]";
     }
-    if (Array.isArray(value)) return value.map((one) => passedOn(one, key, level + 1));
+    if (Array.isArray(value)) return value.map((one) => passedOn(one, key));
     if (!isTree(value)) return value;
     const inner = Object.keys(value).sort();
-    return Object.fromEntries(inner.map((name) => [name, passedOn(value[name], key, level + 1)]));
+    return Object.fromEntries(inner.map((name) => [name, passedOn(value[name], key)]));
   }
 }
 

@@ -1,12 +1,11 @@
 // Finds the members of etcd that must run a later patch release before they get the next minor version
 // (docs/develop/design.md#etcd-between-minor-versions).
-import { loadAll } from "js-yaml";
-
 import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
 import { stackedEtcdRelease } from "../../config/facts/kubeadmImages";
 import { etcdMembersOf, etcdVersionOf } from "../../config/facts/topology";
 import { isTree } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
+import { loadYamlDocuments } from "../../config/yaml";
 import type { StackState } from "./state";
 
 /** An intermediate release, and the members that have a step for it. */
@@ -56,7 +55,7 @@ function appliedRelease(state: StackState, { etcd }: Spec, host: string): string
   const { KUBERNETES_VERSION: version, KUBEADM_CONFIG = "" } =
     state.applied(`${host}-update`) ?? {};
   if (version === undefined) return undefined;
-  const documents = loadAll(KUBEADM_CONFIG).filter(isTree);
+  const documents = loadYamlDocuments(KUBEADM_CONFIG).filter(isTree);
   const cluster = documents.find(({ kind }) => kind === "ClusterConfiguration");
   return stackedEtcdRelease(version, cluster ?? {});
 }

@@ -1,11 +1,11 @@
 // Reads from the parameters of a node's update which settings each of its services has.
-import { load, loadAll } from "js-yaml";
 import { parse as parseToml } from "smol-toml";
 
 import { criPlugins } from "../../config/facts/containerd";
 import { staticPods } from "../../config/facts/ownSettings";
 import { asTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
+import { loadYaml, loadYamlDocuments } from "../../config/yaml";
 import { merge } from "../text/merge";
 import { groupBy } from "./groupBy";
 import type { NodeService } from "./parameterEffects";
@@ -16,7 +16,7 @@ import { flattened, type Flat } from "./words";
 export function nodeSettings(parameters: Parameters): Readonly<Record<NodeService, Flat>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
-  const files = asTree(load(parameters["FILES"] ?? ""));
+  const files = asTree(loadYaml(parameters["FILES"] ?? ""));
   const pod = (name: keyof typeof staticPods): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
   const toml = parseToml(parameters["CONTAINERD_CONFIG"] ?? "");
@@ -73,7 +73,9 @@ export function kubeletSettings(parameters: Parameters): Tree {
 
 function documentsIn(parameters: Parameters): Record<"cluster" | "kubelet" | "patches", Tree> {
   const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
-  const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) => loadAll(text ?? ""));
+  const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) =>
+    loadYamlDocuments(text ?? ""),
+  );
   const ofKind = (kind: string): Tree =>
     asTree(documents.find((one) => asTree(one)["kind"] === kind));
   const patches = asTree(JSON.parse(parameters["PATCHES"] ?? "{}"));

@@ -1,12 +1,13 @@
 import { dirname, join } from "node:path";
 
-import { FAILSAFE_SCHEMA, load } from "js-yaml";
+import { FAILSAFE_SCHEMA } from "js-yaml";
 import { list } from "tar";
 
 import type { ChartSpec } from "../schema/chart";
 import { valueAt } from "../schema/fragments/tree";
 import { ociDigestOf } from "../sha256";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
+import { loadYaml } from "../yaml";
 import { chartCache, writeToCache } from "./cache";
 import { download, type Logins } from "./download";
 import { ChartFault } from "./fault";
@@ -105,7 +106,7 @@ function filesIn(helm: Helm, file: string): ReadonlyMap<string, string> {
 
 function versionIn(files: Archive["files"]): string | undefined {
   try {
-    const chart = load(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
+    const chart = loadYaml(files.get("Chart.yaml") ?? "", { schema: FAILSAFE_SCHEMA, json: true });
     const version = valueAt(chart, "version");
     return typeof version === "string" ? version : undefined;
   } catch {

@@ -1,7 +1,6 @@
 // Finds a rendered template in its archive. Helm calls a subchart by its alias or its name, and not by its folder.
-import { load } from "js-yaml";
-
 import { valueAt } from "../schema/fragments/tree";
+import { loadYaml } from "../yaml";
 import type { Archive } from "./archive";
 
 /** The chart itself, or one of its subcharts. */
@@ -35,7 +34,7 @@ export function originOf(source: string, files: Archive["files"]): Origin {
 /** The contents of a file that Helm has accepted; `undefined` if it is missing, or if only Helm can read it. */
 export function yamlIn(text: string | undefined): unknown {
   try {
-    return load(text ?? "", { json: true });
+    return loadYaml(text ?? "", { json: true });
   } catch {
     return undefined;
   }

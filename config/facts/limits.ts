@@ -12,4 +12,6 @@ export const limits = {
   nesting: 32,
   /** A file that the settings name, in bytes. */
   fileBytes: 16 * 1024 * 1024,
+  /** What the aliases of a YAML text may add to it when they are written out, in bytes. */
+  aliasBytes: 16 * 1024 * 1024,
 } as const;

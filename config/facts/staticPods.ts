@@ -1,9 +1,8 @@
 // The user's static pods as one control plane gets them.
-import { load } from "js-yaml";
-
 import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
 import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
 import type { StaticPodSpec } from "../schema/staticPods";
+import { loadYaml } from "../yaml";
 
 /** Where the kubelet looks for static pods. */
 export const manifestsFolder = "/etc/kubernetes/manifests";
@@ -122,7 +121,7 @@ export function allPodsOf(spec: Pick<Spec, "staticPods" | "controlPlanes">): Hos
 /** What a manifest has, with a word in place of each secret. @throws YAMLException */
 export function objectIn(manifest: string): unknown {
   // Like the kubelet, this accepts a key that is there twice.
-  return load(
+  return loadYaml(
     replaced(manifest, "secret", () => "SECRET"),
     { json: true },
   );

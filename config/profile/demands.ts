@@ -1,7 +1,6 @@
-import yaml from "js-yaml";
-
 import { isTree, listAt, valueAt } from "../schema/fragments/tree";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import { loadYaml } from "../yaml";
 import { healthPaths } from "./files";
 
 /** What a control demands of a setting's value. */
@@ -82,7 +81,7 @@ function file(text: string, isMetBy: (content: unknown) => boolean): Demand {
 
 function parsed(text: string): unknown {
   try {
-    return yaml.load(text);
+    return loadYaml(text);
   } catch {
     return undefined;
   }

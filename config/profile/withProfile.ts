@@ -1,4 +1,4 @@
-import yaml from "js-yaml";
+import { dump } from "js-yaml";
 import { minor as minorOf } from "semver";
 
 import { argumentsOf, argumentValues } from "../checks/rules/extraArgs";
@@ -111,6 +111,6 @@ function addedFiles(spec: Spec): Arguments {
   return Object.fromEntries(
     Object.entries(profileFileContents(spec))
       .filter(([name]) => named.includes(`${controlPlaneFilesPath}/${name}`))
-      .map(([name, content]) => [name, yaml.dump(content, { noRefs: true })]),
+      .map(([name, content]) => [name, dump(content, { noRefs: true })]),
   );
 }

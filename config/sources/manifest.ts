@@ -1,7 +1,8 @@
-import { CORE_SCHEMA, loadAll, Type, YAMLException, type Schema } from "js-yaml";
+import { CORE_SCHEMA, Type, YAMLException, type Schema } from "js-yaml";
 
 import { groupOf } from "../facts/kinds";
 import { isTree, type Tree } from "../schema/fragments/tree";
+import { exceedsAliasLimit, ExcessiveAliases, expandedSize, loadYamlDocuments } from "../yaml";
 import { kubectlScalars } from "./kubectlScalars";
 
 /** An object of Kubernetes in a manifest. */
@@ -38,16 +39,30 @@ const yaml12 = CORE_SCHEMA.extend({
   explicit: [new Type("tag:yaml.org,2002:binary", { kind: "scalar" })],
 });
 
-/** Large CRDs take seconds to parse, and a run reads each of them many times. The lines count from the document's first. */
-const knownDocuments = new Map<string, Manifest & { readonly isAmbiguous: boolean }>();
+/** One document of a manifest. The lines count from the document's first. */
+interface KnownDocument extends Manifest {
+  readonly isAmbiguous: boolean;
+  /** Of its objects, with their aliases written out. */
+  readonly size: number;
+}
+
+/** Large CRDs take seconds to parse, and a run reads each of them many times. */
+const knownDocuments = new Map<string, KnownDocument>();
 
 /** Reads a manifest in YAML or JSON as kubectl does, for which `0400` is 256 and `yes` is true. Hosts get its text, and not these objects. */
 export function readManifest(text: string): Manifest {
   const objects: ManifestObject[] = [];
   const faults: ManifestFault[] = [];
   let before = 0;
+  let size = 0;
   for (const document of documentsOf(text)) {
     const read = known(document);
+    size += read.size;
+    // The limit is for the whole text, which may have thousands of documents.
+    if (exceedsAliasLimit(size, text.length)) {
+      faults.push({ line: before + 1, message: new ExcessiveAliases().reason });
+      return { objects: [], faults };
+    }
     for (const one of read.objects) objects.push({ ...one, line: before + one.line });
     for (const one of read.faults) faults.push({ ...one, line: before + one.line });
     for (let at = -1; (at = document.indexOf("\n", at + 1)) >= 0;) before += 1;
@@ -70,12 +85,14 @@ function documentsOf(text: string): string[] {
   return text.split(/(?<=\n)(?=---)/);
 }
 
-function known(document: string): Manifest & { readonly isAmbiguous: boolean } {
+function known(document: string): KnownDocument {
   let read = knownDocuments.get(document);
   if (read === undefined) {
     let isAmbiguous = false;
     const schema = yaml12.extend({ implicit: kubectlScalars(() => (isAmbiguous = true)) });
-    read = { ...readDocument(document, schema), isAmbiguous };
+    const manifest = readDocument(document, schema);
+    const values = manifest.objects.map(({ value }) => value);
+    read = { ...manifest, isAmbiguous, size: document.includes("*") ? expandedSize(values) : 0 };
     knownDocuments.set(document, read);
   }
   return read;
@@ -105,9 +122,7 @@ function readDocument(document: string, schema: Schema): Manifest {
   } else {
     try {
       // Like kubectl, this accepts a key that is there twice.
-      const values = loadAll(document, null, { schema, json: true });
-      // Aliases can form a circle, which this refuses.
-      JSON.stringify(values);
+      const values = loadYamlDocuments(document, { schema, json: true });
       // Of files that were joined without the line, kubectl would only read one object, and the others would be pruned.
       if (values.length > 1 || lines.filter((one) => one.startsWith("apiVersion:")).length > 1) {
         faults.push({ line, message: "separate objects by a line ---" });
@@ -186,9 +201,8 @@ function matches(value: unknown, pattern: RegExp): value is string {
 }
 
 function syntaxFault(error: unknown, lines: number): ManifestFault {
-  if (!(error instanceof YAMLException)) {
-    return { line: 1, message: "is not valid YAML: its aliases have no end" };
-  }
+  if (error instanceof ExcessiveAliases) return { line: 1, message: error.reason };
+  if (!(error instanceof YAMLException)) return { line: 1, message: "is not valid YAML" };
   // The rest of a reason names an alias or a tag, which may be a password that lacks its quotes.
   const reason = error.reason.replace(/\s*("|!<|: ).*/s, "");
   const line = 1 + Math.min(error.mark.line, lines - 1);

@@ -1,6 +1,5 @@
-import { loadAll } from "js-yaml";
-
 import { asTree } from "../schema/fragments/tree";
+import { loadYamlDocuments } from "../yaml";
 
 /** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */
 export interface StackText {
@@ -18,7 +17,7 @@ export interface StackText {
 /** @returns `undefined` if the text is no YAML to us. Pulumi has accepted it, and is the judge of that. */
 export function parseStackText(text: string, project: string): StackText | undefined {
   try {
-    const [first, ...more] = loadAll(text);
+    const [first, ...more] = loadYamlDocuments(text);
     const top = asTree(first);
     return {
       project,

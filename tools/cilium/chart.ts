@@ -3,12 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { loadAll } from "js-yaml";
-
 import { merge } from "../../components/text/merge";
 import { ciliumVersion } from "../../config/facts/cilium";
 import { supportedMinors } from "../../config/facts/versions";
 import type { Tree } from "../../config/schema/fragments/tree";
+import { loadYamlDocuments } from "../../config/yaml";
 
 const goModule = `github.com/cilium/cilium@v${ciliumVersion}`;
 const chartFolder = "install/kubernetes/cilium";
@@ -64,7 +63,7 @@ export class Chart {
       ["template", "cilium", this.chart, ...target, "--values", "-"],
       JSON.stringify(merge(commonValues, values)),
     );
-    const objects = loadAll(text).filter((object) => object !== null);
+    const objects = loadYamlDocuments(text).filter((object) => object !== null);
     // The templates leave some keys without a value.
     return JSON.parse(
       JSON.stringify(objects, (_, value: unknown) => value ?? undefined),

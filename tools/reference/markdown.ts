@@ -44,6 +44,7 @@ A section that is left empty, such as \`workers:\`, has no entries.
 - Workers: ${limits.workers}, with a warning above ${limits.workersWarning}.
 - Levels of objects and lists in a setting: ${limits.nesting}.
 - A file that a setting names: ${limits.fileBytes / 1024 ** 2} MiB.
+- What the aliases of a YAML file, such as \`*defaults\`, add to it when they are written out: about ${limits.aliasBytes / 1024 ** 2} MiB.
 
 The size of the settings is the first limit that a large cluster meets. It is enough for about 1,800 workers with a name, an address and a
 zone, or about 490 that also have \`ssh.hostKey\` and two labels. So keep the host keys of a large cluster in \`ssh.knownHosts\`, and

@@ -1,9 +1,8 @@
 import { posix } from "node:path";
 
-import { parse } from "yaml";
-
 import type { staticPods } from "../../../config/facts/ownSettings";
 import { asTree, isTree, valueAt, type Tree } from "../../../config/schema/fragments/tree";
+import { parseYamlValue } from "../../../config/yamlDocument";
 import { keyed } from "./edits";
 
 /** The name of one of kubeadm's static pods, and of its container. */
@@ -43,7 +42,7 @@ const lists = [
 export function podIn(text: string): Tree | undefined {
   try {
     // Kubernetes reads YAML 1.1 without its dates, and takes the last of two equal keys.
-    const pod: unknown = parse(text, {
+    const pod: unknown = parseYamlValue(text, {
       ...{ version: "1.1", uniqueKeys: false, logLevel: "error" },
       customTags: (tags) =>
         tags.filter((one) => valueAt(one, "tag") !== "tag:yaml.org,2002:timestamp"),

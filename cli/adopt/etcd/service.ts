@@ -1,9 +1,8 @@
 // The etcd service of one host, from what the step `read-etcd-service` prints.
 import { posix } from "node:path";
 
-import { parse } from "yaml";
-
 import { asTree } from "../../../config/schema/fragments/tree";
+import { parseYamlValue } from "../../../config/yamlDocument";
 import { sectionsIn } from "../../support/sections";
 
 /** An etcd that systemd runs. */
@@ -97,7 +96,10 @@ function optionsInFile(text: string): Option[] {
       return [[name, [value].flat().join(",")] as const];
     });
   try {
-    return flatten(parse(text, { version: "1.1", uniqueKeys: false, logLevel: "error" }), "");
+    return flatten(
+      parseYamlValue(text, { version: "1.1", uniqueKeys: false, logLevel: "error" }),
+      "",
+    );
   } catch {
     // It has changed since etcd read it. Without options, the service is one that cannot be taken over.
     return [];

@@ -1,11 +1,10 @@
-import { parse } from "yaml";
-
 import { isTree, type Tree } from "../../../config/schema/fragments/tree";
+import { parseYamlValue } from "../../../config/yamlDocument";
 
 /** Reads a configuration as Kubernetes does, for which `yes` is true and the last of two equal keys counts. `undefined` if it is none. */
 export function yamlTree(text: string | undefined): Tree | undefined {
   try {
-    const value: unknown = parse(text ?? "", {
+    const value: unknown = parseYamlValue(text ?? "", {
       version: "1.1",
       uniqueKeys: false,
       logLevel: "error",

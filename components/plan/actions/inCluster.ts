@@ -1,10 +1,9 @@
 // The lines of a plan about what is in the cluster itself: kube-proxy, CoreDNS, the pod network, Secrets, and the Nodes' labels and taints.
 import { isDeepStrictEqual } from "node:util";
 
-import { load } from "js-yaml";
-
 import { firstControlPlaneOf, nodesForPods, nodesOf } from "../../../config/facts/topology";
 import { valueAt } from "../../../config/schema/fragments/tree";
+import { loadYaml } from "../../../config/yaml";
 import { addonParameters } from "../../kubernetes/render/addonParameters";
 import { metadataParameter, schedulingParameter } from "../../kubernetes/render/nodeMetadata";
 import { namesOf } from "../members";
@@ -57,7 +56,7 @@ function daemonSettings(parameters: Parameters): Record<"proxy" | "dns", Flat> {
   const { imageRepository } = cluster;
   return {
     proxy: flattened({
-      ...(load(parameters["KUBE_PROXY_CONFIG"] ?? "") as object),
+      ...(loadYaml(parameters["KUBE_PROXY_CONFIG"] ?? "") as object),
       imageRepository,
     }),
     dns: flattened({

@@ -101,7 +101,7 @@ it.each([
   ["- hunter2\n", /has a list or a text, but/],
   ["config:\n  a:hunter2\n", /has a list or a text below `config:`/],
   ["config:\n  p:ssh:user: hunter2\n", /has the key p:ssh:user, which Pulumi cannot read/],
-  ["config:\n  a: &a [hunter2, *a]\n", /has aliases in a that do not end/],
+  ["config:\n  a: &a [hunter2, *a]\n", /its aliases have no end/],
 ])("refuses %j without quoting a value", (text, message) => {
   expect(() => read(text)).toThrow(message);
   expect(() => read(text)).not.toThrow("hunter2");

@@ -1,0 +1,67 @@
+// The only reader of YAML with the library js-yaml. A few hundred bytes of nested aliases can stand for billions of values. The library
+// returns them at once, as shared references, and whatever walks through them never ends.
+import { loadAll, YAMLException, type LoadOptions } from "js-yaml";
+
+import { limits } from "./facts/limits";
+
+/** YAML whose aliases contain themselves, or expand beyond the limit. It has no `mark`. */
+export class ExcessiveAliases extends YAMLException {
+  constructor() {
+    super(`its aliases have no end, or expand to more than ${limits.aliasBytes / 1024 ** 2} MiB`);
+  }
+}
+
+/** The values of a text's documents. @throws YAMLException */
+export function loadYamlDocuments(text: string, options: LoadOptions = {}): unknown[] {
+  // By default the library stops at 10,000 merged keys, which a stack file with many workers can have.
+  const bounded = { ...options, maxTotalMergeKeys: limits.aliasBytes / bytesPerValue };
+  const documents = loadAll(text, null, bounded);
+  if (text.includes("*") && exceedsAliasLimit(expandedSize(documents), text.length)) {
+    throw new ExcessiveAliases();
+  }
+  return documents;
+}
+
+/** The value of a text with one document; `undefined` if the text is empty. @throws YAMLException */
+export function loadYaml(text: string, options?: LoadOptions): unknown {
+  const [value, ...more] = loadYamlDocuments(text, options);
+  if (more.length === 0) return value;
+  throw new YAMLException("expected a single document in the stream, but found more");
+}
+
+/** What a value counts besides its text: about its quotes and separators in JSON. */
+const bytesPerValue = 4;
+
+/** Deeper values would overflow the stack of the functions that walk through them. */
+const mostLevels = 1000;
+
+/** Whether values of this {@link expandedSize} are too large for the text that they come from. Without aliases they never are. */
+export function exceedsAliasLimit(size: number, textLength: number): boolean {
+  return size > limits.aliasBytes + bytesPerValue * textLength;
+}
+
+/** About how many bytes a value has with all its aliases written out; `Infinity` if they have no end. Shared parts are visited once. */
+export function expandedSize(root: unknown): number {
+  const endless = { size: Infinity, levels: Infinity };
+  const known = new Map<object, typeof endless>();
+  const measure = (value: unknown, level: number): typeof endless => {
+    if (typeof value !== "object" || value === null) {
+      return { size: bytesPerValue + (typeof value === "string" ? value.length : 0), levels: 0 };
+    }
+    const seen = known.get(value);
+    if (seen !== undefined) return seen;
+    if (level > mostLevels) return endless;
+    // A value that contains itself finds this entry.
+    known.set(value, endless);
+    const total = { size: bytesPerValue, levels: 1 };
+    for (const [key, item] of Object.entries(value)) {
+      const inner = measure(item, level + 1);
+      total.size += inner.size + (Array.isArray(value) ? 0 : key.length);
+      total.levels = Math.max(total.levels, inner.levels + 1);
+    }
+    known.set(value, total);
+    return total;
+  };
+  const { size, levels } = measure(root, 0);
+  return levels > mostLevels ? Infinity : size;
+}
