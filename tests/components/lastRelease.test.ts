@@ -11,6 +11,7 @@ import {
   eighthReleaseFolder,
   firstFormatFolder,
   lastReleaseFolder,
+  ninthReleaseFolder,
   secondFormatFolder,
   settingsOf,
   seventhFormatFolder,
@@ -19,6 +20,9 @@ import {
 import { plan, valueOf, type Plan } from "../support/product";
 import type { Registration } from "../support/registrations";
 import { committedStackFiles } from "../support/stackFiles";
+import ninthDual from "./lastRelease/0a5f26a9/dual.json";
+import ninthExternal from "./lastRelease/0a5f26a9/external.json";
+import ninthStacked from "./lastRelease/0a5f26a9/stacked.json";
 import seventhExternal from "./lastRelease/30f07f47/external.json";
 import seventhStacked from "./lastRelease/30f07f47/stacked.json";
 import formerExternal from "./lastRelease/bec3011/external.json";
@@ -38,6 +42,7 @@ const leftOut = "[left out]";
 
 const stackFiles = [
   lastReleaseFolder,
+  ninthReleaseFolder,
   eighthReleaseFolder,
   seventhFormatFolder,
   secondFormatFolder,
@@ -68,6 +73,9 @@ describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
   ["the last release, dual stack, pools", "stacked", "", dual as KeptState],
+  ["0a5f26a9", "stacked", "0a5f26a9", ninthStacked],
+  ["0a5f26a9", "external", "0a5f26a9", ninthExternal],
+  ["0a5f26a9, dual stack, pools", "stacked", "0a5f26a9", ninthDual as KeptState],
   ["bfdd16c6", "stacked", "bfdd16c6", eighthStacked],
   ["bfdd16c6", "external", "bfdd16c6", eighthExternal],
   ["30f07f47", "stacked", "30f07f47", seventhStacked],

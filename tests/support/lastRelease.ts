@@ -7,11 +7,14 @@ import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
-/** The commit of the last release, 0.9.0. */
-export const lastRelease = "0a5f26a9";
+/** The commit of the last release, 1.0.0. */
+export const lastRelease = "a8a26fef";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The folder with the stack files and states of version 0.9.0. */
+export const ninthReleaseFolder = join(lastReleaseFolder, "0a5f26a9");
 
 /** The folder with the stack files and states of version 0.8.0. */
 export const eighthReleaseFolder = join(lastReleaseFolder, "bfdd16c6");

@@ -3,7 +3,7 @@
 # files for your own hosts are in examples/.
 config:
   kubernetes:
-    # The lab downloads this release. It would have to compile a newer one (docs/lab.md#versions).
+    # The lab downloads this release. It would have to compile a newer one (docs/develop/lab.md#versions).
     version: 1.34.3
     # Lab only: before 1.37, kube-proxy raises a limit that a container may not change.
     kubeProxy: { conntrack: { maxPerCore: 0 } }

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
 # People log in with an ID token of your OpenID Connect provider, which kubectl gets from a plugin such as kubelogin. The control planes
-# must reach the provider. Client certificates keep working, also while it is down.
+# must reach the provider. Client certificates keep working, also while it is down. docs/configure/oidc.md has the whole task.
 #
 # With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.
 config:
@@ -9,7 +9,7 @@ config:
     cluster:
       apiServer:
         extraArgs:
-          - { name: authentication-config, value: /etc/kubernetes/files/authentication.yaml }
+          authentication-config: /etc/kubernetes/files/authentication.yaml
     files:
       # Before Kubernetes 1.34 its apiVersion ends in v1beta1.
       authentication.yaml: |
