@@ -3,7 +3,7 @@ import { Option, type Command } from "commander";
 import { containerd } from "../../config/schema/kubernetes";
 import { controlPlaneHelp, sshOption } from "../adopt/options";
 import { documentedCommand } from "../commandLine";
-import { requireConfirmation } from "../confirm";
+import { confirm, yesOption } from "../confirm";
 import { say } from "../print";
 import { withLoginOptions } from "../setup/options";
 import { withTurnOptions } from "../turns/options";
@@ -51,9 +51,11 @@ export function createCommand(): Command {
       "--dry-run",
       "show the plan and all obstacles, also those that adopt would meet afterwards, and change nothing",
     )
-    .option("-y, --yes", "do not ask, and accept host keys that known_hosts does not have")
+    .addOption(yesOption("do not ask, and accept host keys that known_hosts does not have"))
     .action(async (host: string, options: ConvertOptions) => {
-      const confirm = options.yes === true ? () => Promise.resolve() : requireConfirmation;
-      await convert(await openCluster(host, options), options, { say, confirm });
+      const cluster = `the cluster of ${host}`;
+      const ask = (question: string): Promise<void> =>
+        confirm({ cluster, question, yes: options.yes, withoutTerminal: "refuse" });
+      await convert(await openCluster(host, options), options, { say, confirm: ask });
     });
 }

@@ -1,9 +1,9 @@
 import { Argument, type Command } from "commander";
 
 import { stackCommand } from "../commandLine";
+import { confirm, yesOption, type YesOption } from "../confirm";
 import { print } from "../print";
 import { accessOf, Client } from "./client";
-import { confirmFault } from "./confirm";
 import { faults, planFault, type Fault } from "./faults";
 import { limits, runDrill } from "./runDrill";
 import { guardExistingEtcd } from "../existingEtcd";
@@ -30,16 +30,16 @@ In a terminal it names the cluster and asks first. The fault ends after ${limits
     exitStatus: `0 if the cluster is healthy again, test pods work in it, and the downtime was at most ${limits.downtime} s, otherwise 1`,
   })
     .addArgument(new Argument("<fault>", "what fails").choices(Object.keys(faults)))
-    .option("-y, --yes", "do not ask")
+    .addOption(yesOption())
     .action(run);
 }
 
-async function run(fault: Fault, options: StackOptions & { readonly yes?: true }): Promise<void> {
+async function run(fault: Fault, options: StackOptions & YesOption): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
   // Before the cluster is looked at: the answer may take long.
-  if (options.yes !== true)
-    await confirmFault(fault, spec, { input: process.stdin, output: process.stderr });
+  const question = `This drill ${faults[fault]}. Go on?`;
+  await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
   const access = accessOf(await stack.kubeconfig());
   const hosts = new StackHosts(stack, `interrupted; a fault ends after ${limits.fault} s\n`);
   await hosts.lock("kubeadm-ha drill");

@@ -4,6 +4,7 @@ import { hostLines } from "../../components/steps/records";
 import { etcdMembersOf } from "../../config/facts/topology";
 import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
+import { confirm, yesOption, type YesOption } from "../confirm";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { onFirst } from "../firstHost";
@@ -23,7 +24,7 @@ export function createCommand(): Command {
   members     shows each member's health, role, size and alarms
   defragment  gives unused space back: one member at a time, the leader last, and only while all are healthy
 
-A member does not answer while it is defragmented. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
+A member does not answer while it is defragmented, so in a terminal, defragment names the cluster and asks first. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
     examples: [
       ["etcd members", "see who leads, and how full etcd is"],
       ["etcd defragment", "shrink the databases after many objects were deleted"],
@@ -31,18 +32,24 @@ A member does not answer while it is defragmented. During the alarm NOSPACE, def
   })
     .addArgument(new Argument("[action]", "what to do").choices(actions).default("members"))
     .option("--json", "print the members as JSON")
+    .addOption(yesOption("with defragment: do not ask in a terminal"))
     .action(run);
 }
 
 async function run(
   action: (typeof actions)[number],
-  options: StackOptions & { readonly json?: boolean },
+  options: StackOptions & YesOption & { readonly json?: boolean },
 ): Promise<void> {
   if (options.json === true && action !== "members")
     throw new Failure("--json is only for members");
   const stack = await readStack(options);
-  refuseExistingEtcd(stack.settings.spec, "neither checks nor changes its members", "use etcdctl");
-  const all = etcdMembersOf(stack.settings.spec);
+  const { spec } = stack.settings;
+  refuseExistingEtcd(spec, "neither checks nor changes its members", "use etcdctl");
+  if (action === "defragment") {
+    const question = "Each etcd member stops answering while it is defragmented. Go on?";
+    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+  }
+  const all = etcdMembersOf(spec);
   const hosts = new StackHosts(
     stack,
     action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",

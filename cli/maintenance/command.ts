@@ -1,19 +1,27 @@
 import { Option, type Command } from "commander";
 
+import { listed } from "../../components/plan/words";
 import { rulesOf } from "../../components/turns/rules";
+import type { Spec } from "../../config/schema/spec";
 import { stackCommand } from "../commandLine";
+import { confirm, yesOption, type YesOption } from "../confirm";
 import { print } from "../print";
 import { StackHosts } from "../stackHosts";
 import { NodeTurns } from "../turns/nodeTurns";
-import { withOverrides, withTurnOptions, type TurnOptions } from "../turns/options";
+import {
+  withDryRunOptions,
+  withOverrides,
+  withTurnOptions,
+  type DryRunOptions,
+  type TurnOptions,
+} from "../turns/options";
 import { isBlocked } from "../turns/preview";
 import { maintenanceLines, previewMaintenance } from "./dryRun";
+import { chosenHosts, maintainedHostsOf } from "./hosts";
 import { maintain } from "./maintain";
 import { readStack, type StackOptions } from "../stack";
 
-interface Options extends StackOptions, TurnOptions {
-  readonly dryRun?: true;
-  readonly json?: true;
+interface Options extends StackOptions, TurnOptions, DryRunOptions, YesOption {
   readonly packages?: true;
   readonly reboot: "needed" | "always";
 }
@@ -26,7 +34,7 @@ export function createCommand(): Command {
     summary: "update and reboot the hosts, one at a time",
     description: `Goes through the hosts, one at a time: drains the node, installs the updates of the cluster's services that the system has held back, reboots the host or restarts the services that need it, and waits until it is healthy and its applications are as Ready as before. It stops before a drain that would leave an application with several replicas without a Ready one. In the end, the smoke test checks that the cluster works. Hosts with \`maintenance: true\` are left out.
 
-If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
+In a terminal it names the cluster and asks first. If a host does not become healthy again, it stops. Run the same command again to continue: hosts that are done are not rebooted again. When all are done, the next --reboot always reboots all of them.`,
     examples: [
       ["maintenance --stack prod", "apply what `status` shows as waiting"],
       ["maintenance --stack prod --packages", "install all updates, and reboot where they need it"],
@@ -46,17 +54,21 @@ If a host does not become healthy again, it stops. Run the same command again to
       new Option("--reboot <when>", "reboot hosts that need it, as after a new kernel, or all")
         .choices(["needed", "always"])
         .default("needed"),
-    )
-    .option(
-      "--dry-run",
-      "say what the hosts need and what becomes of the applications, and change nothing; the exit status is 1 if an application blocks",
-    )
-    .addOption(new Option("--json", "print the dry run as JSON").implies({ dryRun: true }));
-  return withTurnOptions(command).action(run);
+    );
+  withDryRunOptions(
+    command,
+    "say what the hosts need and what becomes of the applications, and change nothing; the exit status is 1 if an application blocks",
+  );
+  return withTurnOptions(command).addOption(yesOption()).action(run);
 }
 
 async function run(names: string[], options: Options): Promise<void> {
   const stack = await readStack(options);
+  const { spec } = stack.settings;
+  if (options.dryRun !== true) {
+    const question = questionOf(spec, names, options);
+    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+  }
   const hosts = new StackHosts(
     stack,
     "stopped; a host may be out of service. The next `kubeadm-ha maintenance` returns it to service\n",
@@ -66,7 +78,6 @@ async function run(names: string[], options: Options): Promise<void> {
     packages: options.packages === true,
     always: options.reboot === "always",
   };
-  const { spec } = stack.settings;
   const rules = withOverrides(rulesOf(spec), options);
   const turns = new NodeTurns(spec, hosts, caller, rules, print);
   if (options.dryRun !== true) {
@@ -77,4 +88,15 @@ async function run(names: string[], options: Options): Promise<void> {
   if (options.json) print(JSON.stringify({ version: 1, ...preview }, undefined, 2));
   else print(...maintenanceLines(preview));
   if (isBlocked(preview)) process.exitCode = 1;
+}
+
+/** @throws Failure for a name that no host has, so that nobody confirms it first. */
+function questionOf(spec: Spec, names: readonly string[], { reboot }: Options): string {
+  const hosts = listed(
+    chosenHosts(maintainedHostsOf(spec), names).map(({ name }) => name),
+    10,
+  );
+  return reboot === "always"
+    ? `This drains, updates and reboots ${hosts}, one host at a time. Go on?`
+    : `Where needed, this drains, updates, and restarts or reboots ${hosts}, one host at a time. Go on?`;
 }

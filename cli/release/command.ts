@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
-import { requireConfirmation } from "../confirm";
+import { confirm, yesOption, type YesOption } from "../confirm";
 import { note, print } from "../print";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
@@ -23,11 +23,11 @@ It first says what goes, what stays and what becomes your job, and asks. If it i
       ["release --yes", "in a script"],
     ],
   })
-    .option("-y, --yes", "do not ask; needed without a terminal")
+    .addOption(yesOption("do not ask; needed without a terminal"))
     .action(run);
 }
 
-async function run(options: StackOptions & { readonly yes?: true }): Promise<void> {
+async function run(options: StackOptions & YesOption): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
   const state = await stack.state();
@@ -42,7 +42,7 @@ async function run(options: StackOptions & { readonly yes?: true }): Promise<voi
   print(releasePlan(spec));
   if (options.yes !== true) {
     await check();
-    await requireConfirmation("Release this cluster?");
+    await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
   }
   await hosts.lock("kubeadm-ha release");
   // The answer may have taken long.

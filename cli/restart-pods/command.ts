@@ -1,19 +1,23 @@
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 
 import { rulesOf } from "../../components/turns/rules";
 import { stackCommand } from "../commandLine";
+import { confirm, yesOption, type YesOption } from "../confirm";
 import { print } from "../print";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
 import { NodeTurns } from "../turns/nodeTurns";
-import { withOverrides, withTurnOptions, type TurnOptions } from "../turns/options";
+import {
+  withDryRunOptions,
+  withOverrides,
+  withTurnOptions,
+  type DryRunOptions,
+  type TurnOptions,
+} from "../turns/options";
 import { isBlocked, previewLines, withMayInterrupt } from "../turns/preview";
 import { previewRestarts, restartPods } from "./restartPods";
 
-interface Options extends StackOptions, TurnOptions {
-  readonly dryRun?: true;
-  readonly json?: true;
-}
+type Options = StackOptions & TurnOptions & DryRunOptions & YesOption;
 
 const caller = "kubeadm-ha restart-pods";
 
@@ -22,22 +26,26 @@ export function createCommand(): Command {
   const command = stackCommand("restart-pods", {
     summary: "restart the pods that may still depend on an old key, in turn",
     description:
-      "During a replacement of keys, restarts the pods that have a token for the Kubernetes API and have not restarted since the last phase. It evicts them on one node after the other, and an application with two or more replicas keeps a Ready one. It leaves out pods that nothing would start again, and those of Jobs.\n\nIf it stops, run the same command again to continue. See kubeadm-ha/docs/operate/replacing-keys.md.",
+      "During a replacement of keys, restarts the pods that have a token for the Kubernetes API and have not restarted since the last phase. It evicts them on one node after the other, and an application with two or more replicas keeps a Ready one. It leaves out pods that nothing would start again, and those of Jobs.\n\nIn a terminal it names the cluster and asks first. If it stops, run the same command again to continue. See kubeadm-ha/docs/operate/replacing-keys.md.",
     examples: [
       ["restart-pods --stack prod --dry-run", "see which applications would restart or pause"],
       ["restart-pods --stack prod", "restart them, after the phase trust"],
     ],
     exitStatus:
       "0 the pods are restarted, or could be, 1 an application blocks, or the command has failed",
-  })
-    .option("--dry-run", "say what would happen to the applications, and change nothing")
-    .addOption(new Option("--json", "print the dry run as JSON").implies({ dryRun: true }));
-  return withTurnOptions(command).action(run);
+  });
+  withDryRunOptions(command, "say what would happen to the applications, and change nothing");
+  return withTurnOptions(command).addOption(yesOption()).action(run);
 }
 
 async function run(options: Options): Promise<void> {
   const stack = await readStack(options);
   const { spec } = stack.settings;
+  if (options.dryRun !== true) {
+    const question =
+      "This restarts the pods that may depend on an old key, one node at a time. Go on?";
+    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+  }
   const hosts = new StackHosts(
     stack,
     "stopped; a node may be cordoned. The next `kubeadm-ha restart-pods` goes on there\n",

@@ -1,8 +1,9 @@
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 
 import type { TurnRules } from "../../components/turns/rules";
 import { namespacedName } from "../../config/schema/rollout";
 import { Failure } from "../failure";
+import { note } from "../print";
 
 /** The options with which a command goes on although applications are interrupted. */
 export interface TurnOptions {
@@ -22,6 +23,25 @@ export function withTurnOptions(command: Command): Command {
       "--emergency",
       "go on whatever becomes of the applications: wait for nothing, and run none of your commands",
     );
+}
+
+/** What {@link withDryRunOptions} adds to a command's options. */
+export interface DryRunOptions {
+  readonly dryRun?: true;
+  readonly json?: true;
+}
+
+/** Adds `--dry-run` with this help, and `--json`, which implies it. A user who has not asked for a dry run is told so. */
+export function withDryRunOptions(command: Command, help: string): Command {
+  return command
+    .option("--dry-run", help)
+    .addOption(
+      new Option("--json", "only do a dry run, and print it as JSON").implies({ dryRun: true }),
+    )
+    .hook("preAction", () => {
+      if (command.getOptionValueSource("dryRun") === "implied")
+        note("With --json, this is only a dry run: nothing is changed.");
+    });
 }
 
 function parseApplications(text: string, earlier: readonly string[] = []): string[] {

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
+import { yesOption } from "../confirm";
 import { Failure } from "../failure";
 import { requireOnTheWay } from "./route";
 import { upgrade, type UpgradeOptions } from "./upgrade";
@@ -28,7 +29,7 @@ export function createCommand(): Command {
     )
     .option("--dry-run", "only show the route")
     .option("--json", "with --dry-run: print the route as JSON")
-    .option("-y, --yes", "do not ask")
+    .addOption(yesOption("do not ask; needed without a terminal"))
     .action(run);
 }
 

@@ -14,7 +14,7 @@ import { jsonText } from "../../config/json";
 import type { NamedSpec } from "../../config/schema/spec";
 import type { StackFile } from "../../config/sources/stackFile";
 import { readConfiguration } from "../configuration";
-import { isConfirmed } from "../confirm";
+import { confirm } from "../confirm";
 import { Failure } from "../failure";
 import type { Gaps } from "../gaps/gaps";
 import { gapsOf, passwordsFor } from "../gaps/ofPlan";
@@ -91,7 +91,8 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   if (refused.length > 0) throw new Failure(refused.map(refusalText).join("\n"));
   if (!options.json) print(plans.map(firstRunText).join(""));
   if (options.dryRun) return;
-  if (!options.yes) await confirm();
+  const question = "There is no way back from a minor version. Go on?";
+  await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
 
   const lock = await hosts.lock("kubeadm-ha upgrade");
   const { configFile } = options;
@@ -178,12 +179,4 @@ async function firstRunOf(
 function firstRunText(plan: Plan): string {
   const warnings = plan.warnings.map((warning) => `warning: ${objectionText(warning)}\n`);
   return `${planText(plan).replace("This run", "The first run")}\n${warnings.join("")}`;
-}
-
-async function confirm(): Promise<void> {
-  const { stdin: input, stderr: output } = process;
-  if (!input.isTTY)
-    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
-  if (!(await isConfirmed("There is no way back from a minor version. Go on?", { input, output })))
-    throw new Failure("not confirmed; nothing was changed");
 }

@@ -1,6 +1,3 @@
-import { PassThrough } from "node:stream";
-
-import { confirmFault } from "../../../cli/drill/confirm";
 import { Failure } from "../../../cli/failure";
 import { faults, planFault, type Fault, type PlannedFault } from "../../../cli/drill/faults";
 import { runDrill, type DrillContext } from "../../../cli/drill/runDrill";
@@ -106,36 +103,6 @@ describe("no fault is planned", () => {
     ["a control plane to spare", "control-plane", inMaintenance, "only 1 of 3 would work, and 2"],
   ])("without %s", (_, fault, file, message) => {
     expect(() => plan(fault, file)).toThrow(message);
-  });
-});
-
-describe("the question before a fault", () => {
-  async function ask(typed: string, isTTY: boolean): Promise<[asked: string, goesOn: boolean]> {
-    const [input, output] = [Object.assign(new PassThrough(), { isTTY }), new PassThrough()];
-    input.end(typed);
-    const spec = { ...specOf(external), name: "prod" };
-    const goesOn = await confirmFault("api-server", spec, { input, output }).then(
-      () => true,
-      (error: Failure) => error.message !== "not confirmed, so no fault was caused",
-    );
-    return [String(output.read() ?? ""), goesOn];
-  }
-
-  it.each([
-    ["y\n", true],
-    ["Yes\n", true],
-    ["\n", false],
-    ["no\n", false],
-    ["yesterday\n", false],
-    ["", false],
-  ])("names the cluster in a terminal; after %j the drill goes on: %s", async (typed, goesOn) => {
-    const question =
-      "cluster: prod, https://192.168.1.9:6443\nThis drill kills an API server. Go on? [y/N] ";
-    expect(await ask(typed, true)).toEqual([question, goesOn]);
-  });
-
-  it("is not asked without a terminal", async () => {
-    expect(await ask("", false)).toEqual(["", true]);
   });
 });
 

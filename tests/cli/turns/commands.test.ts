@@ -13,6 +13,7 @@ import { planFileVariable } from "../../../components/plan/plan";
 import { affected, FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
+import { fakeTerminal } from "../../support/terminal";
 
 jest.mock("../../../cli/gaps/ofPlan", () => {
   const actual = jest.requireActual("../../../cli/gaps/ofPlan");
@@ -28,7 +29,7 @@ jest.mock("../../../cli/stackHosts", () => ({
 let fleet: FakeHosts;
 let file: any;
 let printed: string;
-let write: jest.SpyInstance;
+let said: () => string;
 beforeEach(() => {
   [fleet, file, printed] = [new FakeHosts(), stackFile(), ""];
   jest.clearAllMocks();
@@ -36,9 +37,10 @@ beforeEach(() => {
   jest
     .mocked(readStack)
     .mockImplementation(async () => ({ settings: { spec: specOf(file) } }) as any);
-  write = jest.spyOn(process.stdout, "write").mockImplementation((text) => !!(printed += text));
+  said = fakeTerminal();
+  jest.spyOn(process.stdout, "write").mockImplementation((text) => !!(printed += text));
 });
-afterEach(() => write.mockRestore());
+afterEach(() => jest.restoreAllMocks());
 
 /** @returns the exit status. */
 async function run(command: typeof plan, line = "") {
@@ -95,6 +97,15 @@ describe.each([
     expect(JSON.parse(asked().RULES)).toEqual(rules);
     await run(command, options);
     expect(steps().map(({ RULES }) => JSON.parse(RULES))).toEqual([rules, rules]);
+  });
+
+  it("says that --json is only a dry run, unless the user has asked for a dry run", async () => {
+    await run(command, "--json --dry-run");
+    expect(said()).toBe("");
+    await run(command, "--json --yes");
+    expect(said()).toBe("With --json, this is only a dry run: nothing is changed.\n");
+    expect(JSON.parse(printed).version).toBe(1);
+    expect(changes()).toEqual([]);
   });
 
   it("follows an emergency of the stack file", async () => {

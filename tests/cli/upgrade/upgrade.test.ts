@@ -10,6 +10,7 @@ import { runPulumi } from "../../../cli/pulumi";
 import { pulumiUp } from "../../../cli/upgrade/runs";
 import { assignments } from "../../../components/steps/assignments";
 import { agent, stackFile } from "../../support/stackFile";
+import { fakeTerminal } from "../../support/terminal";
 
 /** What the hosts answer. */
 const answers: Record<string, (items: string[]) => string[]> = {};
@@ -84,6 +85,7 @@ beforeEach(() => {
   writeFileSync("Pulumi.yaml", "name: infra\n");
   writeFileSync(file, textWith("1.31.2"), { mode: 0o640 });
   jest.spyOn(process.stdout, "write").mockImplementation((text) => Boolean((printed += text)));
+  fakeTerminal();
   jest.mocked(runPulumi).mockImplementation(async ([first]) => {
     const values = Object.entries(config()).map(([key, value]) => [
       `infra:${key}`,
@@ -115,6 +117,13 @@ async function upgrade(line: string): Promise<void> {
   program.commands[0]?.configureOutput({ writeErr: () => undefined });
   await program.parseAsync(["upgrade", ...line.split(" "), "-s", "prod"], { from: "user" });
 }
+
+it("names the cluster and asks in a terminal", async () => {
+  const asked = fakeTerminal("n\n");
+  await expect(upgrade("1.34.3")).rejects.toThrow("not confirmed; nothing was changed");
+  expect(asked()).toMatch(/^cluster: prod, https:.*\nThere is no way back from a minor version/m);
+  expect(ran).toEqual([]);
+});
 
 it("shows the route, runs each minor version, and changes nothing but the version", async () => {
   await upgrade("1.34.3 --yes");
