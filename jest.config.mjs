@@ -30,6 +30,7 @@ export default {
       setupFiles: [
         "<rootDir>/tests/support/leanPulumi.ts",
         "<rootDir>/tests/support/asWithEngine.ts",
+        "<rootDir>/tests/support/withoutVersionWarnings.ts",
       ],
       testMatch: [
         "<rootDir>/tests/{cli,components,config,docs,harness,library}/**/*.test.ts",

@@ -141,6 +141,11 @@ export interface KubernetesArgs {
   /** The exact Kubernetes version, from 1.30 to 1.38. A new value upgrades the cluster, one minor version at a time. */
   readonly version: string;
   /**
+   * Allows `version` to be of this minor version, which kubeadm-ha does not know yet. Only the next one can be allowed:
+   * 39 for Kubernetes 1.39. The plan says what is unchecked, and what is known to be harmful is still refused.
+   */
+  readonly allowUnknownMinor?: number;
+  /**
    * Merged into kubeadm's ClusterConfiguration: arguments and volumes of the API servers, the controller managers, the
    * schedulers and a stacked etcd, and further names of the API (`apiServer.certSANs`). `extraArgs` can be a map or a
    * list with every version. What the stack file has elsewhere, such as `networking`, may be repeated with the same

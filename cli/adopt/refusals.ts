@@ -1,6 +1,6 @@
 import { parse } from "semver";
 
-import { supportedMinors } from "../../config/facts/versions";
+import { supportedMinors, unknownMinor } from "../../config/facts/versions";
 import type { Tree } from "../../config/schema/fragments/tree";
 import { dottedName } from "../../config/schema/values";
 import type { Finding } from "./description";
@@ -40,7 +40,8 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
 function versionRefusals(version: string): Finding[] {
   const { lowest, highest } = supportedMinors;
   const { major = 0, minor = 0 } = parse(version) ?? {};
-  if (major === 1 && minor >= lowest && minor <= highest) return [];
+  // The check of the new stack file refuses the unknown minor version, unless the user has allowed it.
+  if (major === 1 && minor >= lowest && minor <= unknownMinor) return [];
   return [
     obstacle(
       [],

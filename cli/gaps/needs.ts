@@ -2,7 +2,7 @@
 import { prepareParameters } from "../../components/hosts/preparation";
 import type { Parameters } from "../../components/plan/state";
 import type { StepParameters } from "../../components/steps/steps";
-import { etcdImageOf, kubeadmImages } from "../../config/facts/kubeadmImages";
+import { etcdImageOf, expectedImages } from "../../config/facts/kubeadmImages";
 import type { HostEntry } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { readLocalFile } from "../../config/sources/readLocalFile";
@@ -40,7 +40,7 @@ export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | und
   }
   const isOwn = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
   const images = [
-    ...kubeadmImages(version, cluster, true).filter((image) => isOwn.test(image)),
+    ...expectedImages(version, cluster, true).filter((image) => isOwn.test(image)),
     ...`${step["SANDBOX_IMAGE"] ?? ""}\n${step["IMAGES"] ?? ""}`.split("\n").filter(Boolean),
     ...(intermediate && step["HAS_ETCD"] === "yes"
       ? [etcdImageOf(intermediate, version, cluster)]

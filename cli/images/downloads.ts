@@ -8,7 +8,7 @@ import { allPodsOf, imagesOf } from "../../config/facts/staticPods";
 import {
   areImagesKnown,
   etcdImageOf,
-  kubeadmImages,
+  expectedImages,
   sandboxImageOf,
 } from "../../config/facts/kubeadmImages";
 import { heldPoolsOf } from "../../config/facts/pools";
@@ -89,7 +89,7 @@ export function releaseDownloads(
   const { version, cluster } = spec.kubernetes;
   const first = intermediate === undefined ? [] : [intermediate];
   const images = new Set([
-    ...kubeadmImages(version, cluster, etcd.topology !== "external"),
+    ...expectedImages(version, cluster, etcd.topology !== "external"),
     ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
     ...(etcd.topology === "stacked" ? first.map((one) => etcdImageOf(one, version, cluster)) : []),
   ]);
@@ -140,7 +140,7 @@ function imagesOfAddon(addon: Addon): readonly string[] {
 
 /** The warning for a version of Kubernetes whose images this release does not know. */
 export function unknownReleaseWarning(version: string): string {
-  return `Kubernetes ${version} is newer than this kubeadm-ha, and may have other tags of etcd, CoreDNS and pause; compare them with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`;
+  return `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${version} has; compare the list with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`;
 }
 
 function warningsOf({

@@ -35,6 +35,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       ? []
       : row("keys", keyReplacementLines(status.keyReplacement))),
     ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
+    ...row("version", status.warnings?.map(({ problem }) => paint("yellow", problem)) ?? []),
     ...(status.waiting === undefined
       ? []
       : row("maintenance", waitingLines(status.waiting, paint))),

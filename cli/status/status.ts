@@ -1,4 +1,5 @@
 import type { Held } from "../../components/lock/holder";
+import { versionWarnings, type VersionWarning } from "../../config/checks/versionWarnings";
 import type { NamedSpec } from "../../config/schema/spec";
 import { endpointText } from "../../config/facts/topology";
 import { behindOf, type Behind } from "./behind";
@@ -41,6 +42,8 @@ export interface Status extends Cluster {
   readonly keyReplacement?: KeyReplacement;
   /** Only there while kubelets of workers are older than the control planes'. Nor is that a problem. */
   readonly behind?: readonly Behind[];
+  /** Only there while a version or a setting is at or near its end, has a known fault, or is unknown. Nor is that a problem. */
+  readonly warnings?: readonly VersionWarning[];
 }
 
 /** The problems for a message, a line each. */
@@ -88,6 +91,7 @@ export function statusOf(known: Known): Status {
   });
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
   const behind = behindOf(spec, cluster.nodes);
+  const warnings = versionWarnings(spec, now);
   const operation = operationOf(answers);
   const expire = [...answers.keys()].flatMap(
     (name) => factsOf(answers, name).certificatesExpire ?? [],
@@ -110,5 +114,6 @@ export function statusOf(known: Known): Status {
     ...(waiting && { waiting }),
     ...(keyReplacement && { keyReplacement }),
     ...(behind.length > 0 && { behind }),
+    ...(warnings.length > 0 && { warnings }),
   };
 }

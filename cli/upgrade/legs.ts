@@ -8,6 +8,7 @@ import { lowestContainerdFor } from "../../config/facts/containerd";
 import { intermediateBetween } from "../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../config/facts/kubeadmImages";
 import { heldPoolsOf } from "../../config/facts/pools";
+import { unknownMinor } from "../../config/facts/versions";
 import { isTree, valueAt } from "../../config/schema/fragments/tree";
 import type { Spec } from "../../config/schema/spec";
 import type { StackFile } from "../../config/sources/stackFile";
@@ -34,7 +35,12 @@ export function legsOf(file: StackFile, state: StackState, versions: readonly st
   for (const version of versions) {
     const previous = legs.at(-1);
     const spec = specWith(file, version, previous?.spec.kubernetes.version);
-    const etcd = wantedEtcdRelease(spec);
+    // Only the kubeadm of an unknown minor version can tell which etcd it brings.
+    const isGuess =
+      minor(version) === unknownMinor &&
+      spec.etcd.topology === "stacked" &&
+      valueAt(spec, tagSetting) === undefined;
+    const etcd = isGuess ? undefined : wantedEtcdRelease(spec);
     const intermediate =
       previous === undefined
         ? pendingIntermediate(state, spec)
@@ -103,6 +109,6 @@ export function remarksOn(from: string, legs: readonly Leg[]): string[] {
     containerd &&
       `the run for ${containerd} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
     unknown &&
-      `Kubernetes ${unknown} is newer than this kubeadm-ha, and may need other images of etcd, CoreDNS and pause than those that were checked`,
+      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${unknown} has, so the hosts may need others than those that were checked`,
   ].filter((remark) => typeof remark === "string");
 }

@@ -2,7 +2,8 @@
 import { compare, gt, lt, minor } from "semver";
 
 import type { StackState } from "../../components/plan/state";
-import { areImagesKnown, newestKnownRelease } from "../../config/facts/kubeadmImages";
+import { areImagesKnown } from "../../config/facts/kubeadmImages";
+import { knownMinorOf } from "../../config/facts/knownMinors";
 import { nodesOf } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
 import { Failure } from "../failure";
@@ -81,10 +82,6 @@ export function versionsOnRoute(position: Position, target: string, choices: Cho
 /** The newest offered release. One whose images are known comes first, so that the list of missing images is right. */
 function releaseOf(minorVersion: number, { offered }: Choices): string {
   const own = offered.filter((version) => minor(version) === minorVersion).sort(compare);
-  return (
-    own.findLast(areImagesKnown) ??
-    own.at(-1) ??
-    newestKnownRelease(minorVersion) ??
-    `1.${minorVersion}.0`
-  );
+  const first = `1.${minorVersion}.0`;
+  return own.findLast(areImagesKnown) ?? own.at(-1) ?? knownMinorOf(first)?.newest ?? first;
 }

@@ -1,6 +1,8 @@
 import path from "node:path";
 
+import { objectionText } from "../../components/plan/text";
 import { chartsOf } from "../../config/charts/chartsOf";
+import { versionWarnings } from "../../config/checks/versionWarnings";
 import { warningsOf } from "../../config/checks/warnings";
 import { secretKeys, type SecretKey, type StackFile } from "../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../config/sources/stackSettings";
@@ -48,6 +50,7 @@ export function validateFile(
     const { spec } = resolveSettings(file, localFiles);
     hasCharts = chartsOf(spec).length > 0;
     for (const warning of warningsOf(file, spec)) warn(warning);
+    for (const warning of versionWarnings(spec, new Date())) warn(objectionText(warning));
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
     const doubt =

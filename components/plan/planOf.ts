@@ -28,10 +28,12 @@ import type { StackState } from "./state";
 import type { Unfinished } from "./unfinished";
 import type { Wanted } from "./wanted";
 import {
+  agingWarnings,
   emergencyWarnings,
   finishedSections,
   lostRunRecords,
   removedInMaintenance,
+  untestedNetwork,
 } from "./warnings";
 import { listed } from "./words";
 
@@ -95,6 +97,8 @@ export function planOf(
       lostRunRecords,
       emergencyWarnings,
       chartWarnings,
+      agingWarnings,
+      untestedNetwork,
     ].flatMap((warn) => warn(situation)),
     refusals: [
       ...parentRefusals(situation),

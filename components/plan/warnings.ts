@@ -1,3 +1,6 @@
+import { minor } from "semver";
+
+import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
 import type { Objection } from "./plan";
 import type { Situation } from "./situation";
 
@@ -55,4 +58,16 @@ export function emergencyWarnings({ wanted }: Situation): Objection[] {
   const fix =
     "remove `kubernetes.rollout.emergency` from the stack file when the emergency is over";
   return wanted.spec.kubernetes.rollout.emergency === true ? [{ problem, fix }] : [];
+}
+
+/** Warns of a version or a setting that is at or near its end, or that kubeadm-ha does not know. */
+export function agingWarnings({ wanted }: Situation): Objection[] {
+  return versionWarnings(wanted.spec, wanted.now);
+}
+
+/** Warns before a cluster gets a minor version that its pod network is not tested with. Afterwards there is no way back, and so no fix. */
+export function untestedNetwork({ state, wanted: { spec } }: Situation): Objection[] {
+  const verified = state.applied("verify")?.["KUBERNETES_VERSION"];
+  const hasIt = verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
+  return hasIt ? [] : podNetworkWarnings(spec);
 }

@@ -1,5 +1,15 @@
+import { minor } from "semver";
+
 /** The release of Cilium that `network.cni.plugin: cilium` installs. After a change, run `npm run cilium:update`. */
 export const ciliumVersion = "1.20.5";
+
+/** The minor versions of Kubernetes that it is tested with, by Documentation/network/kubernetes/requirements.rst in its sources. */
+export const ciliumMinors = { lowest: 33, highest: 36 } as const;
+
+/** Whether a release of Kubernetes is of one of {@link ciliumMinors}. */
+export function isTestedWithCilium(version: string): boolean {
+  return minor(version) >= ciliumMinors.lowest && minor(version) <= ciliumMinors.highest;
+}
 
 /** The oldest Linux on which it runs. */
 export const ciliumKernel = "5.10";

@@ -1,16 +1,13 @@
 import { lt, minor as minorOf } from "semver";
 
+import { highestKnownMinor, knownMinorOf } from "./knownMinors";
+
 /** The supported processor architectures, as in the names of etcd's release archives. */
 export type Architecture = "amd64" | "arm64";
 
-/**
- * The default version of an external etcd: the newest known release of the minor version that kubeadm uses for stacked etcd
- * (`DefaultEtcdVersion` in kubeadm's constants: 3.5 up to Kubernetes 1.33, 3.6 up to 1.36, 3.7 from 1.37 on).
- */
+/** The default version of an external etcd. With an unknown minor version of Kubernetes, etcd stays at the last known default. */
 export function defaultEtcdVersion(kubernetesVersion: string): string {
-  const minor = minorOf(kubernetesVersion);
-  if (minor <= 33) return "3.5.35";
-  return minor <= 36 ? "3.6.16" : "3.7.3";
+  return (knownMinorOf(kubernetesVersion) ?? highestKnownMinor).etcd;
 }
 
 /**

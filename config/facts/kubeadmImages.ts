@@ -1,6 +1,7 @@
-import { gt, gte, minor } from "semver";
+import { gte, lte } from "semver";
 
 import { valueAt, type Tree } from "../schema/fragments/tree";
+import { knownMinorOf } from "./knownMinors";
 
 /** The tags that are built into a release of kubeadm, from this release on until the next row. */
 type Tags = readonly [since: string, etcd: string, coredns: string, pause: string];
@@ -24,29 +25,31 @@ const tags: readonly [Tags, ...Tags[]] = [
   ["1.38.0", "3.7.3-0", "v1.15.0", "3.10.2"],
 ];
 
-/** The newest release of each minor version whose tags were compared. */
-const newestKnown = [
-  "1.30.14",
-  "1.31.14",
-  "1.32.13",
-  "1.33.13",
-  "1.34.4",
-  "1.35.12",
-  "1.36.8",
-  "1.37.3",
-  "1.38.0-rc.0",
-];
-
 const upstream = "registry.k8s.io";
 
 /** Whether {@link kubeadmImages} is certain for a version. A later patch release may have another etcd, CoreDNS or pause image. */
 export function areImagesKnown(version: string): boolean {
-  return newestKnown.some((newest) => minor(newest) === minor(version) && !gt(version, newest));
+  const known = knownMinorOf(version);
+  return known !== undefined && lte(version, known.compared);
 }
 
-/** The newest known release of a minor version of Kubernetes, such as 34; `undefined` if none has been released. */
-export function newestKnownRelease(minorVersion: number): string | undefined {
-  return newestKnown.find((one) => minor(one) === minorVersion && !one.includes("-"));
+/**
+ * The images of {@link kubeadmImages} that a mirror is expected to have. An unknown minor version most likely has other tags of etcd,
+ * CoreDNS and pause, so those are left out: only its kubeadm can name them.
+ */
+export function expectedImages(
+  version: string,
+  cluster: Tree,
+  withEtcd: boolean,
+): readonly string[] {
+  const images = kubeadmImages(version, cluster, withEtcd);
+  if (knownMinorOf(version) !== undefined) return images;
+  const [, ...guessed] = tagsOf(version);
+  return images.filter((image) => !guessed.some((tag) => image.endsWith(`:${tag}`)));
+}
+
+function tagsOf(version: string): Tags {
+  return tags.findLast(([since]) => gte(version, since)) ?? tags[0];
 }
 
 /** The release of a stacked etcd; `undefined` if the user's tag is no version. */
@@ -77,7 +80,7 @@ export function kubeadmImages(
   cluster: Tree,
   withEtcd: boolean,
 ): readonly string[] {
-  const [, etcd, coredns, pause] = tags.findLast(([since]) => gte(version, since)) ?? tags[0];
+  const [, etcd, coredns, pause] = tagsOf(version);
   const setting = (path: string, otherwise: string): string => {
     const value = valueAt(cluster, path);
     return typeof value === "string" && value !== "" ? value : otherwise;

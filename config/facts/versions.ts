@@ -1,7 +1,12 @@
 import { minor as minorOf } from "semver";
 
+import { highestKnownMinor, knownMinors } from "./knownMinors";
+
 /** The lowest and the highest supported Kubernetes minor version. */
-export const supportedMinors = { lowest: 30, highest: 38 } as const;
+export const supportedMinors: Readonly<Record<"lowest" | "highest", number>> = {
+  lowest: minorOf(knownMinors[0].newest),
+  highest: minorOf(highestKnownMinor.newest),
+};
 
 /** The highest of them that has a release. A higher one is only known from its release candidate, and has no packages yet. */
 export const newestReleasedMinor = 37;
@@ -11,6 +16,9 @@ export const newestReleasedMinor = 37;
  * kubelet and its node's kube-proxy, and kubeadm's preflight has it between a kubelet and kubeadm.
  */
 export const kubeletSkew = 3;
+
+/** The minor version after the supported ones, which `kubernetes.allowUnknownMinor` can allow. */
+export const unknownMinor: number = supportedMinors.highest + 1;
 
 /** kubeadm's configuration API. `v1beta4` exists since 1.31, and 1.36 removed `v1beta3` (kubeadm's release notes). */
 export type KubeadmApi = "v1beta3" | "v1beta4";

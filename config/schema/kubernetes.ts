@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-import { kubeadmValidityHours, supportedMinors } from "../facts/versions";
+import { kubeadmValidityHours, supportedMinors, unknownMinor } from "../facts/versions";
 import { rollout } from "./rollout";
 import { exactVersion, fileTexts, fragment } from "./values";
 
@@ -45,7 +45,17 @@ export const kubernetes = z.strictObject({
     .describe(
       `The exact Kubernetes version, from 1.${lowest} to 1.${highest}. A new value upgrades the cluster, one minor version at a time.`,
     )
-    .meta({ examples: ["1.37.2"] }),
+    .meta({ examples: ["1.37.4"] }),
+  allowUnknownMinor: z
+    .int(
+      `must be the number of a minor version, such as ${unknownMinor} for Kubernetes 1.${unknownMinor}`,
+    )
+    .min(1)
+    .optional()
+    .describe(
+      `Allows \`version\` to be of this minor version, which kubeadm-ha does not know yet. Only the next one can be allowed: ${unknownMinor} for Kubernetes 1.${unknownMinor}. The plan says what is unchecked, and what is known to be harmful is still refused.`,
+    )
+    .meta({ examples: [unknownMinor] }),
   cluster: fragment
     .default({})
     .describe(

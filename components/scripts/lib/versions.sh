@@ -15,6 +15,7 @@ lowest_etcd_before() {
   case $1 in
     6) printf 3.5.32 ;;
     7) printf 3.6.11 ;;
-    *) printf 3.0.0 ;;
+    # Whatever a later guide will say, etcd never skips a minor version.
+    *) printf '3.%d.0' $(($1 - 1)) ;;
   esac
 }

@@ -56,10 +56,11 @@ import { restoreHostProblems } from "./restore";
 import { rule, type Rule, type Settings } from "./rule";
 import { workerNameProblems } from "./servingCertificates";
 import { staticPodProblems } from "./staticPods";
-import { kubernetesVersionProblems } from "./versions";
+import { ipvsProblems, kubernetesVersionProblems } from "./versions";
 
 const rules: readonly Rule[] = [
   rule(["kubernetes"], kubernetesVersionProblems),
+  rule(["kubernetes"], ipvsProblems),
   rule(["kubernetes"], anonymousAccessProblems),
   rule(["kubernetes"], decidedSettingProblems),
   rule(["kubernetes", "name"], clusterNameProblems),

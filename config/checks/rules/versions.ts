@@ -1,16 +1,39 @@
 import { minor as minorOf } from "semver";
 
+import { ipvsEnd, usesIpvs } from "../../facts/ipvs";
+import { supportedMinors, unknownMinor } from "../../facts/versions";
+import { valueAt } from "../../schema/fragments/tree";
 import type { Problem } from "../problem";
-import { supportedMinors } from "../../facts/versions";
 import type { Settings } from "./rule";
 
-/** The Kubernetes version is supported. */
+/** The Kubernetes version is supported, or the user has allowed the one after the supported ones. */
 export function kubernetesVersionProblems({
-  kubernetes: { version },
+  kubernetes: { version, allowUnknownMinor },
 }: Settings<"kubernetes">): Problem[] {
   const minor = minorOf(version);
   const { lowest, highest } = supportedMinors;
   if (minor >= lowest && minor <= highest) return [];
-  const message = `${version} is not supported; choose a version from 1.${lowest} to 1.${highest}`;
+  if (minor === unknownMinor && minor === allowUnknownMinor) return [];
+  const message =
+    minor < lowest
+      ? `${version} is not supported; choose a version from 1.${lowest} to 1.${highest}`
+      : tooNewMessage(version);
   return [{ path: "kubernetes.version", message }];
+}
+
+/** Why a version above the supported ones is refused, and how to go on. */
+export function tooNewMessage(version: string): string {
+  const refusal = `${version} is newer than this kubeadm-ha, which knows Kubernetes up to 1.${supportedMinors.highest}; update kubeadm-ha (kubeadm-ha/docs/operate/updating.md)`;
+  return minorOf(version) === unknownMinor
+    ? `${refusal}, or set kubernetes.allowUnknownMinor: ${unknownMinor} to use 1.${unknownMinor} unchecked`
+    : `${refusal}, because kubernetes.allowUnknownMinor only reaches 1.${unknownMinor}`;
+}
+
+/** kube-proxy still starts in the mode `ipvs`. */
+export function ipvsProblems({ kubernetes }: Settings<"kubernetes">): Problem[] {
+  const hasGate = valueAt(kubernetes.kubeProxy, "featureGates.KubeProxyIPVS") === true;
+  const end = hasGate ? ipvsEnd.removed : ipvsEnd.disabled;
+  if (!usesIpvs(kubernetes) || minorOf(kubernetes.version) < end) return [];
+  const message = `kube-proxy does not start in the mode ipvs from Kubernetes 1.${end} on; change to nftables before the upgrade`;
+  return [{ path: "kubernetes.kubeProxy.mode", message }];
 }

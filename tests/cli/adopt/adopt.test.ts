@@ -7,6 +7,7 @@ import { describeEtcd } from "../../../cli/adopt/etcd/describe";
 import { describeNodes } from "../../../cli/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/adopt/own/adoptOwnCluster";
 import { Failure } from "../../../cli/failure";
+import { unknownMinor } from "../../../config/facts/versions";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { hostKey, World } from "../init/world";
 import { adminBinding, pki, publicHalf, RunningCluster } from "./runningCluster";
@@ -563,4 +564,14 @@ describe("a cluster of kubeadm-ha", () => {
     world.write(file, salt);
     expect(Object.keys((await settings()).adopt.hosts)).toHaveLength(4);
   });
+});
+
+it("a cluster of the minor version after the known ones needs kubernetes.allowUnknownMinor", async () => {
+  const version = `1.${unknownMinor}.1`;
+  cluster.configuration.kubernetesVersion = `v${version}`;
+  for (const { node } of Object.values(cluster.hosts))
+    node.status.nodeInfo.kubeletVersion = `v${version}`;
+  expect(await refusal()).toContain(`or set kubernetes.allowUnknownMinor: ${unknownMinor}`);
+  const { kubernetes } = await settings("--set", `kubernetes.allowUnknownMinor=${unknownMinor}`);
+  expect(kubernetes).toMatchObject({ version, allowUnknownMinor: unknownMinor });
 });

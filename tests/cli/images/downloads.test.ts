@@ -34,6 +34,18 @@ it("knows every released minor version, and warns of a later patch release", () 
   ]);
 });
 
+it("guesses no tag of etcd, CoreDNS and pause for an unknown minor version", () => {
+  const version = `1.${supportedMinors.highest + 1}.0`;
+  const { images, warnings } = downloadsOf({
+    ...spec,
+    kubernetes: { ...spec.kubernetes, version },
+  });
+  const sources = images.map(({ source }) => source);
+  expect(sources).toContain(`registry.k8s.io/kube-apiserver:v${version}`);
+  expect(sources.filter((image) => /etcd|coredns|pause/.test(image))).toEqual([]);
+  expect(warnings).toEqual([expect.stringContaining(`--kubernetes-version v${version}`)]);
+});
+
 it("an external etcd needs archives instead of an image, and its roles' packages", () => {
   const external = specOf(stackFile({ etcd: 3, kind: "nginx" }));
   const { images, archives, packages } = downloadsOf({ ...external, mirror });

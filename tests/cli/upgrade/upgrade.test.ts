@@ -9,6 +9,7 @@ import { createProgram } from "../../../cli/program";
 import { runPulumi } from "../../../cli/pulumi";
 import { pulumiUp } from "../../../cli/upgrade/runs";
 import { assignments } from "../../../components/steps/assignments";
+import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
 import { agent, stackFile } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 
@@ -323,12 +324,38 @@ Clients use APIs that the route removes:
   it.each([
     ["1.34.3", "add --yes"],
     ["1.34", "an exact version"],
-    ["1.99.0", "from 1.30 to 1.38"],
+    ["1.29.0", "from 1.30 to 1.38"],
+    ["1.99.0", "update kubeadm-ha"],
     ["1.30.9", "cannot go back"],
     ["1.34.3 --json", "add --dry-run"],
     ["1.33.4 --via 1.34.3", "not on the way"],
     ["1.34.3 --via 1.32.3,1.32.13", "at most one release"],
   ])("by upgrade %s", async (line, message) => {
     expect(await refusal(line)).toContain(message);
+  });
+});
+
+describe("the minor version after the known ones", () => {
+  const [known, unknown] = [`1.${supportedMinors.highest}.0`, `1.${unknownMinor}.1`];
+  beforeEach(() => {
+    offer(unknown);
+    apply(known, ...allSteps);
+  });
+
+  it("is refused, with the setting that allows it", async () => {
+    writeFileSync(file, textWith(known));
+    await expect(upgrade(`${unknown} --yes`)).rejects.toThrow(
+      /update kubeadm-ha .* or set kubernetes\.allowUnknownMinor/,
+    );
+    expect(ran).toEqual([]);
+  });
+
+  it("is reached with that setting, and no image or release of etcd is guessed", async () => {
+    writeFileSync(file, textWith(known, ` allowUnknownMinor: ${unknownMinor}`));
+    lack(/etcd|coredns|pause/);
+    await upgrade(`${unknown} --yes`);
+    expect(printed).toMatch(new RegExp(`^ {2}1\\. +Kubernetes ${unknown} *$`, "m"));
+    expect(printed).toContain("does not know which images of etcd, CoreDNS and pause");
+    expect(ran).toEqual([unknown]);
   });
 });

@@ -56,6 +56,16 @@ it("accepts the only stack file, with advice, and without loading Pulumi's libra
   });
 });
 
+it("warns of an end of life, and still accepts the file", () => {
+  write("Pulumi.prod.yaml", valid.replace("1.37.2", "1.30.14"));
+  expect(validate()).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(
+      /^warning: Kubernetes 1\.30 reached its end of life on 2025-07-15, .*\n {2}fix: upgrade .*\n$/,
+    ),
+  });
+});
+
 it("checks the keys of pki only if Pulumi decrypts them", () => {
   write("Pulumi.prod.yaml", `${valid}  pki: { sa.key: { secure: "v1:a:b" } }\n`);
   expect(validate()).toMatchObject({

@@ -25,6 +25,7 @@ const complete: SpecInput = {
   endpoint: "api.example.com",
   kubernetes: {
     version: "1.37.2",
+    allowUnknownMinor: 39,
     ignorePreflightErrors: ["Swap"],
     kubeletServingCertificates: true,
     kubeletArguments: { "cloud-provider": "external" },

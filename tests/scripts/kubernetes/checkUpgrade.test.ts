@@ -190,6 +190,7 @@ describe("another release of etcd alone", () => {
   it.each([
     ["3.5.31", "3.6.5-0", "etcd has 3.5.31, and upgrades to 3.6 are safe from 3.5.32 on"],
     ["3.5.35", "3.7.3-0", "etcd has 3.5.35, and upgrades to 3.7 are safe from 3.6.11 on"],
+    ["3.6.11", "3.8.0-0", "etcd has 3.6.11, and upgrades to 3.8 are safe from 3.7.0 on"],
     ["3.7.3", "3.6.11-0", "etcd has 3.7.3, and cannot go back to 3.6.11"],
   ])("is refused from %s to %s", (release, tag, message) => {
     running("1.37.2", release);

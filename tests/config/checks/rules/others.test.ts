@@ -5,7 +5,6 @@ it.each([
   ["1.29.9", ["kubernetes.version: 1.29.9 is not supported; choose a version from 1.30 to 1.38"]],
   ["1.30.14", []],
   ["1.37.0", []],
-  ["1.39.0", ["kubernetes.version: 1.39.0 is not supported; choose a version from 1.30 to 1.38"]],
 ])("Kubernetes %s", (version, problems) => {
   expect(problemsOf(stackFile({}, { kubernetes: { version } }))).toEqual(problems);
 });

@@ -1,0 +1,109 @@
+// Warns of versions and settings that age. The result depends on the date, so it may be shown, and must never reach a resource's inputs.
+import { minor } from "semver";
+
+import { ciliumMinors, ciliumVersion, isTestedWithCilium } from "../facts/cilium";
+import { ipvsEnd, usesIpvs } from "../facts/ipvs";
+import { daysToEndOfLife, faultOf, knownMinorOf } from "../facts/knownMinors";
+import { heldPoolsOf } from "../facts/pools";
+import { supportedMinors, unknownMinor } from "../facts/versions";
+import type { Spec } from "../schema/spec";
+import { argumentNameProblems } from "./rules/argumentNames";
+import { kubernetesFragmentProblems } from "./rules/fragments";
+
+/** A line about a version or a setting, and what to do about it. */
+export interface VersionWarning {
+  readonly problem: string;
+  readonly fix: string;
+}
+
+/** From so many days before its end of life on, a version gets a warning. */
+const noticeDays = 90;
+
+/** What `validate`, the plan, `status` and `init` say about the versions in a valid stack file. */
+export function versionWarnings(spec: Spec, now: Date): VersionWarning[] {
+  return [
+    ...unknownMinorWarnings(spec),
+    ...endOfLifeWarnings(spec, now),
+    ...faultWarnings(spec),
+    ...endingSettingWarnings(spec),
+  ];
+}
+
+/** About a version that the pod network's own project does not test with. */
+export function podNetworkWarnings({ kubernetes, network }: Spec): VersionWarning[] {
+  if (network.cni.plugin !== "cilium" || isTestedWithCilium(kubernetes.version)) return [];
+  const tested = `1.${ciliumMinors.lowest} to 1.${ciliumMinors.highest}`;
+  const problem = `the Cilium project tests Cilium ${ciliumVersion} with Kubernetes ${tested}, and not with 1.${minor(kubernetes.version)}`;
+  const fix = `choose a version from ${tested}, or look for a kubeadm-ha with a newer Cilium, or try this pair on a test cluster first`;
+  return [{ problem, fix }];
+}
+
+function unknownMinorWarnings({
+  kubernetes: { version, allowUnknownMinor = unknownMinor },
+}: Spec): VersionWarning[] {
+  const { highest } = supportedMinors;
+  if (minor(version) === unknownMinor) {
+    const problem = `kubeadm-ha does not know Kubernetes 1.${unknownMinor}, and treats it like 1.${highest}. Unchecked are: the settings, arguments and feature gates that it has removed; what it needs of the kernel, containerd and etcd; its images of etcd, CoreDNS and pause; and whether the pod network and the add-ons support it`;
+    const fix = `update kubeadm-ha when a release knows 1.${unknownMinor}; until then, read the "Urgent Upgrade Notes" of 1.${unknownMinor}, and try it on a test cluster first`;
+    return [{ problem, fix }];
+  }
+  if (allowUnknownMinor === unknownMinor) return [];
+  const problem = `kubernetes.allowUnknownMinor: ${allowUnknownMinor} has no effect, because this kubeadm-ha knows Kubernetes up to 1.${highest}, and the setting can only allow 1.${unknownMinor}`;
+  return [{ problem, fix: "remove this setting" }];
+}
+
+function endOfLifeWarnings(spec: Spec, now: Date): VersionWarning[] {
+  const { version } = spec.kubernetes;
+  const warnings: VersionWarning[] = [];
+  const ofCluster = endOfLifeText(version, now);
+  if (ofCluster !== undefined) {
+    const first = minor(version) === supportedMinors.highest ? "update kubeadm-ha, and " : "";
+    const fix = `${first}upgrade to a later minor version (kubeadm-ha/docs/operate/upgrades.md)`;
+    warnings.push({ problem: ofCluster, fix });
+  }
+  for (const { pool, kubeletVersion } of heldPoolsOf(spec)) {
+    const ofPool = endOfLifeText(kubeletVersion, now);
+    if (ofPool === undefined || ofPool === ofCluster) continue;
+    warnings.push({
+      problem: `the pool ${pool} holds its kubelets at ${kubeletVersion}, and ${ofPool}`,
+      fix: `raise or remove the kubeletVersion of the pool ${pool}`,
+    });
+  }
+  return warnings;
+}
+
+/** `undefined` if the end is far away, or unknown. */
+function endOfLifeText(version: string, now: Date): string | undefined {
+  const known = knownMinorOf(version);
+  if (known === undefined) return undefined;
+  const days = daysToEndOfLife(known, now);
+  if (days > noticeDays) return undefined;
+  return days > 0
+    ? `Kubernetes 1.${minor(version)} reaches its end of life on ${known.endOfLife}, and then gets no security fixes`
+    : `Kubernetes 1.${minor(version)} reached its end of life on ${known.endOfLife}, and gets no security fixes`;
+}
+
+function faultWarnings({ kubernetes: { version } }: Spec): VersionWarning[] {
+  const fault = faultOf(version);
+  if (fault === undefined) return [];
+  const fix = `set kubernetes.version to ${fault.fixed} or a later patch release`;
+  return [{ problem: `Kubernetes ${version} ${fault.harm}`, fix }];
+}
+
+/** About `ipvs`, and about the settings that the next minor version would refuse. */
+function endingSettingWarnings({ kubernetes }: Spec): VersionWarning[] {
+  const next = minor(kubernetes.version) + 1;
+  const upgraded = { kubernetes: { ...kubernetes, version: `1.${next}.0` } };
+  const ending = [...kubernetesFragmentProblems(upgraded), ...argumentNameProblems(upgraded)];
+  const warnings = ending.map(({ path }) => ({
+    problem: `Kubernetes 1.${next} no longer has ${path}`,
+    fix: `remove this setting before you upgrade to 1.${next}`,
+  }));
+  if (usesIpvs(kubernetes)) {
+    warnings.push({
+      problem: `kube-proxy's mode ipvs is to be switched off in Kubernetes 1.${ipvsEnd.disabled}, and removed in 1.${ipvsEnd.removed}`,
+      fix: "set kubernetes.kubeProxy.mode to nftables, which needs Linux 5.13, and is stable from Kubernetes 1.33 on",
+    });
+  }
+  return warnings;
+}
