@@ -68,16 +68,22 @@ describe("the initialization", () => {
     expect(cluster.applied()).toContain("name: kubeadm-ha:joiners:node-bootstrapper");
   });
 
-  it.each([
-    ["unable to create a new DNS service: unexpected EOF", 0, 2],
-    ["the kubelet is not healthy", 1, 1],
-  ])("repeats kubeadm's requests only after a closed connection: %s", (error, code, runs) => {
-    machine.write("/cluster/kubeadm-fails-once", error);
-    expect(init().code).toBe(code);
-    const calls = machine.calls("kubeadm").filter((call) => call.startsWith("kubeadm init "));
-    expect(calls.map((call) => call.includes("--skip-phases=preflight,"))).toEqual(
-      [false, true].slice(0, runs),
-    );
+  const repeated = (): string[] =>
+    machine.calls("kubeadm").filter((call) => call.includes("--skip-phases=preflight,"));
+
+  it.each(["unexpected EOF", "connection reset by peer", "write: broken pipe", "new words"])(
+    "repeats kubeadm's requests if the API answers after: %s",
+    (error) => {
+      machine.write("/cluster/kubeadm-loses-connection", error);
+      expect(init()).toEqual(succeeded);
+      expect(repeated()).toHaveLength(1);
+    },
+  );
+
+  it("does not repeat kubeadm's requests if the API does not answer", () => {
+    machine.write("/cluster/kubeadm-fails-once", "the kubelet is not healthy: EOF");
+    expect(init().stderr).toContain("the kubelet is not healthy");
+    expect(repeated()).toEqual([]);
   });
 
   it("creates the data of stacked etcd, whose members can only join a cluster", () => {

@@ -2,6 +2,7 @@
 # kubeadm for the scripts' tests: it writes files on the host, and changes the clusters of kubectl.sh and etcdctl.sh.
 #   /cluster/kubeadm-fails        it fails with this text after it has begun
 #   /cluster/kubeadm-fails-once   the same, the first time only
+#   /cluster/kubeadm-loses-connection   its first `init` fails with this text when the API answers already
 set -euo pipefail
 
 # check_etcd_folder CONFIGURATION: before anything is written.
@@ -59,6 +60,10 @@ case "$*" in
     control_plane cp1 192.168.1.21
     register cp1
     echo 200 >/cluster/api/127.0.0.1:6443
+    if [[ -e /cluster/kubeadm-loses-connection && $* != *--skip-phases* ]]; then
+      cat /cluster/kubeadm-loses-connection >&2
+      exit 1
+    fi
     echo 'kubeadm join 127.0.0.1:6443 --token abcdef.0123456789abcdef'
     ;;
   'join --config '*)

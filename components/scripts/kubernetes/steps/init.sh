@@ -95,11 +95,12 @@ initialize_cluster() {
   write_if_changed "$KUBEADM_ENDED" 0600 "$CLUSTER_ID"
 }
 
-# with_one_reconnection KUBEADM-INIT...: repeats the phases that use the API if a connection was closed. When HAProxy finds the API server
-# ready, it closes the connections that it has let through before, and kubeadm does not repeat every request.
+# with_one_reconnection KUBEADM-INIT...: repeats the phases that use the API, if kubeadm has failed although the API answers. When HAProxy
+# finds the API server ready, it closes the connections that it has let through before. kubeadm does not repeat every request, and its error
+# depends on the moment.
 with_one_reconnection() {
   "$@" && return
-  [[ $(tail -n 3 "$LOG") =~ EOF|"reset by" ]] || return 1
+  endpoint_answers --cacert "$PKI/ca.crt" || return 1
   "$@" --skip-phases=preflight,certs,kubeconfig,etcd,control-plane,kubelet-start
 }
 
