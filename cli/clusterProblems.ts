@@ -32,6 +32,8 @@ export const clusterProblems = {
   ApiServiceUnavailable: "An aggregated API does not answer, so no namespace can be deleted.",
   ContainerdDropInConflict:
     "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
+  StaticPodDuplicate:
+    "A static pod has a second manifest, which the kubelet may run in place of the stack's.",
   CertificateExpiresSoon:
     "A certificate on a control plane or etcd host expires within 21 days, or a kubelet gets no new one.",
   BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",

@@ -207,6 +207,8 @@ function noteOn({ kind, name, found }: Difference, answer: HostAnswer): { note?:
   }
   if (kind === "drop-in")
     return { note: "no run changes that file: correct or remove it, and restart containerd" };
+  if (kind === "manifest")
+    return { note: "the kubelet may run this file in place of the stack's: move it to /root" };
   if (kind === "credential") return { note: "the repair resets this node, and lets it join again" };
   if (kind === "package" && name === "kubeadm" && found !== "missing")
     return { note: "after a manual upgrade, set kubernetes.version instead of repairing this" };

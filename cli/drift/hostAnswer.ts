@@ -13,7 +13,8 @@ export interface Difference {
     | "swap"
     | "unit"
     | "nftables"
-    | "drop-in";
+    | "drop-in"
+    | "manifest";
   /** The path of the file or of the drop-ins' folder, or the name of the package, setting, module, unit or table. */
   readonly name: string;
   readonly expected: string;

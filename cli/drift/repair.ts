@@ -17,8 +17,8 @@ export function repairOf(host: string, baseline: string, { kind, name }: Differe
   if (kind === "file" && name === containerdFile) return steps("update");
   if (kind === "package" && ["kubelet", "kubectl", "containerd", "containerd.io"].includes(name))
     return steps("update");
-  // No run changes the drop-ins of others.
-  if (kind === "drop-in") return [];
+  // No run changes the files of others.
+  if (kind === "drop-in" || kind === "manifest") return [];
   // After a manual `kubeadm upgrade`, this check keeps the control planes from going back to an older minor version.
   if (kind === "package" && name === "kubeadm") return [...steps(), "check-members"];
   // It starts the member at once. Other members may need it for a majority while they restart.

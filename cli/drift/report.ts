@@ -98,6 +98,8 @@ function sentence({ kind, name, expected, found }: Difference): string {
       return `nftables has no table ${name}`;
     case "drop-in":
       return printable(found);
+    case "manifest":
+      return `${name} is ${found}`;
     case "swap":
       return "swap is on";
     case "sysctl":

@@ -68,6 +68,12 @@ export function hostRules(spec: NamedSpec): Rules {
       severity: "warning",
       summary: "a drop-in of containerd cannot be read, or undoes a setting of the stack",
     },
+    StaticPodDuplicate: {
+      expr: `${series(problemMetric, 'problem="StaticPodDuplicate"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "a static pod has a second manifest",
+    },
     LastRunFailed: {
       expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
       for: "15m",

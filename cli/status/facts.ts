@@ -66,6 +66,8 @@ export interface HostFacts {
   readonly waiting?: WaitingFacts;
   /** What is wrong with a node's drop-ins for containerd. It comes with `waiting`, for which workers are asked too. */
   readonly dropInProblem?: string;
+  /** Further files that define one of the stack's static pods, with paths that are quoted for the shell. Only there if there are any. */
+  readonly secondManifests?: readonly { readonly pod: string; readonly file: string }[];
 }
 
 /** What the cluster has recorded of its last replacement of keys. */

@@ -149,6 +149,12 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
       dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
     ),
+  StaticPodDuplicate: ({ answers }) =>
+    [...answers.keys()].flatMap((name) =>
+      (factsOf(answers, name).secondManifests ?? []).map(
+        ({ pod, file }) => `${name}: ${file} is a second manifest of ${pod}`,
+      ),
+    ),
   CertificateExpiresSoon(seen) {
     const { spec, answers, now } = seen;
     const soon = soonOf(spec);

@@ -115,6 +115,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "static-pods": controlPlanes,
   "user-pods": controlPlanes,
   "user-pods-proof": controlPlanes,
+  "running-pods": controlPlanes,
   "control-plane-files": controlPlanes,
   encryption: controlPlanes,
   "static-pod-rollback": controlPlanes,

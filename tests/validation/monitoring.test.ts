@@ -124,6 +124,7 @@ const healthy: Series = {
   [pod("ready", "kube-dns", "w2")]: constant(0),
   [pod("restarts_total", "kube-scheduler", "cp3")]: constant(40),
   [found("ContainerdDropInConflict")]: constant(0),
+  [found("StaticPodDuplicate")]: constant(0),
   [found("LastRunFailed")]: constant(0),
   [found("ProbeFailed")]: constant(0),
   [found("StatusIncomplete")]: constant(0),
@@ -211,6 +212,7 @@ const faults: Readonly<Record<string, Series>> = {
   PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
   NoNodeForPods: { [onHost("kubeadm_ha_pods_without_node")]: constant(3) },
   ApiServiceUnavailable: { [apiService("cp2")]: constant(1) },
+  StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
   ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),

@@ -33,6 +33,7 @@ is_healthy() {
 
 # stop_stacked_etcd: also stops the API server, which needs it.
 stop_stacked_etcd() {
+  refuse_second_manifests
   install -d -m 0700 "$STOPPED_MANIFESTS"
   without_kubelet stop_static_pods kube-apiserver etcd
 }

@@ -82,6 +82,11 @@ describe("a cluster whose Nodes are Ready is degraded", () => {
       "SchedulerMissing: no kube-scheduler has renewed the leader's lease for 31 s",
     ],
     [
+      "a second manifest of a static pod",
+      stacked().change("cp2", { secondManifests: [{ pod: "kube-system/etcd", file: "/m/old" }] }),
+      "StaticPodDuplicate: cp2: /m/old is a second manifest of kube-system/etcd",
+    ],
+    [
       "no controller manager",
       stacked().read(lease("kube-controller-manager", 600)),
       "ControllerManagerMissing: no kube-controller-manager has renewed the leader's lease for 10 min",

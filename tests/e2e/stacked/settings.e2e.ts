@@ -1,5 +1,7 @@
 import yaml from "js-yaml";
 
+import type { Status } from "../../../cli/status/status";
+import { clusterStatus } from "../../../lab/pulumi";
 import {
   certificateNames,
   expectNewCertificates,
@@ -7,6 +9,7 @@ import {
 } from "../support/cluster/certificates";
 import { stepTimes } from "../support/cluster/journal";
 import { containerStarts, lostLeadership, runsWith } from "../support/cluster/staticPods";
+import { driftOf } from "../support/hosts/drift";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
@@ -85,6 +88,31 @@ describe("settings of a running cluster", () => {
     expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=2h")).toBe(true);
   });
 
+  it("stop at a copy beside a manifest, which status and drift name too, and arrive after the printed fix", async () => {
+    const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+    await stacked.outputOf("cp2", `cp ${manifest} ${manifest}.bak`);
+    const { stdout } = await clusterStatus(stacked.lab, ["--json"]);
+    expect((JSON.parse(stdout) as Status).problems).toContainEqual(
+      expect.objectContaining({
+        name: "StaticPodDuplicate",
+        text: `cp2: ${manifest}.bak is a second manifest of kube-system/kube-apiserver`,
+      }),
+    );
+    const { hosts } = await driftOf(stacked);
+    expect(hosts.flatMap(({ differences }) => differences)).toMatchObject([
+      { kind: "manifest", name: `${manifest}.bak` },
+    ]);
+
+    stacked.writeStackFile(withEventTtl("3h"));
+    const output = await stacked.failingUp();
+    expect(output).toContain(`${manifest}.bak also defines kube-system/kube-apiserver`);
+    await stacked.outputOf("cp2", /`sudo (mv .*?)` on cp2/.exec(output)?.[1] ?? "false");
+    await stacked.pulumiUp();
+    for (const name of controlPlanes) {
+      expect(await runsWith(stacked, name, "kube-apiserver", "--event-ttl=3h")).toBe(true);
+    }
+  });
+
   it("return to their defaults when they leave the stack file; certificates that are due are renewed, without a restart of etcd", async () => {
     const before = await containerStarts(stacked, controlPlanes);
     const shown = await shownCertificates(stacked, "cp1");
@@ -93,7 +121,7 @@ describe("settings of a running cluster", () => {
       kubernetes({ certificates: { validityHours: 9000, earlyRenewalHours: 100 } }),
     );
     await upWhileWriting(stacked, "settings removed, certificates renewed");
-    expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=2h")).toBe(false);
+    expect(await runsWith(stacked, "cp1", "kube-apiserver", "--event-ttl=3h")).toBe(false);
     await expectNewCertificates(stacked, "cp1", shown);
     const after = await containerStarts(stacked, controlPlanes);
     for (const name of controlPlanes) {

@@ -80,6 +80,12 @@ describe("on a control plane with stacked etcd", () => {
     expect(observed().nodes).toBeUndefined();
   });
 
+  it("names a second manifest of a static pod", () => {
+    const file = "/etc/kubernetes/manifests/kube-apiserver.yaml.bak";
+    machine.write(file, '{"metadata":{"name":"kube-apiserver","namespace":"kube-system"}}');
+    expect(observed().secondManifests).toEqual([{ pod: "kube-system/kube-apiserver", file }]);
+  });
+
   it("leaves out a member that does not answer", () => {
     machine.stopControlPlane("cp1");
     expect(Object.keys(observed())).toEqual(["apiServerReady", "nodes", "podsReached"]);

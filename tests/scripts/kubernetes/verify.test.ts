@@ -48,6 +48,13 @@ it("reports nodes with another version, and missing ones", () => {
   );
 });
 
+it("reports an API server with another version, although its kubelet has the right one", () => {
+  host.write("/cluster/versions/192.168.1.22:6443", "v1.36.7");
+  expect(failure()).toContain("cp1: verify: the API server of cp2 runs v1.36.7, and not v1.37.2\n");
+  host.write("/cluster/versions/192.168.1.22:6443", "v1.37.2+fips");
+  expect(host.verify().code).toBe(0);
+});
+
 it("expects the pool's version of a worker that is held back", () => {
   const held = { HELD_KUBELETS: "w1 v1.36.7\n" };
   expect(host.verify(held).stderr).toContain(

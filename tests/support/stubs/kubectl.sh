@@ -7,6 +7,7 @@
 #   /cluster/cilium          Cilium's DaemonSet in JSON; cilium-config/KEY: its settings; cilium-operators: how many are ready
 #   /cluster/coredns         the nodes of CoreDNS's pods
 #   /cluster/metrics         of the API servers             /cluster/kubeadm-config, kube-proxy-config, coredns-image: see kubeadmPhases.sh
+#   /cluster/versions/HOST:PORT   the version of an API server. Default: v1.37.2
 #   /cluster/applied         everything that was applied
 #   /cluster/down            the API does not answer; the error
 #   /cluster/refusals        how many requests an API server that is starting refuses
@@ -28,9 +29,11 @@ while (($# > 0)); do
     *) break ;;
   esac
 done
-# The tests' manifests with DaemonSets are in JSON.
+# The tests' manifests with DaemonSets are in JSON. Those of static pods are as kubeadmPhases.sh writes them.
 if [[ $* == 'patch --local '* ]]; then
-  jq . 2>/dev/null || true
+  text=$(</dev/stdin)
+  jq . <<<"$text" 2>/dev/null || jq -Rs '(capture("image: (?<image>(.*/)?(?<name>[^/:]*):.*)") // empty) as $pod
+    | {metadata: {name: $pod.name, namespace: "kube-system"}, spec: {containers: [$pod + {command: [scan("- (--.*)")[]]}]}}' <<<"$text"
   exit
 fi
 [[ -e $kubeconfig ]] || fail "error: stat $kubeconfig: no such file or directory"
@@ -183,6 +186,10 @@ case "$namespace $*" in
   *' get configmap kube-proxy -o jsonpath={.data.config\.conf}') cat /cluster/kube-proxy-config ;;
   *' get deployment coredns --ignore-not-found -o jsonpath='*) show /cluster/coredns-image ;;
   *' get configmap coredns --ignore-not-found -o json') ;;
+  *' get --raw /version')
+    version=$(show "/cluster/versions/${server#*//}")
+    echo "{\"gitVersion\":\"${version:-v1.37.2}\"}"
+    ;;
   *' get --raw /metrics') show /cluster/metrics ;;
   *)
     fail "unexpected call: kubectl $*"

@@ -4,6 +4,8 @@
 #   /host/kubelet                 the kubelet runs, with this configuration
 #   /host/packages/NAME           an installed version
 #   /host/pods/NAME               a static pod's running container: its manifest. /host/ids/NAME: its id
+#   /host/stuck/NAME              the manifest with which its containers start, whatever its file says
+#   /host/images                  what containerd lists for an image
 #   /host/started                 the static pods whose containers were started, a name a line
 # A component whose manifest has `--broken=TEXT` logs that and does not work. So does a kubelet with `broken: TEXT` in its configuration.
 # With the argument `--broken=TEXT`, a kubelet does not work either, nor in the version 1.37.13. With `late: TEXT` it ends after some seconds,
@@ -109,6 +111,13 @@ case "${0##*/} $*" in
     echo "$pod-0"
     show "/host/ids/$pod"
     ;;
+  'ctr -n k8s.io containers info '*)
+    pod=${!#}
+    pod=${pod%-*}
+    if [[ -e /host/stuck/$pod ]]; then pod=/host/stuck/$pod; else pod=/host/pods/$pod; fi
+    jq -Rs '{Image: capture("image: (?<name>.*)").name, Spec: {process: {args: [scan("- (--.*)")[]]}}}' <"$pod"
+    ;;
+  'ctr -n k8s.io images ls name=='*) echo 'REF TYPE DIGEST' && show /host/images ;;
   'ctr -n k8s.io tasks ls')
     echo 'TASK PID STATUS'
     for id in /host/ids/*; do echo "$(<"$id") 4711 RUNNING"; done

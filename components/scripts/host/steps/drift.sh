@@ -25,6 +25,7 @@ main() {
     while IFS=$'\t' read -r kind name value; do
       "compare_$kind" "$name" "$value" </dev/null
     done <"$list"
+    if [[ $list == "$BASELINES/update/list" && $(owner) == *" control-plane" ]]; then report_second_manifests; fi
   done
 }
 
@@ -46,6 +47,12 @@ has_booted() {
 differs() {
   local IFS=$'\t'
   printf 'differs\t%s\n' "$*"
+}
+
+# report_second_manifests: no baseline can list the files that must not exist.
+report_second_manifests() {
+  local pod file
+  while IFS=$'\t' read -r pod file; do differs manifest "$file" absent "a second manifest of $pod"; done < <(second_manifests)
 }
 
 # compare_file PATH 'MODE OWNER DIGEST'

@@ -25,8 +25,8 @@ main() {
   fi
   cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
-    <(for_part existing-etcd apart_from_etcd) <(for_part key-replacement read_key_replacement) \
-    <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins)
+    <(for_part control-plane duplicate_manifests) <(for_part existing-etcd apart_from_etcd) \
+    <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins)
 }
 
 kubernetes() {
@@ -76,6 +76,12 @@ wrong_drop_ins() {
   [[ $(owner) == *" "@(control-plane|worker) && -f $CONTAINERD_TOML ]] || return 0
   problem=$(drop_in_problem "$(<"$CONTAINERD_TOML")")
   [[ -z $problem ]] || jq -nc --arg text "$problem" '{dropInProblem: ($text | gsub("[^ -~]"; " ")[:1000])}'
+}
+
+duplicate_manifests() {
+  local found
+  found=$(second_manifests)
+  [[ -z $found ]] || jq -Rnc '{secondManifests: [inputs | split("\t") | {pod: .[0], file: .[1]}]}' <<<"$found"
 }
 
 # for_part NAME COMMAND...: runs the command if this host has that part.

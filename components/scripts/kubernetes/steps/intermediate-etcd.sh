@@ -14,6 +14,7 @@ main() {
     note "not a member yet"
     return
   fi
+  refuse_second_manifests
   release=$(etcd_release_in <"$MANIFESTS/etcd.yaml")
   [[ -n $release ]] || cannot_check "whether this member needs etcd $INTERMEDIATE_ETCD, because the tag of its image is no version" \
     "keep the versions that the cluster has, and set kubernetes.cluster.etcd.local.imageTag to $INTERMEDIATE_ETCD-0 for one run"

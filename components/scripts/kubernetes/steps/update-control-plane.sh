@@ -26,6 +26,7 @@ main() {
     leave_to_join "not a member yet"
     return
   fi
+  refuse_second_manifests
   renew_kubelet_certificate
   start_node
   revive_with_new_etcd_ca
@@ -61,6 +62,7 @@ main() {
   if [[ $version == "$KUBERNETES_VERSION" ]]; then limit=$(date -d "$CERTIFICATES_UNTIL" +%s); fi
   renew_certificates "${limit:-1e12}" --config "$SETTINGS_FILE"
   update_static_pods
+  require_running_as_written
   restart_with_renewed_certificates "${RESTARTED[@]}"
   # Nodes that join later read the settings from kubeadm's own record.
   upload_config kubeadm

@@ -15,6 +15,7 @@ main() {
     note "the join starts the static pods"
     return
   fi
+  refuse_second_manifests
   changed=$(changed_user_pods)
   [[ -z $changed ]] || keep_former_pods "$changed"
   install_user_pods

@@ -14,6 +14,7 @@ main() {
   control_planes=$(pick joined-node 'name address' role=control-plane <<<"$NODES")
   verify_api_servers "$control_planes"
   verify_versions
+  verify_api_server_versions "$control_planes"
   [[ -z $DUAL_STACK ]] || verify_ipv6_nodes "$(without_left_out "$names")"
   approve_waiting_requests
   if [[ $POD_NETWORK != none ]]; then
@@ -91,6 +92,17 @@ verify_versions() {
   done
   [[ -z $wrong ]] || die "not at v$KUBERNETES_VERSION:$wrong" \
     "if a host is down, set \`maintenance: true\` in its entry; run all steps of those that are up again: $(repeat_steps "${behind[@]}")"
+}
+
+# verify_api_server_versions CONTROL-PLANES: asks each API server itself, because a Node only has its kubelet's version.
+verify_api_server_versions() {
+  local name address version
+  while read -r name address; do
+    version=$(through_api_server "$address" proof_kube get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
+      cannot_check "the version of $name's API server" "see why it does not answer at $address:6443"
+    [[ ${version%%[-+]*} == "v$KUBERNETES_VERSION" ]] || die "the API server of $name runs $version, and not v$KUBERNETES_VERSION" \
+      "run all steps of that host again, which correct its manifests or name the file that overrides them: $(repeat_steps "$name")"
+  done < <(without_left_out "$1" | pick host 'name address')
 }
 
 verify_api_servers() {

@@ -1,0 +1,90 @@
+# Whether a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory whose
+# name does not begin with a dot. If two files define the same pod, it may run either.
+
+# pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest.
+pod_in() {
+  { parse_manifest "$(<"$1")"; } 2>>"$LOG"
+}
+
+# our_pod_names: prints NAMESPACE/NAME of each static pod of kubeadm and of the setting staticPods.
+our_pod_names() {
+  local pod
+  printf 'kube-system/%s\n' kube-apiserver kube-controller-manager kube-scheduler
+  if [[ ! -f $STATE/existing-etcd && (-f $MANIFESTS/etcd.yaml || -f $STOPPED_MANIFESTS/etcd.yaml) ]]; then echo kube-system/etcd; fi
+  for pod in $(parts_in "$POD_TRACES" container "$(pods_in "$POD_TRACES")"); do echo "${pod%"-$HOST_NAME"/*}"; done
+}
+
+# second_manifests: prints a line for each further file that defines one of those pods: the pod, a tab, and the path, quoted for the shell.
+second_manifests() {
+  local file pod ours
+  ours=$(printf '%s\n' "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml && manifests_of "$(pods_in "$POD_TRACES")")
+  for file in "$MANIFESTS"/*; do
+    [[ -f $file && $'\n'$ours$'\n' != *$'\n'"$file"$'\n'* ]] || continue
+    pod=$(pod_in "$file" | jq -rs '.[0].metadata | "\(.namespace // "default")/\(.name)"') || continue
+    if grep -qxF "$pod" <<<"$(our_pod_names)"; then printf '%s\t%q\n' "$pod" "$file"; fi
+  done
+}
+
+# refuse_second_manifests: ends the step, because with such a file the pod can neither be changed nor stopped.
+refuse_second_manifests() {
+  local pod file found='' files=()
+  while IFS=$'\t' read -r pod file; do
+    found+=$'\n'"    $file also defines $pod" files+=("$file")
+  done < <(second_manifests)
+  [[ -z $found ]] || die "a static pod has a second manifest, which the kubelet may run in place of the stack's:$found" \
+    "run \`sudo mv --backup=numbered ${files[*]} /root/\` on $HOST_NAME, which may restart that pod, then $RUN_AGAIN"
+}
+
+# require_running_as_written: ends the step if a static pod of kubeadm runs with another image or other arguments than in its manifest.
+require_running_as_written() {
+  local name difference
+  for name in $(static_pods); do
+    # The kubelet may be replacing the pod, and gives an API server a minute to end.
+    wait_until 120 "$name to follow its manifest" runs_as_written "$name" && continue
+    refuse_second_manifests
+    die "$name does not run as $MANIFESTS/$name.yaml says: $difference" \
+      "see \`journalctl -u kubelet\` on this host, and restart the kubelet, then $RUN_AGAIN; the next control plane nodes were not changed"
+  done
+}
+
+# runs_as_written NAME: sets the caller's `difference`. Whether the pod runs at all is for the smoke test to say.
+runs_as_written() {
+  local ids id wanted running
+  difference="not checked, because containerd or kubectl fails; see $LOG"
+  ids=$(running_containers "$1") && wanted=$(pod_in "$MANIFESTS/$1.yaml") || return 1
+  for id in $ids; do
+    running=$(ctr -n k8s.io containers info "$id") || return 1
+    compare_container "$1" "$wanted" "$running" || return 1
+  done
+}
+
+# compare_container NAME POD-JSON CONTAINER-JSON: sets the caller's `difference`. It names arguments without their values, which may be
+# secret. The kubelet expands an argument with a `$`, so only the name of such an argument is compared.
+compare_container() {
+  local found wanted_image image arguments
+  # shellcheck disable=SC2016 # These variables are jq's.
+  found=$(jq -rs --arg name "$1" '
+    def flag: split("=")[0];
+    (.[0].spec.containers[] | select(.name == $name)) as $wanted | .[1] as $running
+    | ($wanted.command + $wanted.args) as $written | [$written[] | select(contains("$")) | flag] as $expanded
+    | def comparable: map(if flag | IN($expanded[]) then flag else . end);
+    ($written | comparable) as $a | ($running.Spec.process.args | comparable) as $b
+    | [$wanted.image, $running.Image, ($a - $b + ($b - $a) | map(flag) | unique | join(", "))] | @tsv' <<<"$2$3") || return 1
+  IFS=$'\t' read -r wanted_image image arguments <<<"$found"
+  if ! is_same_image "$wanted_image" "$image"; then
+    difference="it has the image $image in place of $wanted_image"
+  elif [[ -n $arguments ]]; then
+    difference="these arguments differ: $arguments"
+  else
+    return 0
+  fi
+  return 1
+}
+
+# is_same_image WANTED RUNNING: containerd records any name of an image that has several. A name with a digest says nothing of a version.
+is_same_image() {
+  local digests
+  [[ ${1##*:} != "${2##*:}" && $1$2 != *sha256:* ]] || return 0
+  digests=$(ctr -n k8s.io images ls "name==$1" "name==$2" | awk 'NR > 1 { print $3 }')
+  [[ -n $(uniq -d <<<"$digests") ]]
+}
