@@ -18,7 +18,8 @@ import {
 } from "../../config/sources/stackSettings";
 import { readConfiguration } from "../configuration";
 import { Failure } from "../failure";
-import { proposedVersion } from "../init/options";
+import { podNetworkFor } from "../init/podNetwork";
+import { knownProposal } from "../init/version";
 import { warn } from "../print";
 import { fileOfStack, projectAt, selectedStack, stacksOf, type Project } from "../project";
 import { Overrides } from "../setup/overrides";
@@ -106,7 +107,8 @@ async function passwordsOf(
 
 function plannedSource(files: readonly string[]): Source {
   const overrides = new Overrides(files);
-  const settings = overrides.applyTo({ kubernetes: { version: proposedVersion } });
+  const version = knownProposal(podNetworkFor([], overrides), new Date());
+  const settings = overrides.applyTo({ kubernetes: { version } });
   const name = files.join(", ");
   const specWith = (plugin: string): Spec => {
     const values = overrides.applyTo(proposal(settings, plugin));
@@ -131,7 +133,10 @@ function proposal(settings: Tree, plugin: string): Tree {
   const kind = valueAt(settings, "loadBalancer.kind");
   const balancers = { kind: "haproxy", hosts: [{ name: "lb", address: "192.0.2.10" }] };
   return {
-    kubernetes: { version: proposedVersion, kubeletServingCertificates: true },
+    kubernetes: {
+      version: valueAt(settings, "kubernetes.version"),
+      kubeletServingCertificates: true,
+    },
     ssh: { user: "admin" },
     loadBalancer: kind === "existing" || kind === "none" ? {} : balancers,
     ...(isExternal && { etcd: { hosts: hosts("etcd", 30) } }),

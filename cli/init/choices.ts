@@ -3,8 +3,11 @@ import { hostOrAddress, machineAddress } from "../../config/schema/values";
 import { Failure } from "../failure";
 import type { Overrides } from "../setup/overrides";
 import { checkOf, type Check, type Questions } from "../setup/questions";
+import type { SurveyedHost } from "../setup/survey";
 import { parseTarget, targetIn, type Target, type WantedHost } from "../setup/target";
-import { proposedVersion, type InitOptions } from "./options";
+import type { InitOptions } from "./options";
+import { podNetworkFor } from "./podNetwork";
+import { knownProposal, upstreamProposal } from "./version";
 
 /** Turns the options that stand for settings into these. */
 export function addOptions(options: InitOptions, overrides: Overrides): void {
@@ -18,18 +21,25 @@ export function addOptions(options: InitOptions, overrides: Overrides): void {
   overrides.get("loadBalancer.virtualIp", machineAddress);
 }
 
-/** Asks for the Kubernetes version, unless the user has chosen one. */
-export async function chooseVersion(questions: Questions, overrides: Overrides): Promise<void> {
+/** Asks for the Kubernetes version, unless the user has chosen one. The proposal depends on the pod network, and so on the hosts. */
+export async function chooseVersion(
+  questions: Questions,
+  overrides: Overrides,
+  hosts: readonly SurveyedHost[],
+): Promise<void> {
   if (overrides.has("kubernetes.version")) return;
+  // A site with a mirror may have no internet access.
+  const propose = overrides.has("mirror.apt") ? knownProposal : upstreamProposal;
+  const proposal = await propose(podNetworkFor(hosts, overrides), new Date());
   const version = await questions.text(
     {
       message: "Which Kubernetes version?",
       flag: "--kubernetes-version VERSION",
-      proposal: proposedVersion,
+      proposal,
     },
     (answer) => checkOf(kubernetes.shape.version)(answer.replace(/^v/, "")),
   );
-  setVersion(version ?? proposedVersion, overrides);
+  setVersion(version ?? proposal, overrides);
 }
 
 /**

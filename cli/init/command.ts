@@ -3,7 +3,7 @@ import { InvalidArgumentError, Option, type Command } from "commander";
 import { documentedCommand } from "../commandLine";
 import { proposedStack, repeated, withSetupOptions } from "../setup/options";
 import { init } from "./init";
-import { proposedVersion, type InitOptions } from "./options";
+import type { InitOptions } from "./options";
 
 /** `kubeadm-ha init`. */
 export function createCommand(): Command {
@@ -38,7 +38,10 @@ export function createCommand(): Command {
       "-s, --stack <name>",
       `the new stack, and the cluster's name (proposed: ${proposedStack})`,
     )
-    .option("--kubernetes-version <version>", `the exact version (proposed: ${proposedVersion})`)
+    .option(
+      "--kubernetes-version <version>",
+      "the exact version (proposed: the newest patch release of a version that suits the pod network)",
+    )
     .addOption(
       new Option(
         "--pod-network <name>",

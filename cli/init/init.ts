@@ -38,12 +38,15 @@ export async function init(addresses: readonly string[], options: InitOptions): 
   const questions = new Questions(options.yes === true);
   const project = findProject();
   const wanted = await chooseHosts(addresses, options, questions, overrides);
-  await chooseVersion(questions, overrides);
+  // If nobody can answer, this question belongs to the open ones that are named before any login.
+  if (options.yes !== true && !questions.isInteractive)
+    await chooseVersion(questions, overrides, []);
   const stack = await planStack(project, options, questions);
   questions.requireAnswers();
 
   const context = { connections: new Connections(), questions, overrides };
   const found = await survey(wanted, jump, context);
+  await chooseVersion(questions, overrides, found.hosts);
   const isDualStack = await chooseDualStack(found.hosts, context, options.dualStack === true);
   const text = stackText(settingsOf(found, overrides, isDualStack), docsFolder());
   const settings = validated(text, stack);

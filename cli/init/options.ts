@@ -12,6 +12,3 @@ export interface InitOptions extends SetupOptions {
   readonly loadBalancerHost?: readonly string[];
   readonly ignoreRequirements?: boolean;
 }
-
-/** The newest Kubernetes version that is released and tested. */
-export const proposedVersion = "1.37.2";

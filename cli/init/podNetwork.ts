@@ -1,7 +1,9 @@
 import { coerce, satisfies } from "semver";
+import { z } from "zod";
 
 import { ciliumKernel } from "../../config/facts/cilium";
 import { isKubernetesNode } from "../../config/facts/topology";
+import type { Overrides } from "../setup/overrides";
 import type { SurveyedHost } from "../setup/survey";
 
 /** The nodes whose kernels cannot run Cilium. `init` proposes flannel if there is one. */
@@ -10,4 +12,10 @@ export function unfitForCilium(hosts: readonly SurveyedHost[]): readonly Surveye
     ({ role, facts: { kernel, hasBtf } }) =>
       isKubernetesNode(role) && !(hasBtf && satisfies(coerce(kernel) ?? "", `>=${ciliumKernel}`)),
   );
+}
+
+/** The pod network that the user has chosen, or else the proposal for these hosts. */
+export function podNetworkFor(hosts: readonly SurveyedHost[], overrides: Overrides): string {
+  const proposal = unfitForCilium(hosts).length > 0 ? "flannel" : "cilium";
+  return overrides.get("network.cni.plugin", z.string()) ?? proposal;
 }

@@ -1,5 +1,7 @@
 import { loginOf } from "../../components/engine/connection";
+import { objectionText } from "../../components/plan/text";
 import { adviceOf } from "../../config/checks/advice";
+import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
 import { ciliumKernel } from "../../config/facts/cilium";
 import { familiesOf } from "../../config/facts/dualStack";
 import {
@@ -15,6 +17,7 @@ import { keyText } from "../setup/loginKeys";
 import type { Survey } from "../setup/survey";
 import { targetText } from "../setup/target";
 import { indentedTable } from "../table";
+import { containerdDeadEnd } from "./containerd";
 import { unfitForCilium } from "./podNetwork";
 
 /** Shows the cluster that the new stack file describes, and what it could do better. */
@@ -42,6 +45,7 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
         `pods ${podSubnet}, Services ${serviceSubnet}`,
       ]),
       ["pod network", network.cni.plugin],
+      ["containerd", `the package ${spec.containerd.package}`],
       ["login", `${keyText(access.keyFile)}${through}`],
     ]),
   );
@@ -63,6 +67,14 @@ export function showPlan(settings: StackSettings, { hosts, access }: Survey): vo
         ]
       : []),
     ...adviceOf(spec),
+    ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
   ];
+  const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
+  if (deadEnd !== undefined && spec.containerd.package === "containerd") {
+    const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");
+    advice.push(
+      `The distribution's containerd of ${nodes} cannot run Kubernetes 1.${deadEnd.minorVersion}, and changing it later drains each node.\n  fix: set containerd.package: containerd.io before you create the cluster; a mirror must have that package, and no node may have the package containerd (kubeadm-ha/docs/configure/containerd.md)`,
+    );
+  }
   if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
 }

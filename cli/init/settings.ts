@@ -2,15 +2,17 @@ import { z } from "zod";
 
 import { isKubernetesNode, type Role } from "../../config/facts/topology";
 import type { Tree } from "../../config/schema/fragments/tree";
+import { kubernetes } from "../../config/schema/kubernetes";
 import { cidr, hostOrAddress, machineAddress } from "../../config/schema/values";
 import { networkIn } from "../setup/facts";
 import { commonLogin, withAccess } from "../setup/loginSettings";
 import type { Overrides } from "../setup/overrides";
 import type { Survey } from "../setup/survey";
+import { proposesContainerdIo } from "./containerd";
 import { ipv6AddressFor, randomIpv6Subnets } from "./dualStack";
 import { addressOf, namesOf } from "./identity";
 import { freeSubnets } from "./networks";
-import { unfitForCilium } from "./podNetwork";
+import { podNetworkFor } from "./podNetwork";
 
 /** The load balancer's port on the control planes, where the API servers have 6443. */
 const sharedPort = 8443;
@@ -51,11 +53,11 @@ export function settingsOf(
       serviceSubnet: overrides.get("network.serviceSubnet", cidr),
     },
   );
+  const version = overrides.get("kubernetes.version", kubernetes.shape.version);
+  const hasContainerdIo = version !== undefined && proposesContainerdIo(hosts, version, overrides);
   const proposed = {
-    kubernetes: {
-      version: overrides.get("kubernetes.version", z.string()),
-      kubeletServingCertificates: true,
-    },
+    kubernetes: { version, kubeletServingCertificates: true },
+    ...(hasContainerdIo && { containerd: { package: "containerd.io" } }),
     ssh: commonLogin(hosts.map(({ login }) => login)),
     loadBalancer: { kind: "haproxy", ...(balancers.length > 0 ? { hosts: balancers } : place) },
     ...(members.length > 0 && { etcd: { topology: "external", hosts: members } }),
@@ -64,7 +66,7 @@ export function settingsOf(
     network: {
       ...subnets,
       ...(isDualStack && { ipv6: randomIpv6Subnets() }),
-      cni: { plugin: unfitForCilium(hosts).length > 0 ? "flannel" : "cilium" },
+      cni: { plugin: podNetworkFor(hosts, overrides) },
     },
   };
   return withAccess(overrides.applyTo(proposed), access);

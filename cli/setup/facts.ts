@@ -11,6 +11,10 @@ export interface Facts {
   readonly kernel: string;
   /** Whether the kernel describes its types to BPF programs. */
   readonly hasBtf: boolean;
+  /** "ID VERSION_ID" of /etc/os-release. */
+  readonly system: string;
+  /** Whether the distribution's package `containerd` is installed. */
+  readonly hasContainerd: boolean;
   /** Its IPv4 addresses, each with its network and its interface. */
   readonly addresses: readonly {
     readonly address: string;
@@ -40,6 +44,8 @@ virtual_ip=${shellQuote(virtualIp ?? "")}
   echo "hostname $(uname -n)"
   echo "kernel $(uname -r)"
   [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
+  (. /etc/os-release && echo "system $ID $VERSION_ID") 2>/dev/null
+  dpkg-query --show --showformat 'containerd \${db:Status-Status}\\n' containerd 2>/dev/null
   echo "connection $SSH_CONNECTION"
   ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
   ip -6 -oneline address show scope global | sed 's/^/ipv6 /'
@@ -79,6 +85,8 @@ export function parseFacts(printed: string, virtualIp: string | undefined): Fact
     hostname: all("hostname")[0]?.[0] ?? "",
     kernel: all("kernel")[0]?.[0] ?? "",
     hasBtf: all("btf").length > 0,
+    system: all("system")[0]?.join(" ") ?? "",
+    hasContainerd: all("containerd")[0]?.[0] === "installed",
     addresses,
     ipv6Addresses: ipv6AddressesIn(all("ipv6")),
     arrivedAt,

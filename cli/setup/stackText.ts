@@ -13,6 +13,7 @@ const usualComments: Comments = {
   "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
   "kubernetes.kubeletServingCertificates":
     "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
+  "containerd.package": "Kubernetes needs containerd 2 from 1.38 on: docs/configure/containerd.md.",
   ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
   "ssh.bastion": "The jump host.",
   loadBalancer:

@@ -1,4 +1,4 @@
-import { gt, major, minor, valid } from "semver";
+import { gt, minor } from "semver";
 
 import type { StepParameters } from "../../components/steps/steps";
 import { haproxyBackend } from "../../components/loadBalancer/render/haproxy";
@@ -11,6 +11,7 @@ import {
 } from "../../config/facts/topology";
 import { Failure } from "../failure";
 import { groupsOf, type StackHosts } from "../stackHosts";
+import { newestUpstreamRelease } from "../upstreamReleases";
 import { isSlowHost } from "./cluster";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";
@@ -131,20 +132,10 @@ function parametersFor(
     }));
 }
 
-/**
- * The newest patch release of the cluster's Kubernetes version, if it is newer. `kubeadm upgrade plan` asks the same server. With a mirror
- * for packages nobody is asked: the site may have no internet access.
- */
+/** The newest patch release of the cluster's version, if it is newer. With a mirror for packages nobody is asked: the site may have no internet access. */
 export async function newerPatchOf({ kubernetes, mirror }: Spec): Promise<string | undefined> {
   const { version } = kubernetes;
   if (mirror.apt !== undefined) return undefined;
-  try {
-    const url = `https://dl.k8s.io/release/stable-${major(version)}.${minor(version)}.txt`;
-    const response = await fetch(url, { signal: AbortSignal.timeout(1000) });
-    const newest = valid((await response.text()).trim());
-    return newest !== null && gt(newest, version) ? newest : undefined;
-  } catch {
-    // Without an answer there is nothing to report.
-    return undefined;
-  }
+  const newest = await newestUpstreamRelease(minor(version), 1000);
+  return newest !== undefined && gt(newest, version) ? newest : undefined;
 }

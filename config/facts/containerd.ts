@@ -39,3 +39,12 @@ export const snapshotKeys: readonly string[] = [
 export function lowestContainerdFor(kubernetesVersion: string): string | undefined {
   return minorOf(kubernetesVersion) >= 38 ? "2.0" : undefined;
 }
+
+/**
+ * The version of the package `containerd` by "ID VERSION_ID" of /etc/os-release, where updates do not change that. The hosts have the same
+ * in `distributions_containerd`.
+ */
+export const distributionsContainerd: ReadonlyMap<string, string> = new Map([
+  ["debian 12", "1.6"],
+  ["debian 13", "1.7"],
+]);

@@ -30,7 +30,7 @@ export interface KubernetesRelease {
   readonly etcd: Readonly<Record<string, string>>;
 }
 
-/** The release that `kubeadm-ha init` proposes. Scenarios and the benchmark run on it, unless they name another. */
+/** The release on which scenarios and the benchmark run, unless they name another. */
 export const currentReleases: readonly [KubernetesRelease] = [
   {
     version: "1.37.2",

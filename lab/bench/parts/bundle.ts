@@ -44,7 +44,11 @@ export async function bundle(report: Progress, shared: Shared): Promise<PartResu
   try {
     await project.install();
     const { host, caFile } = registry;
-    const settings = { network: { cni: { plugin: "flannel" } }, registries: [{ host, caFile }] };
+    const settings = {
+      kubernetes: { version: currentVersion },
+      network: { cni: { plugin: "flannel" } },
+      registries: [{ host, caFile }],
+    };
     project.write("site.yaml", JSON.stringify(settings));
     const [first, memory] = await create();
     const [second] = await create();

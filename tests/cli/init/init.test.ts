@@ -4,10 +4,8 @@ import path from "node:path";
 
 import * as prompts from "@clack/prompts";
 import { load } from "js-yaml";
-import { minor } from "semver";
 
-import { proposedVersion } from "../../../cli/init/options";
-import { newestReleasedMinor } from "../../../config/facts/versions";
+import { knownProposal } from "../../../cli/init/version";
 import { sshKey } from "../../support/sshKey";
 import { hostKey, World } from "./world";
 
@@ -21,6 +19,7 @@ jest.mock("@clack/prompts", () => ({
 }));
 
 const world = new World();
+const proposedVersion = knownProposal("cilium", new Date());
 const virtualIp = ["--virtual-ip", "192.168.1.9"];
 const names = (hosts: any[]) =>
   hosts.map(({ name, schedulable }) => name + (schedulable ? "+" : ""));
@@ -79,10 +78,6 @@ describe("the project", () => {
       requiredPulumiVersion: ours.requiredPulumiVersion,
       main: "index.js",
     });
-  });
-
-  it("the proposed version is of the newest supported release", () => {
-    expect(minor(proposedVersion)).toBe(newestReleasedMinor);
   });
 
   it("an existing project only gets a stack", async () => {
@@ -533,13 +528,13 @@ describe("questions", () => {
       "3",
       "existing",
       "api.example.com",
-      "1.36.7",
       "prod",
       "hunter2",
       "typo",
       "hunter2",
       "hunter2",
       true,
+      "1.36.7",
     );
     const printed = await world.init(...world.hosts(3));
     expect(printed).toMatch(
@@ -555,7 +550,7 @@ describe("questions", () => {
     [Symbol("cancel"), "canceled"],
     [false, "the host keys are not trusted"],
   ])("the answer %p about the keys ends it", async (last, message) => {
-    answer("1.37.2", "prod", last);
+    answer("prod", last);
     expect(await world.init(...world.hosts(1))).toContain(
       `Failure: ${message}; nothing was written`,
     );

@@ -9,6 +9,7 @@ import type { Command } from "commander";
 import { load } from "js-yaml";
 
 import { createCommand } from "../../../cli/init/command";
+import { ReleaseServer } from "../../support/releaseServer";
 import { sshKey } from "../../support/sshKey";
 
 /** The public host key of that seed. */
@@ -33,12 +34,16 @@ interface HostOptions {
 
 export class World {
   root = "";
+  readonly releases = new ReleaseServer();
 
   constructor() {
     const [environment, folder, base] = [{ ...process.env }, process.cwd(), tmpdir()];
     // Each run listens for the end of the process.
     process.setMaxListeners(0);
+    beforeAll(() => this.releases.start());
+    afterAll(() => this.releases.stop());
     beforeEach(() => {
+      Object.assign(this.releases, { answers: {}, asked: [] });
       this.root = fs.realpathSync(fs.mkdtempSync(path.join(base, "init-")));
       process.env = {
         PATH: `${path.join(__dirname, "programs")}:${environment["PATH"]}`,
@@ -47,6 +52,7 @@ export class World {
         TMPDIR: this.root,
         PULUMI_CONFIG_PASSPHRASE: "open sesame",
         PULUMI_BACKEND_URL: "s3://state",
+        KUBEADM_HA_RELEASES_URL: this.releases.url,
       };
       this.write("home/.ssh/id_a", sshKey);
       this.write("stacks.json", "[]");

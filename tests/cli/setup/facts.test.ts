@@ -10,6 +10,7 @@ const ip = `ip() {
     "-4 route show") printf '%s\\n' 'default via 192.168.1.1 dev eth0' 'blackhole 10.99.0.0/16' ;;
   esac
 }
+dpkg-query() { printf "\${3/'\${db:Status-Status}'/installed}"; }
 printf 'a greeting without a line break'
 `;
 
@@ -26,6 +27,8 @@ it.each([
   expect(facts).toMatchObject({
     hostname: execFileSync("uname", ["-n"], { encoding: "utf8" }).trim(),
     addresses: [{ address: "192.168.1.11" }, { address: "10.8.0.6" }],
+    system: expect.stringMatching(/^[a-z]+ /),
+    hasContainerd: true,
     arrivedAt: "192.168.1.11",
     defaultAddress: "192.168.1.11",
     seesVirtualIp,

@@ -1,14 +1,16 @@
-import { minor } from "semver";
+import { readFileSync } from "node:fs";
+import path from "node:path";
 
-import { proposedVersion } from "../../../cli/init/options";
-import { lowestContainerdFor } from "../../../config/facts/containerd";
-import { newestReleasedMinor } from "../../../config/facts/versions";
+import { distributionsContainerd, lowestContainerdFor } from "../../../config/facts/containerd";
+import { root } from "../../support/stackFiles";
 
 it("Kubernetes needs containerd 2 from 1.38 on", () => {
   expect(["1.37.9", "1.38.0"].map(lowestContainerdFor)).toEqual([undefined, "2.0"]);
 });
 
-it("init proposes a released version that also runs on Debian's containerd", () => {
-  expect(minor(proposedVersion)).toBeLessThanOrEqual(newestReleasedMinor);
-  expect(lowestContainerdFor(proposedVersion)).toBeUndefined();
+it("init and the hosts know the same versions of the distributions' containerd", () => {
+  const script = readFileSync(path.join(root, "components/scripts/os/debian.sh"), "utf8");
+  const body = /^distributions_containerd\(\) \{[^]*?^\}/m.exec(script)?.[0] ?? "";
+  const cases = [...body.matchAll(/"(.+)"\) printf (\S+)/g)].map(([, ...pair]) => pair);
+  expect(cases).toEqual([...distributionsContainerd]);
 });

@@ -18,9 +18,14 @@ export async function unpackCommit(commit: string, folder: string): Promise<void
   await run("tar", ["-xf", archive, "-C", folder]);
 }
 
-/** The same for a commit that is to run in the lab. Through links it has this checkout's packages, and the lab's state and keys. */
+/** The same for a commit that is to run in the lab. */
 export async function unpackForLab(commit: string, folder: string): Promise<void> {
   await unpackCommit(commit, folder);
+  linkToLab(folder);
+}
+
+/** Gives a copy of the sources this checkout's packages, and the lab's state and keys, through links. */
+export function linkToLab(folder: string): void {
   for (const name of ["node_modules", ".lab"]) {
     symlinkSync(path.join(checkout, name), path.join(folder, name));
   }

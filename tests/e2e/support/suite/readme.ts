@@ -2,12 +2,17 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import yaml from "js-yaml";
+import { minor } from "semver";
 
+import { knownProposal } from "../../../../cli/init/version";
 import { passphrase } from "../../../../lab/pulumi";
+import { ReleaseServer } from "../../../support/releaseServer";
 import { commandsBelow } from "../runbooks/manual";
 import { settingsOf, type Project } from "./project";
 import type { Edit } from "./stackFile";
 import { three, threeMachines, ubuntuMachines } from "./threeMachines";
+
+const releases = new ReleaseServer();
 
 const labSettingsOf = ({ home }: Project): string => path.join(home, "lab.yaml");
 
@@ -20,9 +25,13 @@ export async function prepareForReadme(project: Project, edit?: Edit): Promise<v
   three.writeStackFile((stack) => [threeMachines, edit].forEach((one) => one?.(stack)));
   await project.packInClone();
   await ubuntuMachines();
-  const { ssh, kubernetes, containerd } = settingsOf(three);
-  // The version is left to `init`.
-  delete kubernetes.version;
+  const { ssh, kubernetes, containerd, network } = settingsOf(three);
+  // Upstream's newest patch release is the one that the lab has. So the version is left to `init`, if it proposes that minor version.
+  const labMinor = minor(kubernetes.version);
+  releases.answers = { [`1.${labMinor}`]: `v${kubernetes.version}` };
+  await releases.start();
+  const proposal = knownProposal(network?.cni?.plugin ?? "flannel", new Date());
+  if (minor(proposal) === labMinor) delete kubernetes.version;
   writeFileSync(labSettingsOf(project), yaml.dump({ kubernetes, containerd }));
   mkdirSync(path.join(project.home, ".ssh"));
   copyFileSync(ssh.privateKeyFile, path.join(project.home, ".ssh", "id_ed25519"));
@@ -34,10 +43,11 @@ export async function prepareForReadme(project: Project, edit?: Edit): Promise<v
  * @param options further options of `init`.
  */
 export function readmeCommands(project: Project, options = ""): string[] {
-  return commandsBelow("README.md", "Create a cluster").map((command) =>
+  const commands = commandsBelow("README.md", "Create a cluster").map((command) =>
     command
       .replaceAll("192.168.1.", `${three.origin.network[1]}.`)
       .replace("…", passphrase)
       .replace(/kubeadm-ha init .*/, `$& --yes --settings ${labSettingsOf(project)} ${options}`),
   );
+  return [`export KUBEADM_HA_RELEASES_URL=${releases.url}`, ...commands];
 }

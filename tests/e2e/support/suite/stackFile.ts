@@ -61,8 +61,8 @@ export function moved(text: string, { stack, from, network, ports }: Origin): St
 }
 
 /**
- * The scenario's copy of the committed stack file. So scenarios test the same file that new users start with, but on the version of
- * Kubernetes that `kubeadm-ha init` proposes.
+ * The scenario's copy of the committed stack file. So scenarios test the same file that new users start with, but on the lab's
+ * {@link currentVersion} of Kubernetes.
  *
  * @param file the committed stack file. Default: today's.
  */

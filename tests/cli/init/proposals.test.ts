@@ -1,0 +1,73 @@
+// The version of Kubernetes and the package of containerd in the stack file that `init` writes.
+import { minor } from "semver";
+
+import { knownProposal } from "../../../cli/init/version";
+import { World } from "./world";
+
+jest.mock("node:child_process", () => jest.requireActual("./processMocks").childProcess());
+jest.mock("node:os", () => jest.requireActual("./processMocks").os());
+jest.unmock("../../../config/checks/versionWarnings");
+jest.setTimeout(60_000);
+
+const world = new World();
+const mirror = '--set=mirror.apt={ url: "http://192.168.1.5/apt", keyFile: ../key.asc }';
+const host = (...facts: string[]): string => world.host("192.168.1.11", { facts });
+const stackFile = (): string => world.read("project/Pulumi.prod.yaml");
+
+beforeEach(() => world.write("key.asc", "-----BEGIN PGP PUBLIC KEY BLOCK-----\n"));
+
+describe("the version", () => {
+  it.each([
+    ["cilium", ["kernel 6.1.0", "btf"]],
+    ["flannel", ["kernel 5.4.0"]],
+  ])("is upstream's newest for the pod network that the hosts get, %s", async (plugin, kernel) => {
+    const minorVersion = `1.${minor(knownProposal(plugin, new Date()))}`;
+    world.releases.answers = { [minorVersion]: `v${minorVersion}.77` };
+    expect(await world.settings(world.host("192.168.1.11", { kernel }))).toMatchObject({
+      kubernetes: { version: `${minorVersion}.77` },
+      network: { cni: { plugin } },
+    });
+  });
+
+  it("is the newest known one with a mirror, and nobody is asked", async () => {
+    const { kubernetes } = await world.settings(host(), mirror);
+    expect(kubernetes.version).toBe(knownProposal("cilium", new Date()));
+    expect(world.releases.asked).toEqual([]);
+  });
+
+  it("is the user's, with warnings of a known fault and of an untested pod network", async () => {
+    const printed = await world.init("-y", host(), "--kubernetes-version=1.37.2");
+    expect(printed).toContain("warning: Kubernetes 1.37.2 can crash the scheduler");
+    expect(printed).toMatch(/^warning: the Cilium project tests .*, and not with 1\.37$/m);
+    expect(stackFile()).toContain("version: 1.37.2");
+    expect(world.releases.asked).toEqual([]);
+  });
+});
+
+describe("containerd", () => {
+  it.each([
+    ["debian 12", "1.36.8", { package: "containerd.io" }],
+    ["debian 13", "1.38.0", { package: "containerd.io" }],
+    ["debian 12", "1.35.12", undefined],
+    ["ubuntu 24.04", "1.38.0", undefined],
+  ])("on %s with Kubernetes %s is %j", async (system, version, containerd) => {
+    const settings = await world.settings(
+      host(`system ${system}`),
+      "--kubernetes-version",
+      version,
+    );
+    expect(settings.containerd).toEqual(containerd);
+  });
+
+  it.each([
+    ["the user has chosen it", [], ["--set=containerd.package=containerd"]],
+    ["there is a mirror", [], [mirror]],
+    ["it is installed", ["containerd installed"], []],
+  ])("stays the distribution's, with a warning, if %s", async (_, facts, args) => {
+    const debian = host("system debian 12", ...facts);
+    expect(await world.init("-y", debian, "--kubernetes-version=1.37.4", ...args)).toMatch(
+      /^warning: .* containerd of 192\.168\.1\.11 cannot run Kubernetes 1\.38[^]*run `pulumi up`/m,
+    );
+    expect(stackFile()).not.toContain("package: containerd.io");
+  });
+});
