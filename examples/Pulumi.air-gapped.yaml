@@ -6,7 +6,7 @@
 # - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz`.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
   ssh:
     user: admin
     # With an SSH agent the key is not stored in Pulumi's state.

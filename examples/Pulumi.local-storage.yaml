@@ -22,7 +22,7 @@ config:
         # The folder is deleted with its claim. `Retain` keeps it.
         reclaimPolicy: Delete
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

@@ -5,7 +5,7 @@
 # With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
     cluster:
       apiServer:
         extraArgs:

@@ -53,7 +53,7 @@ function createSubcommand(): Command {
       "Gathers all that the stack file needs on hosts with one system. It runs on Debian or Ubuntu, and needs neither Pulumi's state nor an SSH key. Run it again to go on after an interruption, or to bring the folder up to date: it only downloads what the folder lacks, and deletes what is no longer needed. It keeps the folder's --architecture, --image and --package, unless you give that option again.",
     examples: [
       ["bundle create ../bundle --system ubuntu-24.04 --settings site.yaml", "for a new cluster"],
-      ["bundle create ../bundle --system debian-13 --upgrade-to 1.37.2", "for an upgrade"],
+      ["bundle create ../bundle --system debian-13 --upgrade-to 1.37.4", "for an upgrade"],
     ],
   })
     .addOption(

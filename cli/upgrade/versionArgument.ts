@@ -9,7 +9,7 @@ import { supportedMinors, unknownMinor } from "../../config/facts/versions";
 export function versionOf(text: string): string {
   const version = text.replace(/^v/, "");
   if (!/^1\.\d+\.\d+$/.test(version) || valid(version) === null)
-    throw new InvalidArgumentError("It must be an exact version, such as 1.37.2.");
+    throw new InvalidArgumentError("It must be an exact version, such as 1.37.4.");
   const { lowest, highest } = supportedMinors;
   if (minor(version) < lowest)
     throw new InvalidArgumentError(`Choose a version from 1.${lowest} to 1.${highest}.`);

@@ -1,3 +1,4 @@
+import { currentVersion } from "../../lab/build/versions";
 import { groups, type Group } from "../../tests/runner/scenarios";
 import { subjects, type Subject } from "./testedSubjects";
 
@@ -31,7 +32,7 @@ export function testedMarkdown(): string {
 CI runs [only some of the scenarios](../../CONTRIBUTING.md#testing) for each commit. kubeadm-ha also accepts what the last column lists as untested. So
 [try it on spare machines](../start/trial.md) first, with your own system and settings.
 
-Unless a row says otherwise, the scenarios use Debian 12, flannel, HAProxy, and the version of Kubernetes that \`init\` proposes.
+Unless a row says otherwise, the scenarios use Debian 12, flannel, HAProxy, and Kubernetes ${currentVersion}.
 
 <!-- prettier-ignore -->
 | subject | tested | some scenarios with | untested |

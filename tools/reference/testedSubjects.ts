@@ -43,11 +43,11 @@ export const subjects: readonly Subject[] = [
   },
   {
     subject: "Kubernetes, and its [upgrades](../operate/upgrades.md)",
-    groups: ["versions", "route", "upgrade", "patch"],
+    groups: ["versions", "unknownVersion", "route", "upgrade", "patch"],
     tested:
       "one release of each minor version, and of 1.38 only 1.38.0-rc.0; each minor upgrade from 1.30 to 1.35, and from 1.36 to 1.38",
     untested:
-      "1.38.0, and other patch releases; the upgrade from 1.35 to 1.36, which has only passed with an earlier version of kubeadm-ha; upgrades between 1.31 and 1.35 with several control planes, except from 1.33 to 1.34; going back to an older patch release",
+      "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36, which has only passed with an earlier version of kubeadm-ha; upgrades between 1.31 and 1.35 with several control planes, except from 1.33 to 1.34; going back to an older patch release",
   },
   {
     subject: "Stacked etcd",

@@ -175,7 +175,10 @@ describe("`bundle check`", () => {
     write("bundle/images/a/manifest.json", "cut");
     fs.rmSync("bundle/pulumi/project.tar.gz");
     write("bundle/CONTENTS.md", "edited");
-    write("site.yaml", "metricsServer: true\netcd: { topology: external }");
+    write(
+      "site.yaml",
+      "kubernetes: { version: 1.37.2 }\nmetricsServer: true\netcd: { topology: external }",
+    );
     expect(await check("bundle", settings)).toBe(false);
     for (const line of [
       /web\/apt\/pool\/a\.deb is damaged/,

@@ -1,7 +1,11 @@
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
 import { lte, minor } from "semver";
 
-import { knownMinors } from "../../../config/facts/knownMinors";
+import { knownAsOf, knownMinors } from "../../../config/facts/knownMinors";
 import { supportedMinors } from "../../../config/facts/versions";
+import { root } from "../../support/stackFiles";
 
 it.each(knownMinors.map((row, i) => ({ ...row, i })))(
   "the row of $newest follows the one before",
@@ -12,3 +16,12 @@ it.each(knownMinors.map((row, i) => ({ ...row, i })))(
     expect(Date.parse(endOfLife)).toBeGreaterThan(Date.parse(knownMinors[i - 1]?.endOfLife ?? "0"));
   },
 );
+
+it("the manual has the same releases and dates", () => {
+  const page = readFileSync(path.join(root, "docs/reference/support.md"), "utf8");
+  const rows = [...page.matchAll(/^\| 1\.\d+ +\| (\S+) +\| (\S+) +\|$/gm)];
+  expect(rows.map(([, newest, endOfLife]) => ({ newest, endOfLife })).toReversed()).toEqual(
+    knownMinors.map(({ newest, endOfLife }) => ({ newest, endOfLife })),
+  );
+  expect(page).toContain(`as of ${knownAsOf}`);
+});

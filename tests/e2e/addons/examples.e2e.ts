@@ -5,6 +5,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 
 import { moduleSources } from "../../../lab/build/goModule";
+import { currentVersion } from "../../../lab/build/versions";
 import { checkout } from "../../../lab/lab";
 import type { OidcProvider } from "../../support/oidcProvider";
 import { startIssuer } from "../support/cluster/issuer";
@@ -45,7 +46,7 @@ beforeAll(async () => {
     ...oidc.addons,
   ];
   pair.writeStackFile((stack) => {
-    kubernetes(oidc.kubernetes)(stack);
+    kubernetes({ ...oidc.kubernetes, version: currentVersion })(stack);
     stack.config["kubeadm-ha:addons"] = addons;
   });
   await explained(() => pair.pulumiUp());

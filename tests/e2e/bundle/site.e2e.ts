@@ -63,7 +63,7 @@ function commands(page: string, heading: string): string[] {
       .replace("192.168.1.{11,12,13}", `${network}.11`)
       .replaceAll("192.168.1.", `${network}.`)
       .replaceAll("/media/usb/bundle", stick)
-      .replace("1.37.2", to)
+      .replace("1.37.4", to)
       .replace("…", passphrase)
       .replace(/^(ssh|scp) /, `$1 ${ssh} `)
       .replace(/kubeadm-ha (init|upgrade) .*/, "$& --yes"),

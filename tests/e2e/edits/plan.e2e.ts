@@ -2,6 +2,7 @@ import { attempt } from "../../../lab/process";
 import { productCommand } from "../../../lab/pulumi";
 import { containerStarts, runsWith } from "../support/cluster/staticPods";
 import { killDuringUp } from "../support/faults/interruption";
+import { withoutVersionWarnings } from "../support/messages/versionWarnings";
 import { controlPlanes } from "../support/suite/stackedCluster";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { suite } from "../support/suite/suites";
@@ -14,7 +15,7 @@ async function plan(edit: Edit, ...flags: string[]): Promise<[number, string]> {
   stacked.writeStackFile(edit);
   const { program, args, options } = await productCommand(stacked.lab, "plan", flags);
   const { code, stdout, stderr } = await attempt(program, args, { ...options, timeout: 300 });
-  return [code, stdout || stderr];
+  return [code, withoutVersionWarnings(stdout) || stderr];
 }
 
 beforeAll(() => stacked.ensureCluster());

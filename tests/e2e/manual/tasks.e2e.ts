@@ -8,6 +8,7 @@ import { nodes } from "../support/cluster/nodes";
 import { eventually } from "../support/eventually";
 import { Reader } from "../support/manual/reader";
 import { tasks } from "../support/manual/tasks";
+import { withoutVersionWarnings } from "../support/messages/versionWarnings";
 import { forgetWritten, write, written } from "../support/restore/workload";
 import { Project } from "../support/suite/project";
 import { controlPlanes } from "../support/suite/stackedCluster";
@@ -103,7 +104,9 @@ describe("changing-settings.md", () => {
     for (const command of [validate, validateInCi])
       expect(await reader.run(command)).toContain(reader.own(valid));
     // The page's cluster has a second worker.
-    expect(await reader.run(plan)).toBe(`${planned.replace(", w1 and w2", " and w1")}\n`);
+    expect(withoutVersionWarnings(await reader.run(plan))).toBe(
+      `${planned.replace(", w1 and w2", " and w1")}\n`,
+    );
   });
 
   it("applies the edit", async () => {
@@ -253,7 +256,9 @@ describe("state.md", () => {
 
 it("plan.md says that the next run restarts nothing", async () => {
   const { plan, gentle } = tasks.readPlan();
-  expect(await reader.run(plan)).toBe(`This run will\n  ${gentle}, and erase nothing\n`);
+  expect(withoutVersionWarnings(await reader.run(plan))).toBe(
+    `This run will\n  ${gentle}, and erase nothing\n`,
+  );
 });
 
 it("operations.md finds the cluster healthy, and tests it with pods", async () => {

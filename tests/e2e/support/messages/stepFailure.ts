@@ -1,4 +1,5 @@
 import { diagnostics } from "../../../../lab/pulumiOutput";
+import { withoutVersionWarnings } from "./versionWarnings";
 
 /** What a run reports about a host whose step failed. */
 export interface StepFailure {
@@ -21,7 +22,7 @@ export function failureOf(output: string, host: string): StepFailure {
   const pattern = new RegExp(
     String.raw`\b${host}: ([a-z-]+): (.+)\n(?:(?!${another}).*\n){0,20}?\s*fix: (.+)`,
   );
-  const [, step, what, fix] = pattern.exec(diagnostics(output)) ?? [];
+  const [, step, what, fix] = pattern.exec(withoutVersionWarnings(diagnostics(output))) ?? [];
   if (step === undefined || what === undefined || fix === undefined) {
     throw new Error(`no failure with a fix was reported for ${host}:\n${output}`);
   }
