@@ -1,5 +1,6 @@
-// These warnings depend on today's date, and most tests have a version that will get one. The tests about them call `jest.unmock`.
+// These warnings depend on today's date and on upstream's releases, and most tests have a version that gets one. The tests about them call
+// `jest.unmock`.
 jest.mock("../../config/checks/versionWarnings", () => ({
-  ...jest.requireActual("../../config/checks/versionWarnings"),
   versionWarnings: () => [],
+  podNetworkWarnings: () => [],
 }));
