@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
+import { stackTagsIn } from "../config/checks/tagProblems";
 import { readLocalFile, resolvePathsFrom } from "../config/sources/readLocalFile";
 import { stackFileOf, type StackFile } from "../config/sources/stackFile";
 import { parseStackText } from "../config/sources/stackText";
@@ -61,6 +62,7 @@ export async function readConfiguration(
       defaultName: stack,
       encryptedKeys: own.flatMap(([key, { secret }]) => (secret === true ? [key] : [])),
       text: parseStackText(text, project.name),
+      tags: stackTagsIn(text, project.name),
     },
     Object.fromEntries(texts) as Record<string, string>,
   );

@@ -6,7 +6,8 @@ import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
 import { isTree } from "../config/schema/fragments/tree";
 import { invisibleIn, retype } from "../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
-import { ExcessiveAliases, loadYamlDocuments } from "../config/yaml";
+import { unknownTags } from "../config/sources/yamlTags";
+import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../config/yaml";
 import { Failure } from "./failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
@@ -48,10 +49,10 @@ const schema = FAILSAFE_SCHEMA.extend({
     scalar("timestamp", time, timeOf),
     scalar("merge", /^<<$/, (text) => text),
   ],
-  // Tags that it does not know, such as Ansible's `!vault`, have no effect.
-  explicit: (["scalar", "sequence", "mapping"] as const).map(
-    (kind) => new Type("!", { kind, multi: true }),
-  ),
+  explicit: [
+    scalar("binary", /^[\s\w+/=]*$/, (text) => Buffer.from(text, "base64").toString()),
+    ...unknownTags,
+  ],
 });
 
 /**
@@ -87,7 +88,7 @@ export function readPulumiYaml(
       invisibleFix(text, line) ??
       "correct that line or the one before; indent with spaces, and write each key once";
     throw new Failure(
-      `${shown} is no valid YAML: ${error.reason} (line ${line + 1}, column ${column + 1})\n  fix: ${fix}`,
+      `${shown} is no valid YAML: ${publicReason(error)} (line ${line + 1}, column ${column + 1})\n  fix: ${fix}`,
     );
   }
   throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);

@@ -1,10 +1,13 @@
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { stackTagsIn, type StackTag } from "./checks/tagProblems";
+import type { Tree } from "./schema/fragments/tree";
 import { readLocalFile } from "./sources/readLocalFile";
 import { secretKeys, stackFileOf, type StackFile } from "./sources/stackFile";
-import { isSourceOf, parseStackText, type StackText } from "./sources/stackText";
+import { isSourceOf, parseStackText } from "./sources/stackText";
 
 /** Reads the stack file. The only place that reads Pulumi's configuration. */
 export function readStackFile(): StackFile {
@@ -20,7 +23,7 @@ export function readStackFile(): StackFile {
     },
     Object.fromEntries(texts.map(([key, text]) => [key.slice(prefix.length), text])),
   );
-  return { ...file, text: textOf(file) };
+  return { ...file, ...asWritten(file) };
 }
 
 /**
@@ -33,12 +36,30 @@ function isEncrypted(key: string): boolean {
   return listed.includes(key) || runtime.isConfigSecret?.(key) === true;
 }
 
-/** The text of `Pulumi.<stack>.yaml`, unless there is no such file or Pulumi has read another one. */
-function textOf(file: StackFile): StackText | undefined {
-  const written = readLocalFile(join(pulumi.getRootDirectory(), file.fileName));
-  const text = written === undefined ? undefined : parseStackText(written, pulumi.getProject());
+/** What only the text of `Pulumi.<stack>.yaml` shows. Pulumi may have read another file, or added settings from elsewhere. */
+function asWritten(file: StackFile): Pick<StackFile, "text" | "tags"> {
+  const written = readLocalFile(stackFilePath()) ?? "";
+  const text = parseStackText(written, pulumi.getProject());
+  const tags = stackTagsIn(written, pulumi.getProject());
   // That a secret is there is enough: the file has it encrypted.
   const secrets = secretKeys.filter((key) => file[key] !== undefined).map((key) => [key, null]);
   const passed = { ...file.values, ...(Object.fromEntries(secrets) as object) };
-  return text && isSourceOf(text, passed) ? text : undefined;
+  if (written !== "" && text && isSourceOf(text, passed)) return { text, tags };
+  // A tag still counts if its setting has arrived with the value that remains without it.
+  const hasArrived = ({ setting, value }: StackTag): boolean =>
+    value !== undefined &&
+    value ===
+      setting?.reduce<unknown>((parent, key) => (parent as Tree | undefined)?.[key], passed);
+  return { tags: tags.filter(hasArrived) };
+}
+
+/** A stack's file has the extension of the project's file, which can name another directory for it. */
+function stackFilePath(): string {
+  const root = pulumi.getRootDirectory();
+  const extension =
+    [".yaml", ".yml"].find((one) => existsSync(join(root, `Pulumi${one}`))) ?? ".yaml";
+  const project = parseStackText(readLocalFile(join(root, `Pulumi${extension}`)) ?? "", "");
+  const directory = project?.top["stackConfigDir"];
+  const name = `Pulumi.${pulumi.getStack()}${extension}`;
+  return resolve(root, typeof directory === "string" ? directory : "", name);
 }

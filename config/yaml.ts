@@ -29,6 +29,11 @@ export function loadYaml(text: string, options?: LoadOptions): unknown {
   throw new YAMLException("expected a single document in the stream, but found more");
 }
 
+/** An error's reason without the name of an alias or a tag, which may be a password that lacks its quotes. */
+export function publicReason(error: YAMLException): string {
+  return error.reason.replace(/\s*("|!<|: ).*/s, "");
+}
+
 /** What a value counts besides its text: about its quotes and separators in JSON. */
 const bytesPerValue = 4;
 

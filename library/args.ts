@@ -186,7 +186,8 @@ export interface KubernetesArgs {
    * Keys, arguments and feature gates of the settings above that kubeadm-ha does not know, and your release of
    * Kubernetes does, with the path that the preview names. They are passed on as they are; kubeadm checks the keys on a
    * control plane before the cluster changes. Other unknown ones, and values of a wrong type, are refused in the
-   * preview. The value of an argument is checked by its component, on the first node.
+   * preview. The value of an argument is checked by its component, on the first node. `kubernetes.files.NAME` switches
+   * off the checks of a file for the API server, also of one in `secretFiles`.
    */
   readonly allowUnknownKeys?: readonly string[];
   /**
@@ -259,8 +260,9 @@ export interface NodeCommandArgs {
   readonly name: string;
   /**
    * A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's
-   * rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. The
-   * script is not secret, and its last lines of output appear in messages.
+   * rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. A
+   * script that bash cannot parse is refused. The script is not secret, and its last lines of output appear in
+   * messages.
    */
   readonly run: string;
   /** For how long the script is repeated before the run stops, in seconds. Default: `300`. */

@@ -4,6 +4,7 @@ import { merge } from "../../components/text/merge";
 import { isTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import { secretKeys } from "../../config/sources/stackFile";
 import { settingOf } from "../../config/sources/stackText";
+import { droppedTags, quoteAdvice } from "../../config/sources/yamlTags";
 import { Failure } from "../failure";
 import { parseYaml, readUsersFile } from "./usersFile";
 
@@ -129,12 +130,21 @@ function parseAssignment(text: string): readonly [Path, unknown] {
   const keys = [...path.matchAll(/\[(\d+)\]|\["([^"]+)"\]|[\w/-]+/g)].map(
     ([word, index, quoted]) => (index === undefined ? (quoted ?? word) : Number(index)),
   );
-  return [keys, parseYaml(value, `--set ${path}`)];
+  return [keys, parseSettings(value, `--set ${path}`)];
+}
+
+/** @param source the text's name in messages. */
+function parseSettings(text: string, source: string): unknown {
+  const [tag] = droppedTags(text);
+  if (tag === undefined) return parseYaml(text, source);
+  throw new Failure(
+    `${source}: YAML reads the \`!\` in line ${tag.line} as a tag, which would be lost\n  fix: ${quoteAdvice}`,
+  );
 }
 
 /** The file may be a stack file, with `config:` and Pulumi's prefixes. */
 function settingsIn(file: string): [string, unknown][] {
-  const top = parseYaml(readUsersFile(file), file) ?? {};
+  const top = parseSettings(readUsersFile(file), file) ?? {};
   const settings = isTree(top) && "config" in top ? (top["config"] ?? {}) : top;
   if (!isTree(settings)) {
     throw new Failure(

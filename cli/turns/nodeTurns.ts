@@ -27,7 +27,11 @@ export class NodeTurns {
   /** Judges the applications of a node, and moves its pods. @returns whether {@link end} has anything to wait for. @throws Failure */
   async begin(node: string, kind: TurnKind): Promise<boolean> {
     const { rollout } = this.spec.kubernetes;
-    const own = { DRAIN_SECONDS: String(rollout.drainSeconds), ...beforeParameter(rollout) };
+    const own = {
+      DRAIN_SECONDS: String(rollout.drainSeconds),
+      ...beforeParameter(rollout),
+      ...afterParameter(rollout),
+    };
     const printed = await this.onControlPlane(node, (name) =>
       this.hosts.runTurnStep("begin-turn", { ...this.parameters(name, node, kind), ...own }),
     );

@@ -1,5 +1,11 @@
+import { stackTagsIn } from "../../config/checks/tagProblems";
 import { isTree } from "../../config/schema/fragments/tree";
-import { secretKeys, stackFileOf, type StackFile } from "../../config/sources/stackFile";
+import {
+  sealedValue,
+  secretKeys,
+  stackFileOf,
+  type StackFile,
+} from "../../config/sources/stackFile";
 import { parseStackText, settingOf } from "../../config/sources/stackText";
 import { Failure } from "../failure";
 import type { Project } from "../project";
@@ -38,7 +44,12 @@ export function sealedStackFile(
   });
   return {
     ...stackFileOf(
-      { ...names, encryptedKeys: [...encrypted], text: parseStackText(text, project.name) },
+      {
+        ...names,
+        encryptedKeys: [...encrypted],
+        text: parseStackText(text, project.name),
+        tags: stackTagsIn(text, project.name),
+      },
       Object.fromEntries(texts),
     ),
     // Each of the secret files is encrypted by itself, so their names are known. Of `pki`, the contents count, too.
@@ -51,7 +62,7 @@ export function sealedStackFile(
   function passedOn(value: unknown, key: string): unknown {
     if (isSecret(value)) {
       encrypted.add(key);
-      return "[secret]";
+      return sealedValue;
     }
     if (Array.isArray(value)) return value.map((one) => passedOn(one, key));
     if (!isTree(value)) return value;

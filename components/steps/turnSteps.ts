@@ -26,6 +26,8 @@ export interface TurnSteps {
     KUBELET?: string;
     /** The user's commands, a line of JSON each. */
     BEFORE_NODE?: string;
+    /** As in `end-turn`. This step only parses them. */
+    AFTER_NODE?: string;
   };
   "end-turn": TurnParameters & {
     /** See `hasBegun`. */

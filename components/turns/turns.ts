@@ -90,6 +90,7 @@ export class Turns {
         DRAIN_SECONDS: String(rollout.drainSeconds),
         ...(turn?.kubelet && { KUBELET: JSON.stringify(turn.kubelet) }),
         ...beforeParameter(rollout),
+        ...afterParameter(rollout),
       },
       optionsOf(turn !== undefined, [...after, secretsInstalled]),
     );

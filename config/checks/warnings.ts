@@ -11,7 +11,9 @@ import { invisibleWarnings } from "./invisibleProblems";
 import { layoutWarnings } from "./layoutProblems";
 import { registryAdvice } from "./registryAdvice";
 import { conflictWarnings } from "./rules/all";
+import { hookWarnings } from "./rules/hooks";
 import { sizeWarnings } from "./sizeProblems";
+import { tagWarnings } from "./tagProblems";
 import { validPartOf } from "./validPart";
 
 /** All warnings about a valid stack file, each with its fix. */
@@ -21,7 +23,9 @@ export function warningsOf(file: StackFile, spec: NamedSpec): string[] {
   const weakened = weakenedControls(spec, isUnread ? {} : parseSecretFiles(file.secretFiles));
   return [
     ...ofLayout,
+    ...tagWarnings(file.tags),
     ...invisibleWarnings(file.values),
+    ...hookWarnings(spec),
     ...sizeWarnings(file),
     ...adviceOf(spec),
     ...(spec.network.allowConflicts === true

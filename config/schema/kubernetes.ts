@@ -113,10 +113,10 @@ export const kubernetes = z.strictObject({
     .describe("Merged into the KubeProxyConfiguration. A change restarts kube-proxy on all nodes.")
     .meta({ examples: [{ mode: "nftables" }] }),
   allowUnknownKeys: unknownKeys(
-    /^kubernetes\.(cluster|kubelet|kubeProxy|kubeletArguments)\.[\w.[\]/-]+$/,
+    /^kubernetes\.(cluster|kubelet|kubeProxy|kubeletArguments|files)\.[\w.[\]/-]+$/,
     "kubernetes.kubelet.newSetting",
   ).describe(
-    "Keys, arguments and feature gates of the settings above that kubeadm-ha does not know, and your release of Kubernetes does, with the path that the preview names. They are passed on as they are; kubeadm checks the keys on a control plane before the cluster changes. Other unknown ones, and values of a wrong type, are refused in the preview. The value of an argument is checked by its component, on the first node.",
+    "Keys, arguments and feature gates of the settings above that kubeadm-ha does not know, and your release of Kubernetes does, with the path that the preview names. They are passed on as they are; kubeadm checks the keys on a control plane before the cluster changes. Other unknown ones, and values of a wrong type, are refused in the preview. The value of an argument is checked by its component, on the first node. `kubernetes.files.NAME` switches off the checks of a file for the API server, also of one in `secretFiles`.",
   ),
   ignorePreflightErrors: z
     .array(

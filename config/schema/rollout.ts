@@ -23,7 +23,7 @@ const nodeCommands = z
         .max(20_000)
         .refine((text) => !text.includes("\0"), "must not contain a NUL character")
         .describe(
-          "A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. The script is not secret, and its last lines of output appear in messages.",
+          "A script for `bash -e -o pipefail`, which runs as root on a control plane. It has `kubectl` with an administrator's rights, and `jq`. `$NODE` is the node's name, and `$DISTURBANCE` is `restart`, `drain`, `remove` or `pods`. A script that bash cannot parse is refused. The script is not secret, and its last lines of output appear in messages.",
         )
         .meta({
           examples: ["kubectl wait --for=condition=Ready cluster.postgresql.cnpg.io -A --all"],
@@ -65,7 +65,16 @@ export const rollout = z
       .describe(
         "Commands that must pass before a node's kubelet restarts, and before a node is drained. Editing them restarts nothing.",
       )
-      .meta({ examples: [[{ name: "no-backup", run: "! kubectl -n shop get job/backup" }]] }),
+      .meta({
+        examples: [
+          [
+            {
+              name: "no-backup",
+              run: 'job=$(kubectl -n shop get job/backup --ignore-not-found -o name); test -z "$job"',
+            },
+          ],
+        ],
+      }),
     afterNode: nodeCommands
       .describe(
         "Commands that must pass after a node's applications are Ready again, before the next node is disturbed. Editing them restarts nothing.",

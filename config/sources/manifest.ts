@@ -2,7 +2,13 @@ import { CORE_SCHEMA, Type, YAMLException, type Schema } from "js-yaml";
 
 import { groupOf } from "../facts/kinds";
 import { isTree, type Tree } from "../schema/fragments/tree";
-import { exceedsAliasLimit, ExcessiveAliases, expandedSize, loadYamlDocuments } from "../yaml";
+import {
+  exceedsAliasLimit,
+  ExcessiveAliases,
+  expandedSize,
+  loadYamlDocuments,
+  publicReason,
+} from "../yaml";
 import { kubectlScalars } from "./kubectlScalars";
 
 /** An object of Kubernetes in a manifest. */
@@ -32,7 +38,7 @@ export interface Manifest {
 }
 
 /** As in kubectl, a date is a text, and `<<` merges. */
-const yaml12 = CORE_SCHEMA.extend({
+export const yaml12 = CORE_SCHEMA.extend({
   implicit: [
     new Type("tag:yaml.org,2002:merge", { kind: "scalar", resolve: (text) => text === "<<" }),
   ],
@@ -203,8 +209,6 @@ function matches(value: unknown, pattern: RegExp): value is string {
 function syntaxFault(error: unknown, lines: number): ManifestFault {
   if (error instanceof ExcessiveAliases) return { line: 1, message: error.reason };
   if (!(error instanceof YAMLException)) return { line: 1, message: "is not valid YAML" };
-  // The rest of a reason names an alias or a tag, which may be a password that lacks its quotes.
-  const reason = error.reason.replace(/\s*("|!<|: ).*/s, "");
   const line = 1 + Math.min(error.mark.line, lines - 1);
-  return { line, message: `is not valid YAML: ${reason}` };
+  return { line, message: `is not valid YAML: ${publicReason(error)}` };
 }

@@ -1,3 +1,4 @@
+import type { StackTag } from "../checks/tagProblems";
 import { jsonIn } from "../json";
 import type { StackText } from "./stackText";
 
@@ -13,6 +14,9 @@ export const secretKeys = [
 
 /** One of {@link secretKeys}. */
 export type SecretKey = (typeof secretKeys)[number];
+
+/** What stands for an encrypted value in a stack file that was read without Pulumi. */
+export const sealedValue = "[secret]";
 
 /** A stack file before validation. */
 export interface StackFile {
@@ -40,6 +44,8 @@ export interface StackFile {
   readonly encryptedKeys: readonly string[];
   /** The file as it is written, if it is known. */
   readonly text?: StackText | undefined;
+  /** The YAML tags that Pulumi has dropped from it, as far as they are known. */
+  readonly tags?: readonly StackTag[] | undefined;
   /** The size of the settings and the secrets as Pulumi passes them to a program, without the prefixes of their keys. */
   readonly bytes?: number;
 }
@@ -50,7 +56,7 @@ export interface StackFile {
  * @param texts the value of each key below `config:` that belongs to this project. Secrets are decrypted.
  */
 export function stackFileOf(
-  file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text">,
+  file: Pick<StackFile, "fileName" | "defaultName" | "encryptedKeys" | "text" | "tags">,
   texts: Readonly<Record<string, string>>,
 ): StackFile {
   const { secrets, settings } = splitSecrets(texts);

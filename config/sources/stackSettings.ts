@@ -1,3 +1,4 @@
+import { apiServerFileProblems } from "../checks/apiServerFileProblems";
 import { backupCredentialsProblems } from "./backupCredentials";
 import { chartsOf } from "../charts/chartsOf";
 import { chartSecretsProblems } from "./chartSecrets";
@@ -22,6 +23,7 @@ import { layoutProblems } from "../checks/layoutProblems";
 import type { Problem } from "../checks/problem";
 import { sizeProblems } from "../checks/sizeProblems";
 import { sortProblems } from "../checks/sortProblems";
+import { tagProblems } from "../checks/tagProblems";
 import { validPartOf } from "../checks/validPart";
 
 /** The validated settings of a cluster. They do not need Pulumi's library, which takes a second to load. */
@@ -57,7 +59,10 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
   const isRead = (key: SecretKey): boolean => !unreadSecrets.includes(key);
   const tooLarge = sizeProblems(file);
   if (tooLarge.length > 0) throw invalid(fileName, tooLarge);
-  const misplaced = file.text === undefined ? [] : layoutProblems(file.text);
+  const misplaced = [
+    ...(file.text === undefined ? [] : layoutProblems(file.text)),
+    ...tagProblems(file.tags),
+  ];
   const values = withEmptySections(file.values);
   const settings = validPartOf(values);
   const validation = validate(values, { ...settings, name: settings.name ?? defaultName });
@@ -81,6 +86,12 @@ export function resolveSettings(file: StackFile, localFiles = true): StackSettin
       : []),
     ...(isRead("secretFiles")
       ? staticPodSecretProblems(settings, Object.keys(parseSecretFiles(file.secretFiles)))
+      : []),
+    ...(validation.ok
+      ? apiServerFileProblems(
+          validation.spec,
+          isRead("secretFiles") ? parseSecretFiles(file.secretFiles) : {},
+        )
       : []),
     ...(registries && isRead("registryPasswords")
       ? registryPasswordsProblems(registries, file.registryPasswords)

@@ -1,5 +1,8 @@
+import { DEFAULT_SCHEMA } from "js-yaml";
+
 import { asTree } from "../schema/fragments/tree";
 import { loadYamlDocuments } from "../yaml";
+import { unknownTags } from "./yamlTags";
 
 /** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */
 export interface StackText {
@@ -14,10 +17,12 @@ export interface StackText {
   readonly hasMoreDocuments: boolean;
 }
 
+const schema = DEFAULT_SCHEMA.extend({ explicit: [...unknownTags] });
+
 /** @returns `undefined` if the text is no YAML to us. Pulumi has accepted it, and is the judge of that. */
 export function parseStackText(text: string, project: string): StackText | undefined {
   try {
-    const [first, ...more] = loadYamlDocuments(text);
+    const [first, ...more] = loadYamlDocuments(text, { schema });
     const top = asTree(first);
     return {
       project,

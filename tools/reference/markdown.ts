@@ -33,8 +33,9 @@ Six more keys are secrets, which Pulumi adds to the file encrypted:
   \`pulumi config set --secret --path 'pki["ca.key"]' < FILE\`
 
 \`pulumi config set\` rewrites the whole file: it removes comments, and adds the project's name to all keys. \`kubeadm-ha:etcd\` is
-the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0. Pulumi does not tell a program the path of
-\`--config-file\`: \`pulumi preview\` and \`up\` find these two mistakes only in \`Pulumi.<stack>.yaml\`, \`kubeadm-ha validate\` in any file.
+the same as \`etcd\`, and a file that has both is refused. So is a setting in column 0, and a YAML tag that Pulumi would drop: put a
+value that begins with \`!\` in quotes. YAML's own tags, such as \`!!str\`, work. Pulumi does not tell a program the path of
+\`--config-file\`: \`pulumi preview\` and \`up\` find these three mistakes only in \`Pulumi.<stack>.yaml\`, \`kubeadm-ha validate\` in any file.
 
 A section that is left empty, such as \`workers:\`, has no entries.
 

@@ -52,6 +52,10 @@ begin_turn() {
   fi
   ready=$(readiness_of "$node") || cannot_check "what $node runs, so it was not touched" "see that the API answers"
   [[ -n $ready ]] && [[ $ready == True || $kind != restart ]] || return 0
+  if ! is_emergency; then
+    parse_user_commands "${BEFORE_NODE:-}" beforeNode "$node"
+    parse_user_commands "${AFTER_NODE:-}" afterNode "$node"
+  fi
   turn=$(describe_turn "$kind" "$node")
   if [[ $kind != restart ]] && ! can_end_pods "$node"; then
     [[ $kind != remove ]] || return 0

@@ -1,5 +1,21 @@
 # The user's own conditions for a turn: kubernetes.rollout.beforeNode and afterNode.
 
+# parse_user_commands COMMANDS SETTING NODE: ends the step if bash cannot parse one of the commands. config/checks/rules/hooks.ts does the
+# same earlier, but the machine that runs Pulumi may have an old bash, or none.
+parse_user_commands() {
+  local commands command script complaint extglob
+  [[ -n $1 ]] || return 0
+  mapfile -t commands <<<"$1"
+  for command in "${commands[@]}"; do
+    script=$(jq -r .run <<<"$command") extglob=+O
+    [[ $script != *extglob* ]] || extglob=-O
+    # The exit code does not tell: it is 0 after an error inside [[ ]].
+    complaint=$(LC_ALL=C bash --norc "$extglob" extglob -n <<<"$script" 2>&1 | sed -n '/warning: /d; s/^bash: //p' | tr -cd '\n -~') || true
+    [[ -z $complaint ]] || die "bash cannot parse the command $(jq -r .name <<<"$command") of kubernetes.rollout.$2, so $3 was not touched: ${complaint%%$'\n'*}" \
+      "correct the command; then $RUN_AGAIN"
+  done
+}
+
 # run_user_commands COMMANDS SETTING NODE KIND: repeats each command until it passes, and ends the step when its time is over. The commands
 # are objects in JSON, a line each.
 run_user_commands() {

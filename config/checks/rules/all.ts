@@ -25,6 +25,7 @@ import {
 } from "./existingEtcd";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
+import { hookProblems } from "./hooks";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
 import {
   endpointProblems,
@@ -70,6 +71,7 @@ const rules: readonly Rule[] = [
   rule(["kubernetes"], certificateProblems),
   rule(["kubernetes"], kubernetesFragmentProblems),
   rule(["kubernetes"], argumentNameProblems),
+  rule(["kubernetes"], hookProblems),
   rule(["kubernetes", "metricsServer", "profile", "hosts"], workerNameProblems),
   rule(["kubernetes", "network"], podAddressProblems),
   rule(["kubernetes", "network"], kubeProxyProblems),

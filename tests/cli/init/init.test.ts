@@ -464,6 +464,7 @@ describe("settings", () => {
   it.each([
     ["--set=protekt=true", /Pulumi.prod.yaml has a problem.*\n {2}protekt: /],
     ["--set=protect", /a path and a value are expected/],
+    ["--set=name=! prod", /--set name: YAML reads the `!` in line 1 as a tag/],
     ["--set=protect=[", /--set protect is not valid YAML/],
     ["--set=workers[0].zone=a", /there is no workers\[0\]/],
     ["--set=ssh.user[0]=a", /there is no ssh.user\[0\]/],

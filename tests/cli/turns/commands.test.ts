@@ -84,7 +84,12 @@ describe.each([
     expect(await run(command)).toBe(0);
     const shared = { HOST_NAME: "cp1", NODE: "w1", KIND, CALLER: `kubeadm-ha ${name}` };
     expect(steps()).toEqual([
-      { ...shared, DRAIN_SECONDS: "40", BEFORE_NODE: JSON.stringify(before) },
+      {
+        ...shared,
+        DRAIN_SECONDS: "40",
+        BEFORE_NODE: JSON.stringify(before),
+        AFTER_NODE: JSON.stringify(after),
+      },
       { ...shared, TURN_BEGUN: "yes", AFTER_NODE: JSON.stringify(after) },
     ]);
   });

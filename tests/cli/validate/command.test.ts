@@ -1,6 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
@@ -142,4 +150,20 @@ it("does not call a cluster in the user's own program valid", () => {
     stdout: "",
     stderr: expect.stringMatching(/was not checked: .*\n {2}fix: run `pulumi preview`/),
   });
+});
+
+it.each([
+  ["hook-unquoted-not", "beforeNode[0].run: YAML reads the `!` in line 7 as a tag"],
+  ["hook-syntax", "afterNode[0].run: bash cannot parse it"],
+  ["authentication-too-new", "Kubernetes 1.33.4 does not know its apiVersion"],
+  ["addon-aliases", "expand to more than 16 MiB"],
+])("refuses the input %s", (name, message) => {
+  const text = readFileSync(join(root, "tests/config/inputs", `${name}.yaml`), "utf8");
+  const isAddon = name.startsWith("addon-");
+  write(isAddon ? "addon.yaml" : "Pulumi.prod.yaml", text);
+  if (isAddon) write("Pulumi.prod.yaml", `${valid}  addons: [{ name: a, file: addon.yaml }]\n`);
+  const { status, stderr } = validate();
+  expect(stderr).toContain("has a problem");
+  expect(stderr).toContain(message);
+  expect(status).toBe(1);
 });

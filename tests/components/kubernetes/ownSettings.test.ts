@@ -37,7 +37,9 @@ it("merges a control plane's lists by name, and keeps them out of kubeadm's reco
   const volume = (name: string, path: string) => ({ name, hostPath: path, mountPath: path });
   const product = await cluster({
     kubernetes: {
-      files: { "audit.yaml": "x" },
+      files: {
+        "audit.yaml": "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n",
+      },
       ...apiServer({
         extraArgs: { event_ttl: "1h", v: 2 },
         extraVolumes: [volume("a", "/a"), volume("b", "/b")],

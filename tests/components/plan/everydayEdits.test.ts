@@ -108,7 +108,10 @@ it.each([
     {
       ...withOwnSettings({
         kubernetes: {
-          files: { "a.yaml": "it's" },
+          files: {
+            "a.yaml":
+              "# it's\napiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n",
+          },
           cluster: apiServer({ "audit-policy-file": "/etc/kubernetes/files/a.yaml" }),
         },
         cp1: {

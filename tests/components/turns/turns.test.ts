@@ -86,6 +86,7 @@ describe("a rollout", () => {
     const [begin, , end] = turn("w1").map((name) => parameters(next, name));
     expect(JSON.parse(begin!["BEFORE_NODE"]!)).toEqual(conditions.beforeNode[0]);
     expect(JSON.parse(end!["AFTER_NODE"]!)).toEqual(conditions.afterNode[0]);
+    expect(begin!["AFTER_NODE"]).toBe(end!["AFTER_NODE"]);
     for (const step of [begin, end])
       expect(step!["RULES"]).toBe('{"mayInterrupt":["default/shop"]}');
   });

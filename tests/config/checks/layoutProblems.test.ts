@@ -1,11 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import * as pulumi from "@pulumi/pulumi";
-import { load } from "js-yaml";
+import { DEFAULT_SCHEMA, load } from "js-yaml";
 
 import { readStack } from "../../../cli/stack";
+import { unknownTags } from "../../../config/sources/yamlTags";
 import { loadConfig } from "../../support/loadConfig";
 import { projectName, setConfig, stackName } from "../../support/pulumiConfig";
 import { sshKey } from "../../support/sshKey";
@@ -44,7 +45,8 @@ const valid = input("column-zero").replace("protect: true\n", "");
 
 /** Passes a stack file on as Pulumi does. Of a key in two spellings it takes the last one. */
 function pass(text: string): void {
-  const { config } = load(text.split(/^---/m)[0] ?? "") as { config: object };
+  const schema = DEFAULT_SCHEMA.extend({ explicit: [...unknownTags] });
+  const { config } = load(text.split(/^---/m)[0] ?? "", { schema }) as { config: object };
   const own = Object.entries(config)
     .map(([key, value]) => [key.replace(/^kubeadm-ha:(config:)?/, ""), value ?? ""] as const)
     .filter(([key]) => !key.includes(":"));
@@ -139,6 +141,56 @@ it.each([
   writeFileSync(file, input("column-zero"));
   pass(other);
   expect(loadConfig().spec.name).toBe(stackName);
+});
+
+describe("a YAML tag", () => {
+  const dropped = (path: string, line: number): string =>
+    `${path}: YAML reads the \`!\` in line ${line} as a tag, and Pulumi drops it; put the value in quotes if the \`!\` belongs to it, and otherwise remove the tag`;
+  const hook = input("hook-unquoted-not");
+  const ofHook = dropped("kubernetes.rollout.beforeNode[0].run", 7);
+
+  it.each([
+    ["before a command", hook, ofHook],
+    ["with Windows line endings", `\ufeff${hook.replaceAll("\n", "\r\n")}`, ofHook],
+    ["of another program", `${valid}  kubeadm-ha:name: !vault prod\n`, dropped("name", 10)],
+    ["with two marks", `${valid}  name: !!text prod\n`, dropped("name", 10)],
+    ["on a map", `${valid}  backup: !a\n    enabled: false\n`, dropped("backup", 10)],
+    ["behind an alias", `x-a: &a !b prod\n${valid}  name: *a\n`, dropped("x-a", 1)],
+  ])("is refused %s", async (_, text, problem) => {
+    expect(await problems(text)).toEqual([problem]);
+  });
+
+  it("is accepted if Pulumi applies it, and so is a `!` in a text", async () => {
+    const text = hook.replace(/! kubectl.*/, '"! test -e /a" # !b').replace("1.37.2", "!!str $&");
+    expect(await problems(text)).toEqual([]);
+    expect(warn).not.toHaveBeenCalledWith(expect.stringContaining("as a tag"));
+  });
+
+  it("gets a warning in the key of another project", async () => {
+    expect(await problems(`${valid}  aws:region: !a b\n`)).toEqual([]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("the `!` in line 10")]]);
+  });
+
+  it("is refused if Pulumi adds other settings, but not if it has read another command", () => {
+    writeFileSync(file, hook);
+    pass(`${hook}  protect: true\n`);
+    expect(loadConfig).toThrow(ofHook);
+    pass(hook.replace("! kubectl", "kubectl -v1"));
+    expect(loadConfig).not.toThrow();
+  });
+
+  it("is found in the project's directory for stack files", () => {
+    const project = join(folder, "Pulumi.yml");
+    writeFileSync(project, "stackConfigDir: stacks\n");
+    mkdirSync(join(folder, "stacks"));
+    writeFileSync(join(folder, "stacks", `Pulumi.${stackName}.yml`), hook);
+    pass(hook);
+    try {
+      expect(loadConfig).toThrow(ofHook);
+    } finally {
+      rmSync(project);
+    }
+  });
 });
 
 describe("a section that is left empty", () => {

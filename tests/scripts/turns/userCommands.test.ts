@@ -32,6 +32,22 @@ it("run in their order before a pod is touched, each until it passes", () => {
   );
 });
 
+it.each(["if true; then", "[[ a b ]]"])("are parsed before a pod is touched: %s", (script) => {
+  applications.add("web", ["w1", "w2"]);
+  expect(host.begin("w1", "drain", after(script)).stderr).toContain(
+    "bash cannot parse the command check-0 of kubernetes.rollout.afterNode, so w1 was not touched: ",
+  );
+  expect(applications.evicted()).toEqual([]);
+  expect(cluster.turn("w1")).toBeUndefined();
+});
+
+it("are not run when they are parsed, and may switch on extended patterns", () => {
+  applications.add("web", ["w1", "w2"]);
+  const script = "touch /ran\nshopt -s extglob\nls @(a|b)";
+  expect(host.begin("w1", "drain", after(script))).toEqual(begun);
+  expect(host.has("/ran")).toBe(false);
+});
+
 it("do not run for a turn that an application blocks", () => {
   applications.add("web", ["w1", "w1"]);
   cluster.cordon("w2");

@@ -1,0 +1,194 @@
+// An API server that cannot parse one of its files does not start. No message here quotes a file's values, which may be secret.
+import { YAMLException } from "js-yaml";
+import { minor as minorOf } from "semver";
+
+import {
+  alphaGates,
+  apiServerFiles,
+  apiServerFilesKnownUpTo,
+  type ApiServerFile,
+  type FirstMinors,
+} from "../facts/apiServerFiles";
+import { specOfHost } from "../facts/ownSettings";
+import { ownArguments, withProfile } from "../profile/withProfile";
+import { asTree, isTree, listAt, type Tree } from "../schema/fragments/tree";
+import type { Spec } from "../schema/spec";
+import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import { yaml12 } from "../sources/manifest";
+import { sealedValue } from "../sources/stackFile";
+import { unknownTags } from "../sources/yamlTags";
+import { loadYamlDocuments, publicReason } from "../yaml";
+import { nearestKey } from "./nearestKey";
+import type { Problem } from "./problem";
+
+/** The API server that gets a file. */
+interface Server {
+  readonly version: string;
+  /** Of a repeated argument, the last value counts. */
+  readonly args: ReadonlyMap<string, string>;
+  /** The values of all arguments `feature-gates`. */
+  readonly gates: string;
+}
+
+/** What would keep the API server of a control plane node from starting with `kubernetes.files` and the secret `secretFiles`. */
+export function apiServerFileProblems(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
+  const problems = spec.controlPlanes.flatMap((node) =>
+    problemsOnNode(withProfile(specOfHost(spec, node)), secretFiles),
+  );
+  return [...new Map(problems.map((problem) => [JSON.stringify(problem), problem])).values()];
+}
+
+function problemsOnNode(spec: Spec, secretFiles: ControlPlaneFiles): Problem[] {
+  const { version, files, allowUnknownKeys = [] } = spec.kubernetes;
+  const all = ownArguments(spec, "apiServer");
+  const gates = all.flatMap(([name, value]) => (name === "feature-gates" ? [value] : [])).join();
+  const server: Server = { version, args: new Map(all), gates };
+  const problems: Problem[] = [];
+  for (const [argument, format] of Object.entries(apiServerFiles)) {
+    const file = server.args.get(argument);
+    if (!file || !server.args.get(format.readWith ?? argument)) continue;
+    const excluded = [...server.args.keys()].filter((name) => format.excludes?.test(name));
+    if (excluded.length > 0 && isKnown(version)) {
+      problems.push({
+        path: "kubernetes.cluster.apiServer",
+        message: `the API server does not start with ${excluded.join(", ")} beside ${argument}; move those settings into the file`,
+      });
+    }
+    const [name = "", text] =
+      Object.entries({ ...files, ...secretFiles }).find(
+        ([candidate]) => file === `${controlPlaneFilesPath}/${candidate}`,
+      ) ?? [];
+    if (text === undefined || text === sealedValue) continue;
+    if (allowUnknownKeys.includes(`kubernetes.files.${name}`)) continue;
+    const isSecret = Object.hasOwn(secretFiles, name);
+    for (const fault of faultsIn(text, format, server, isSecret)) {
+      problems.push({
+        path: `${isSecret ? "secretFiles" : "kubernetes.files"}.${name}`,
+        message: `the API server would not start with this ${argument}: ${fault}`,
+      });
+    }
+  }
+  return problems;
+}
+
+function isKnown(version: string): boolean {
+  return minorOf(version) <= apiServerFilesKnownUpTo;
+}
+
+const schema = yaml12.extend({ explicit: [...unknownTags] });
+
+function faultsIn(
+  text: string,
+  format: ApiServerFile,
+  server: Server,
+  isSecret: boolean,
+): string[] {
+  const isStrict = minorOf(server.version) >= (format.strictFrom ?? Infinity);
+  let content: Tree;
+  try {
+    // Only the strict decoder refuses a key that is there twice.
+    content = asTree(loadYamlDocuments(firstDocument(text), { schema, json: !isStrict })[0]);
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    const line = (error.mark as typeof error.mark | undefined)?.line;
+    const place = line === undefined ? "" : ` in or before its line ${line + 1}`;
+    return [`it is not valid YAML${place}: ${publicReason(error)}`];
+  }
+  if (format.kind === undefined) return [];
+  // Kubernetes finds these two fields in any spelling.
+  const [kind, apiVersion] = ["kind", "apiversion"].map(
+    (name) => Object.entries(content).find(([key]) => key.toLowerCase() === name)?.[1],
+  );
+  if (format.hasOtherForm?.({ ...content, kind, apiVersion })) return [];
+  if (kind !== format.kind) return [`it needs \`kind: ${format.kind}\``];
+  if (!isKnown(server.version)) return [];
+
+  const faults: string[] = [];
+  const usable = namesFor(format.apiVersions, server);
+  const isVersioned = minorOf(server.version) >= (format.versionedFrom ?? 0);
+  if (isVersioned && !usable.some((name) => name === apiVersion)) {
+    faults.push(
+      `Kubernetes ${server.version} does not know its apiVersion; write \`apiVersion: ${usable[0] ?? ""}\``,
+    );
+  }
+  for (const field of fieldsIn(content, format, "")) {
+    const fault =
+      (isStrict ? unknownFieldFault(field, format, server, isSecret) : undefined) ??
+      valueFault(field, format, server);
+    if (fault !== undefined) faults.push(fault);
+  }
+  if (format.list !== undefined && listAt(content, format.list).length === 0) {
+    faults.push(`it needs a list \`${format.list}\` with at least one entry`);
+  }
+  return faults;
+}
+
+/** Kubernetes reads no further, so later documents may be anything. */
+function firstDocument(text: string): string {
+  const [start = ""] = /^(?:[ \t]*(?:#.*)?\r?\n|%.*\r?\n)*(?:---(?=\s))?/.exec(text) ?? [];
+  return start + (text.slice(start.length).split(/^(?:---|\.\.\.)(?=\s|$)/m)[0] ?? "");
+}
+
+/** The names that the server's version has. */
+function namesFor(names: FirstMinors = {}, { version }: Server): string[] {
+  return Object.keys(names).filter((name) => (names[name] ?? 0) <= minorOf(version));
+}
+
+interface Field {
+  /** The path of the object that has it, such as `jwt[0].issuer`; empty at the top. */
+  readonly parent: string;
+  readonly name: string;
+  readonly value: unknown;
+}
+
+/** The fields at all levels, without the contents of unknown fields. So a parent's path has only known names. */
+function fieldsIn(value: unknown, format: ApiServerFile, parent: string): Field[] {
+  if (Array.isArray(value)) {
+    return value.flatMap((item, i) => fieldsIn(item, format, `${parent}[${i}]`));
+  }
+  if (!isTree(value)) return [];
+  return Object.entries(value).flatMap(([name, inner]) => {
+    const field = { parent, name, value: inner };
+    const isDescribed = Object.hasOwn(format.fields ?? {}, name) && name !== format.opaque;
+    return [field, ...(isDescribed ? fieldsIn(inner, format, pathOf(field)) : [])];
+  });
+}
+
+function pathOf({ parent, name }: Field): string {
+  return parent === "" ? name : `${parent}.${name}`;
+}
+
+function unknownFieldFault(
+  field: Field,
+  { fields = {} }: ApiServerFile,
+  server: Server,
+  isSecret: boolean,
+): string | undefined {
+  const { parent, name, value } = field;
+  const known = [...namesFor(fields, server), "apiVersion", "kind"];
+  if (known.includes(name)) return undefined;
+  if (Object.hasOwn(fields, name)) {
+    const [first = 0, gate] = [fields[name], alphaGates[name]];
+    const isAlpha = gate !== undefined && minorOf(server.version) === first - 1;
+    const isOn = new RegExp(`(${gate ?? ""}|AllAlpha) *= *(1|t)`, "i").test(server.gates);
+    if (isAlpha && (isOn || value === null)) return undefined;
+    return `Kubernetes has ${pathOf(field)} only from 1.${first} on, and not in ${server.version}; remove that field`;
+  }
+  // After a slip in a secret file, a key can be a part of the secret.
+  const shown = isSecret || !/^[A-Za-z]{1,50}$/.test(name) ? "" : ` ${name}`;
+  const nearest = nearestKey(name, known);
+  const advice = nearest ? `did you mean ${nearest}?` : "check its name and its indentation";
+  return `it has an unknown field${shown} ${parent === "" ? "at the top" : `in ${parent}`}; ${advice}`;
+}
+
+function valueFault(field: Field, format: ApiServerFile, { args }: Server): string | undefined {
+  const { value } = field;
+  const path = pathOf(field);
+  const isUrl = format.httpsUrls?.includes(path.replace(/\[\d+\]/g, "")) === true;
+  if (isUrl && typeof value === "string" && !/^(https:|$)/i.test(value)) {
+    return `${path} must begin with https://`;
+  }
+  const [, excluded] = Object.entries(format.excludesWith ?? {}).find(([at]) => at === path) ?? [];
+  if (excluded === undefined || value === null || !args.has(excluded)) return undefined;
+  return `it has ${path}, and the argument ${excluded} is set too; remove the argument`;
+}

@@ -1,0 +1,132 @@
+// The user's commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash parses them here, and never runs them.
+import { spawnSync, type SpawnSyncReturns } from "node:child_process";
+
+import { invisibleIn, retype, withoutInvisible } from "../../sources/invisibleCharacters";
+import type { Problem } from "../problem";
+import type { Settings } from "./rule";
+
+/** Something that is wrong with a script, or probably not meant. */
+interface Finding {
+  readonly what: string;
+  readonly fix: string;
+  /** Whether the script cannot work. */
+  readonly isCertain: boolean;
+}
+
+/** Scripts that cannot work. A broken script of `afterNode` would otherwise be noticed after the first node was drained. */
+export function hookProblems(settings: Settings<"kubernetes">): Problem[] {
+  return findingsOf(settings)
+    .filter(({ isCertain }) => isCertain)
+    .map(({ path, what, fix }) => ({ path, message: `${what}; ${fix}` }));
+}
+
+/** Warnings about scripts that probably do not check what they are meant to. */
+export function hookWarnings(settings: Settings<"kubernetes">): string[] {
+  return findingsOf(settings)
+    .filter(({ isCertain }) => !isCertain)
+    .map(({ path, what, fix }) => `${path}: ${what}.\n  fix: ${fix}`);
+}
+
+/** The rules run several times for one stack file, and each script costs a process. */
+const knownScripts = new Map<string, readonly Finding[]>();
+
+function findingsOf({ kubernetes }: Settings<"kubernetes">): (Finding & { path: string })[] {
+  return (["beforeNode", "afterNode"] as const).flatMap((setting) =>
+    (kubernetes.rollout[setting] ?? []).flatMap(({ run }, i) => {
+      const findings = knownScripts.get(run) ?? findingsIn(run);
+      knownScripts.set(run, findings);
+      const path = `kubernetes.rollout.${setting}[${i}].run`;
+      return findings.map((finding) => ({ ...finding, path }));
+    }),
+  );
+}
+
+function findingsIn(script: string): Finding[] {
+  const error = syntaxError(script);
+  const invisible = invisibleFinding(script, error === undefined);
+  if (error === undefined) {
+    return [invisible, ...doubtsAbout(script)].filter((finding) => finding !== undefined);
+  }
+  // YAML's cut at ` #` needs no check of its own: it either leaves a quote or a bracket open, or bash would have seen a comment there too.
+  const fix = script.trim().includes("\n")
+    ? "correct the script"
+    : "correct the command, and write it as a block after `run: |` if it has ` #`, where YAML ends a value without quotes";
+  return [
+    {
+      what: `bash cannot parse it: ${error}`,
+      fix: invisible === undefined ? fix : `${invisible.what}; ${invisible.fix}`,
+      // The bash 3.2 of macOS lacks syntax that the hosts know. A control plane parses the script again before a turn begins.
+      isCertain: Number(bash(["-c", "echo $BASH_VERSINFO"]).stdout) >= 4,
+    },
+  ];
+}
+
+/** What bash says of a script that it cannot parse; `undefined` if it can, or if this machine has no bash. */
+function syntaxError(script: string): string | undefined {
+  // Parsing alone does not run a `shopt` that switches these patterns on.
+  const options = script.includes("extglob") ? ["-O", "extglob"] : [];
+  const { error, stderr } = bash([...options, "-n"], `${script}\n`);
+  if (error !== undefined && !stderr) return undefined;
+  // The exit code does not tell: it is 0 after an error inside [[ ]].
+  const complaint = stderr.split("\n").find((line) => /^bash: (?!.*\bwarning: )/.test(line));
+  return complaint?.replace(/^bash: /, "").replace(/\p{Cc}/gu, "?");
+}
+
+function bash(args: readonly string[], input = ""): SpawnSyncReturns<string> {
+  // Without the user's environment, bash reads no BASH_ENV, and speaks English.
+  const env = { PATH: process.env["PATH"] };
+  return spawnSync("bash", ["--norc", ...args], { input, env, encoding: "utf8", timeout: 60_000 });
+}
+
+/**
+ * A character that looks like a space or like nothing, and that bash takes for a letter. It is certainly a mistake outside of quotes,
+ * comments and here-documents, which is where bash would refuse `;;;` in its place.
+ */
+function invisibleFinding(script: string, isParsed: boolean): Finding | undefined {
+  const lines = script.split("\n");
+  const findings = lines.flatMap((line, index): Finding[] => {
+    const found = line.includes("\r") ? "a carriage return (U+000D)" : invisibleIn(line);
+    // Texts in other alphabets, and messages, have such characters for good reasons.
+    const isText =
+      !/^[\t\r -~]*$/.test(withoutInvisible(line)) || /^\s*(#|echo [^;&|]*$)/.test(line);
+    if (found === undefined || isText) return [];
+    const probe = lines.with(index, line.replace(/[^\t -~]/gu, " ;;; ")).join("\n");
+    const isCertain = isParsed && syntaxError(probe) !== undefined;
+    return [{ what: `its line ${index + 1} has ${found}`, fix: retype, isCertain }];
+  });
+  // Every setting of one line gets a warning about such a character anyway.
+  return (
+    findings.find(({ isCertain }) => isCertain) ?? (lines.length > 1 ? findings[0] : undefined)
+  );
+}
+
+/** Valid scripts that pass when they should not. Only lines without indentation are looked at: others may be part of a condition. */
+function doubtsAbout(script: string): Finding[] {
+  const lines = script
+    .replace(/(\\|&&|\|)[ \t]*\n/g, "$1 ")
+    .split("\n")
+    .filter((line) => !/^\s*(#|$)/.test(line));
+  const negated = lines.filter((line) => /^! /.test(line) && !/&&|\|\|/.test(line));
+  const doubts: Finding[] = [];
+  const doubt = (what: string, fix: string): void =>
+    void doubts.push({ what, fix, isCertain: false });
+  if (lines.length === 0) {
+    doubt("it has only a comment, so it always passes", "write the script after `run: |`");
+  }
+  if (negated.some((line) => line !== lines.at(-1))) {
+    doubt(
+      "`bash -e` ignores the result of a line that begins with `!`, unless it is the last line",
+      "end that line with `|| exit 1`",
+    );
+  }
+  if (negated.some((line) => /^! +kubectl\b/.test(line))) {
+    doubt(
+      "`! kubectl` also passes when kubectl cannot reach the API",
+      'test the output instead: found=$(kubectl get … --ignore-not-found -o name); test -z "$found"',
+    );
+  }
+  if (/(?<!\\)\\$/.test(script)) {
+    doubt("it ends with a backslash, so YAML may have cut it at ` #`", "write it after `run: |`");
+  }
+  return doubts;
+}

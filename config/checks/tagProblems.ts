@@ -1,0 +1,45 @@
+import { settingOf } from "../sources/stackText";
+import { droppedTags, quoteAdvice, type DroppedTag } from "../sources/yamlTags";
+import type { Problem } from "./problem";
+
+/** A tag in a stack file that Pulumi drops. */
+export interface StackTag extends DroppedTag {
+  /** The keys below `config:` without the project's prefix; `undefined` if the tag is in no setting of this project. */
+  readonly setting: DroppedTag["keys"] | undefined;
+}
+
+/** The tags in a stack file's text that Pulumi drops. */
+export function stackTagsIn(text: string, project: string): StackTag[] {
+  return droppedTags(text).map((tag) => {
+    const [top, key, ...below] = tag.keys;
+    const name = top === "config" && key !== undefined && settingOf(String(key), project);
+    return { ...tag, setting: name ? [name, ...below] : undefined };
+  });
+}
+
+/** The tags whose loss changes a setting, or may do so through an alias. */
+export function tagProblems(tags: readonly StackTag[] = []): Problem[] {
+  return tags.filter(reachesSettings).map(({ line, keys, setting = keys }) => ({
+    path: pathOf(setting),
+    message: `YAML reads the \`!\` in line ${line} as a tag, and Pulumi drops it; ${quoteAdvice}`,
+  }));
+}
+
+/** Warnings about the other tags, such as those in the keys of another project. */
+export function tagWarnings(tags: readonly StackTag[] = []): string[] {
+  return tags
+    .filter((tag) => !reachesSettings(tag))
+    .map(
+      ({ line }) =>
+        `YAML reads the \`!\` in line ${line} of the stack file as a tag, and Pulumi drops it.\n  fix: ${quoteAdvice}`,
+    );
+}
+
+function reachesSettings({ setting, isAnchored }: StackTag): boolean {
+  return setting !== undefined || isAnchored;
+}
+
+function pathOf(keys: DroppedTag["keys"]): string {
+  const parts = keys.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`));
+  return parts.join("").replace(/^\./, "");
+}

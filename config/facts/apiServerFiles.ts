@@ -1,0 +1,129 @@
+// The files that kube-apiserver parses when it starts. The facts are from the module k8s.io/apiserver of each minor version
+// (pkg/apis/apiserver/), and tests/validation/apiServerFiles.test.ts compares them with real API servers.
+import type { Tree } from "../schema/fragments/tree";
+
+/** The last minor version whose sources were read. A later one may accept more. */
+export const apiServerFilesKnownUpTo = 38;
+
+/** Names, each with the first minor version of Kubernetes that has it. */
+export type FirstMinors = Readonly<Record<string, number>>;
+
+/** What the API server demands of the file that one of its arguments names. Without a `kind`, the file only has to be YAML. */
+export interface ApiServerFile {
+  readonly kind?: string;
+  readonly apiVersions?: FirstMinors;
+  /** The first minor version that looks at the `apiVersion`. Default: all do. */
+  readonly versionedFrom?: number;
+  /** The fields at any level. From the minor version `strictFrom` on, the API server refuses all others. */
+  readonly fields?: FirstMinors;
+  readonly strictFrom?: number;
+  /** A field whose content is not described here. */
+  readonly opaque?: string;
+  /** A list that must not be empty. */
+  readonly list?: string;
+  /** The paths, without indexes, of URLs that must have HTTPS. */
+  readonly httpsUrls?: readonly string[];
+  /** Arguments beside which the API server does not start. */
+  readonly excludes?: RegExp;
+  /** Arguments beside which it does not start if the file has the field. */
+  readonly excludesWith?: Readonly<Record<string, string>>;
+  /** The argument without which the file is not read. */
+  readonly readWith?: string;
+  /** Whether the content has an older or shorter form, which the API server still reads without the `kind`. */
+  readonly hasOtherForm?: (content: Tree) => boolean;
+}
+
+const always = (names: string): FirstMinors =>
+  Object.fromEntries(names.split(/\s+/).map((name) => [name, 0]));
+
+const config = "apiserver.config.k8s.io";
+
+const stableFrom = (minor: number): FirstMinors => ({
+  [`${config}/v1`]: minor,
+  ...always(`${config}/v1beta1 ${config}/v1alpha1`),
+});
+
+/** By the name of the argument. */
+export const apiServerFiles: Readonly<Record<string, ApiServerFile>> = {
+  "authentication-config": {
+    kind: "AuthenticationConfiguration",
+    apiVersions: stableFrom(34),
+    strictFrom: 0,
+    fields: {
+      ...always(`jwt issuer url discoveryURL certificateAuthority audiences audienceMatchPolicy
+        claimValidationRules claim requiredValue expression message claimMappings username groups
+        uid prefix extra key valueExpression userValidationRules enabled conditions path`),
+      anonymous: 32,
+      egressSelectorType: 34,
+    },
+    httpsUrls: ["jwt.issuer.url", "jwt.issuer.discoveryURL"],
+    excludes: /^oidc-/,
+    excludesWith: { anonymous: "anonymous-auth" },
+  },
+  "authorization-config": {
+    kind: "AuthorizationConfiguration",
+    apiVersions: stableFrom(32),
+    strictFrom: 0,
+    fields: {
+      ...always(`authorizers type name webhook authorizedTTL unauthorizedTTL timeout failurePolicy
+        subjectAccessReviewVersion matchConditionSubjectAccessReviewVersion connectionInfo
+        kubeConfigFile matchConditions expression`),
+      cacheAuthorizedRequests: 34,
+      cacheUnauthorizedRequests: 34,
+      conditionsReview: 38,
+    },
+    opaque: "conditionsReview",
+    list: "authorizers",
+    excludes: /^authorization-(mode$|webhook-)/,
+  },
+  "admission-control-config-file": {
+    kind: "AdmissionConfiguration",
+    apiVersions: always(`${config}/v1 apiserver.k8s.io/v1alpha1`),
+    strictFrom: 32,
+    fields: always("plugins name path configuration"),
+    opaque: "configuration",
+    hasOtherForm: (content) => "imagePolicy" in content || "podNodeSelectorPluginConfig" in content,
+  },
+  "audit-policy-file": {
+    kind: "Policy",
+    apiVersions: always("audit.k8s.io/v1"),
+    list: "rules",
+    hasOtherForm: ({ apiVersion, kind }) => apiVersion === "audit.k8s.io/v1" && !kind,
+  },
+  "encryption-provider-config": {
+    kind: "EncryptionConfiguration",
+    apiVersions: always(`${config}/v1`),
+    strictFrom: 31,
+    fields: always(`resources providers aesgcm aescbc secretbox identity kms keys name secret
+      cachesize endpoint timeout`),
+    list: "resources",
+    hasOtherForm: ({ apiVersion, kind }) => apiVersion === "v1" && kind === "EncryptionConfig",
+  },
+  "egress-selector-config-file": {
+    kind: "EgressSelectorConfiguration",
+    apiVersions: always("apiserver.k8s.io/v1beta1 apiserver.k8s.io/v1alpha1"),
+    versionedFrom: 32,
+    strictFrom: 32,
+    fields: {
+      ...always(`egressSelections name connection proxyProtocol transport tcp uds url udsName
+        tlsConfig caBundle clientKey clientCert`),
+      tlsServerName: 36,
+    },
+  },
+  "tracing-config-file": {
+    kind: "TracingConfiguration",
+    apiVersions: stableFrom(34),
+    strictFrom: 32,
+    fields: always("endpoint samplingRatePerMillion"),
+    hasOtherForm: ({ apiVersion, kind }) => !apiVersion || !kind,
+  },
+  "storage-compression-config": {},
+  "audit-webhook-config-file": { readWith: "audit-policy-file" },
+  "authentication-token-webhook-config-file": {},
+  "authorization-webhook-config-file": {},
+};
+
+/** The feature gates with which a field can be used one minor version earlier, while it is in alpha. */
+export const alphaGates: Readonly<Record<string, string>> = {
+  anonymous: "AnonymousAuthConfigurableEndpoints",
+};

@@ -1,0 +1,52 @@
+// A YAML value without quotes that begins with `!` has a tag. Pulumi drops the tags that it does not know, and passes the rest on:
+// `run: ! kubectl get job/backup` arrives as `kubectl get job/backup`.
+import { Type } from "js-yaml";
+import { isNode, isPair, isScalar, isSeq, parseDocument, visit } from "yaml";
+
+/** A tag that has no effect. Its name is left out, because it may be a password that lacks its quotes. */
+export interface DroppedTag {
+  readonly line: number;
+  /** The keys and indexes that lead to it from the top of the document. */
+  readonly keys: readonly (string | number)[];
+  /** What remains of a single value; `undefined` for a list or a map. */
+  readonly value: string | undefined;
+  /** Whether an anchor can take the value to other places. */
+  readonly isAnchored: boolean;
+}
+
+/** How to keep a `!` that YAML has read as a tag. */
+export const quoteAdvice =
+  "put the value in quotes if the `!` belongs to it, and otherwise remove the tag";
+
+/** The tags that Go's YAML library, and so Pulumi, applies. */
+const applied = /^tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|binary|map|seq|merge)$/;
+
+/** Types with which js-yaml drops unknown tags as Go's library does, instead of failing. */
+export const unknownTags: readonly Type[] = (["scalar", "sequence", "mapping"] as const).map(
+  (kind) => new Type("", { kind, multi: true }),
+);
+
+/** The tags in a text's first document that Go's library drops. */
+export function droppedTags(text: string): DroppedTag[] {
+  if (!text.includes("!")) return [];
+  const found: DroppedTag[] = [];
+  visit(parseDocument(text, { logLevel: "silent", uniqueKeys: false }), {
+    Value(_, node, parents) {
+      if (node.tag === undefined || applied.test(node.tag)) return;
+      const chain = [...parents, node];
+      const keys = chain.flatMap((parent, i): (string | number)[] => {
+        if (isSeq(parent)) return i < parents.length ? [parent.items.indexOf(chain[i + 1])] : [];
+        return isPair(parent) && isScalar(parent.key) ? [String(parent.key.value)] : [];
+      });
+      // A node begins after its tag, and a list or a map may begin in the next line.
+      const before = text.slice(0, text.lastIndexOf("!", (node.range?.[0] ?? 0) - 1));
+      found.push({
+        line: before.split(/\r\n?|\n/).length,
+        keys,
+        value: isScalar(node) ? node.source : undefined,
+        isAnchored: chain.some((parent) => isNode(parent) && parent.anchor !== undefined),
+      });
+    },
+  });
+  return found;
+}
