@@ -44,7 +44,7 @@ jobs:
         with: { persist-credentials: false }
       - &node
         uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - &pulumi
         uses: pulumi/actions@v6
         with: { pulumi-version: 3.280.0 }

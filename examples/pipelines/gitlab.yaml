@@ -4,7 +4,7 @@ variables:
 
 default:
   image:
-    name: pulumi/pulumi-nodejs-22:3.280.0
+    name: pulumi/pulumi-nodejs-26:3.280.0
     entrypoint: [""]
   before_script:
     - apt-get update && apt-get install --yes --no-install-recommends curl git jq openssh-client

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import { run } from "../../../lab/process";
 import { copySources } from "../../support/package";
-import { followIn } from "../support/runbooks/manual";
+import { commandsBelow, followIn } from "../support/runbooks/manual";
 import { Project } from "../support/suite/project";
 import { prepareForReadme, readmeCommands } from "../support/suite/readme";
 import {
@@ -63,7 +63,11 @@ describe("from a git URL", () => {
     for (const args of [["init"], ["add", "--all"], ["commit", "--message", "Begin"]]) {
       await fromGit.output("git", ["-C", clone, ...identity, ...args]);
     }
-    await fromGit.output("npm", ["install", `git+file://${clone}`]);
+    const commands = commandsBelow("docs/reference/project.md", "Install from a git URL");
+    await followIn(
+      fromGit,
+      commands.map((command) => command.replace(/git\+ssh:[^']+/, `git+file://${clone}`)),
+    );
     const installed = [project, fromGit].map(({ folder }) => `${folder}/node_modules/kubeadm-ha`);
     await run("diff", ["--recursive", "--exclude=node_modules", ...installed]);
   });
