@@ -59,6 +59,15 @@ it("with the setting, `kubeadm-ha upgrade` finds the route clear, and guesses no
   ]);
 });
 
+it("a copy beside a manifest stops the upgrade, and is named", async () => {
+  const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+  await cluster.outputOf("cp1", `cp ${manifest} ${manifest}.bak`);
+  writeAllowed(unknown);
+  const output = await fail(lowered, up);
+  await cluster.outputOf("cp1", `mv ${manifest}.bak /root/`);
+  expect(output).toContain(`${manifest}.bak also defines kube-system/kube-apiserver`);
+});
+
 it("the run says what is unchecked, and the cluster gets what the new kubeadm wants", async () => {
   writeAllowed(unknown);
   const { output } = await succeed(lowered, up);
