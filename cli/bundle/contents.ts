@@ -1,5 +1,5 @@
 // The manifest for people.
-import { layout, type Manifest } from "./manifest";
+import { keyFileOf, layout, type Manifest } from "./manifest";
 
 /** The first line of CONTENTS.md, by which `bundle create` knows a folder that it may change. */
 export const title = "# A bundle of kubeadm-ha";
@@ -24,7 +24,7 @@ export function contentsOf(manifest: Manifest): string {
     "## How to use it",
     `The machine that runs Pulumi must be ${pulumi.platform}, and needs: ${pulumi.needs.join("; ")}. There, run \`tar -xzf FOLDER/${pulumi.project}\` in the project's folder, and follow docs/start/air-gapped.md of kubeadm-ha.`,
     "## Packages",
-    `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${layout.apt}/${apt.suite}/key.asc has signed this bundle's index. Its private part no longer exists.`,
+    `apt has checked the signature of each origin. The key ${apt.fingerprint} in ${keyFileOf(manifest)} has signed this bundle's index. Its private part no longer exists.`,
     table(
       ["package", "version", "architecture", "origin", "SHA-256"],
       apt.packages.map((one) => [

@@ -21,7 +21,7 @@ import { gatherArchives } from "./archives";
 import { gatherCharts } from "./charts";
 import { contentsOf, purposeOf, sizeText, title } from "./contents";
 import { listFiles, prune, sumsOf, writeTexts } from "./files";
-import { gatherImages } from "./images/gather";
+import { gatherImages, requireImages } from "./images/gather";
 import { layout, readManifest, type Manifest } from "./manifest";
 import { needsOf } from "./needs";
 import { gatherPackages, packagePrograms } from "./packages/gather";
@@ -81,6 +81,9 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
     images: [...(options.image ?? previous?.further.images ?? [])],
     packages: [...(options.package ?? previous?.further.packages ?? [])],
   };
+  const logins = { registries: spec.registries, passwords };
+  const added = further.images.filter((image) => !previous?.further.images.includes(image));
+  await requireImages(added, architectures, logins);
   const kubernetes = await versionsOf(spec.kubernetes.version, options);
   const needs = needsOf(source, kubernetes, architectures);
 
@@ -98,7 +101,6 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
   for (const version of kubernetes.filter((one) => !areImagesKnown(one))) {
     for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
   }
-  const logins = { registries: spec.registries, passwords };
   const { images, files: ofImages } = await gatherImages(
     folder,
     [...sources],

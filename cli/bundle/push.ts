@@ -9,7 +9,7 @@ import { Failure } from "../failure";
 import { note } from "../print";
 import { requireWhole } from "./files";
 import { pushImages } from "./images/push";
-import { layout, readManifest } from "./manifest";
+import { keyFileOf, layout, readManifest } from "./manifest";
 import { requirePrograms } from "./programs";
 import { readSource, type SourceOptions } from "./source";
 
@@ -37,10 +37,7 @@ export async function push(folder: string, options: PushOptions): Promise<void> 
 
   const { suite } = manifest.apt;
   const keyFile = `mirror-${suite}.asc`;
-  writeFileSync(
-    absolutePath(keyFile),
-    readFileSync(path.join(folder, layout.apt, suite, "key.asc")),
-  );
+  writeFileSync(absolutePath(keyFile), readFileSync(path.join(folder, keyFileOf(manifest))));
   const apt = { url: `${web}/apt`, suite: `${suite}/`, keyFile };
   const notes = [
     `Images pushed: ${pushed}; already there: ${present}. The packages' key is in ${keyFile}.`,

@@ -39,8 +39,15 @@ function isCustomResource({ apiVersion, kind }: Tree): boolean {
   return isCustom({ kind, group: groupOf(apiVersion) });
 }
 
-/** An image in parts, as charts and some operators have it. Without a tag, only the operator knows the version. */
-function joined({ registry, repository, tag }: Tree): string | undefined {
-  if (typeof repository !== "string" || typeof tag !== "string") return undefined;
-  return `${typeof registry === "string" && registry !== "" ? `${registry}/` : ""}${repository}:${tag}`;
+/** An image in parts, as charts and some operators have it. Without a tag or a digest, only the operator knows the version. */
+function joined({ registry, repository, tag, digest, useDigest }: Tree): string | undefined {
+  if (typeof repository !== "string") return undefined;
+  let version = "";
+  // YAML reads a tag such as 16 as a number.
+  if (typeof tag === "number" || (typeof tag === "string" && tag !== "")) version = `:${tag}`;
+  const hasDigest = typeof digest === "string" && digest.startsWith("sha256:");
+  if (hasDigest && useDigest !== false && !version.includes("@")) version += `@${digest}`;
+  if (version === "") return undefined;
+  const prefix = typeof registry === "string" && registry !== "" ? `${registry}/` : "";
+  return prefix + repository + version;
 }

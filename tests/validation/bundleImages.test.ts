@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { gatherImages } from "../../cli/bundle/images/gather";
+import { gatherImages, requireImages } from "../../cli/bundle/images/gather";
 import { nameInMirror } from "../../cli/bundle/images/names";
 import { pushImages } from "../../cli/bundle/images/push";
 import type { BundledImage } from "../../cli/bundle/manifest";
@@ -296,4 +296,14 @@ describe("a push of two images", () => {
     await expectOneCause(push(images, `http://${broken.host}`), "whose disk is full");
     await expectOneCause(push(images, `http://${readOnly.host}`), "cannot be reached");
   });
+});
+
+test("the images of --image are looked up without a download", async () => {
+  origin.add("further:1", ["amd64"]);
+  const logins = { registries: [entryOf(origin)], passwords: { [origin.host]: password } };
+  const names = ["further:1", "further:2", `further@sha256:${hex}`].map(at);
+  expect(await messageOf(requireImages(names, ["amd64"], logins))).toContain(
+    `2 of 3 images cannot be downloaded:\n${names[1]}, ${names[2]}: ${origin.host} has no such image`,
+  );
+  expect(copies()).toBe(0);
 });

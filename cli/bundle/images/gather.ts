@@ -71,6 +71,28 @@ export function gatherImages(
   });
 }
 
+/**
+ * Asks the origins for these images, and downloads none.
+ *
+ * @throws Failure that names all images that are mistyped, missing, or not built for these architectures.
+ */
+export async function requireImages(
+  sources: readonly string[],
+  architectures: readonly Architecture[],
+  logins: Logins,
+): Promise<void> {
+  if (sources.length === 0) return;
+  const wanted = [...new Set(sources)].map((source) => ({ source }));
+  await Skopeo.with(logins, "origin", (skopeo) =>
+    forEachImage(wanted, "downloaded", async ({ source }) => {
+      await digestToCopy(skopeo, source, architectures);
+      // digestToCopy takes a reference's own digest on trust.
+      const { registry, path: repository, digest } = parseReference(source);
+      if (digest) await skopeo.inspect({ host: registry, name: `${repository}@${digest}` });
+    }),
+  );
+}
+
 function folderOf(digest: string): string {
   return `${layout.images}/${hexOf(digest)}`;
 }

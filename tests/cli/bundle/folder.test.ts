@@ -10,6 +10,7 @@ import { create } from "../../../cli/bundle/create";
 import { listFiles, prune, sumsOf } from "../../../cli/bundle/files";
 import { readManifest, type Manifest } from "../../../cli/bundle/manifest";
 import { needsOf } from "../../../cli/bundle/needs";
+import { packagePrograms } from "../../../cli/bundle/packages/gather";
 import { gatherForPulumi, installPlugins, platform } from "../../../cli/bundle/pulumiMachine";
 import { readSource } from "../../../cli/bundle/source";
 import { packagesOf } from "../../../components/hosts/packages";
@@ -57,7 +58,12 @@ async function bundleFor(settings: string): Promise<Manifest> {
   const source = await planned(settings);
   const { version } = source.spec.kubernetes;
   const needs = needsOf(source, [version], ["amd64"]);
-  const names = ["web/apt/pool/a.deb", "images/a/manifest.json", "pulumi/project.tar.gz"];
+  const names = [
+    "web/apt/pool/a.deb",
+    "images/a/manifest.json",
+    "pulumi/project.tar.gz",
+    "web/apt/debian-12-0/key.asc",
+  ];
   for (const name of names) write(`bundle/${name}`, "whole");
   const packages = [
     ...needs.packages.map((name) => [name, "1"]),
@@ -210,6 +216,46 @@ describe("`bundle check`", () => {
   });
 });
 
+describe("a manifest", () => {
+  const digest = `sha256:${"0".repeat(64)}`;
+  const chart = { name: "a", version: "1.0.0", origin: "", digest, file: "charts/a.tgz" };
+  const plugin = { name: "tls", version: "1.0.0", file: "pulumi/project.tar.gz" };
+  const listed = { bytes: 0, sha256: sha256Of("") };
+  const image = { source: "a/../../b", digest, architectures: [], folder: "images/a" };
+
+  it.each<[string, (manifest: Manifest) => unknown]>([
+    ["charts[0].name may only have", ({ charts }) => charts.push({ ...chart, name: "../outside" })],
+    ["charts[0].version may only", ({ charts }) => charts.push({ ...chart, version: "1/../../a" })],
+    [
+      "plugins[0].name may only",
+      ({ pulumi }) => pulumi.plugins.push({ ...plugin, name: "--help" }),
+    ],
+    ["plugins[0].version may", ({ pulumi }) => pulumi.plugins.push({ ...plugin, version: "1/.." })],
+    ["apt.suite may only have", ({ apt }) => (apt.suite = "a/b")],
+    ["images[0].source must be a reference", ({ images }) => images.unshift(image)],
+    ["kubernetes[0] must be an exact version", ({ kubernetes }) => kubernetes.unshift("1.37,2")],
+    ["system must be one line", (manifest) => (manifest.system = "debian\nIt is whole.")],
+    ["pulumi.platform must be one line", ({ pulumi }) => (pulumi.platform = "\x1b[2J")],
+    ['files["a\\nb"] ', ({ files }) => (files["a\nb"] = listed)],
+    ["no digest of charts/a.tgz", ({ charts }) => charts.push(chart)],
+    [
+      "no digest of pulumi/project.tar.gz",
+      ({ charts }) => charts.push({ ...chart, file: plugin.file }),
+    ],
+    ["no digest of web/apt/other/key.asc", ({ apt }) => (apt.suite = "other")],
+  ])("is refused with the words %s", async (words, edit) => {
+    const manifest = await bundleFor("{}");
+    edit(manifest);
+    write("bundle/manifest.json", JSON.stringify(manifest));
+    expect(() => readManifest("bundle")).toThrow(words);
+  });
+
+  it("is too large, and not missing, above the limit for files", () => {
+    write("bundle/manifest.json", " ".repeat(17 * 1024 ** 2));
+    expect(() => readManifest("bundle")).toThrow(/manifest\.json has more than 16 MiB/);
+  });
+});
+
 describe("a bundle's folder", () => {
   it("is never one with other files", async () => {
     write("site.yaml", "{}");
@@ -218,6 +264,17 @@ describe("a bundle's folder", () => {
       /is no bundle, and has charts; nothing was changed/,
     );
     expect(fs.readdirSync(".", { recursive: true })).toHaveLength(3);
+  });
+
+  it("gets nothing if --image is mistyped", async () => {
+    write("site.yaml", "{}");
+    // No apt is left to download anything.
+    for (const program of [...packagePrograms, "curl", "skopeo", "tar"])
+      write(`bin/${program}`, "");
+    jest.replaceProperty(process, "env", { PATH: path.resolve("bin") });
+    const options = { system: "debian-12", settings: ["site.yaml"], image: ["Nginx::1"] };
+    await expect(create("bundle", options)).rejects.toThrow("Nginx::1: this is no reference");
+    expect(fs.readdirSync("bundle")).toEqual(["CONTENTS.md"]);
   });
 
   it("loses what only an earlier bundle needed, and keeps the user's files and links", async () => {

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { downloadsOf } from "../../../cli/images/downloads";
+import { imagesIn } from "../../../cli/images/imagesIn";
 import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { newestReleasedMinor, supportedMinors } from "../../../config/facts/versions";
 import { allReleases } from "../../../lab/build/versions";
@@ -128,4 +129,19 @@ it("has the images that custom resources and image volumes name, and no other fi
   expect(images.slice(downloadsOf(spec).images.length).map(({ source }) => source)).toEqual([
     ...["quay.io/a/b:1", "thanos:2", "localhost:5000/pg:17", "a/init", "r.test/c:3", "data:4"],
   ]);
+});
+
+const digest = `sha256:${"a".repeat(64)}`;
+
+it.each([
+  [{ tag: 16 }, ["a/pg:16"]],
+  [{ tag: "16.4", digest }, [`a/pg:16.4@${digest}`]],
+  [{ tag: "", digest }, [`a/pg@${digest}`]],
+  [{ tag: `16@${digest}`, digest }, [`a/pg:16@${digest}`]],
+  [{ tag: 16, digest: "" }, ["a/pg:16"]],
+  [{ tag: 16, digest, useDigest: false }, ["a/pg:16"]],
+  [{ tag: null }, []],
+])("joins the parts of an image with %j", (parts, images) => {
+  const image = { repository: "a/pg", ...parts };
+  expect(imagesIn({ apiVersion: "a.test/v1", kind: "A", spec: { image } })).toEqual(images);
 });
