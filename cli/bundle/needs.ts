@@ -10,7 +10,7 @@ import type { Source } from "./source";
 /** What a bundle must have, without the packages' dependencies. */
 export interface Needs {
   readonly images: readonly string[];
-  /** The distribution's packages. They suffice for any settings, because a later edit should not need another bundle. */
+  /** The packages whose version does not matter. They suffice for any settings, because a later edit should not need another bundle. */
   readonly packages: readonly string[];
   /** The versions at which pools hold their kubelets. */
   readonly kubelets: readonly string[];

@@ -1,4 +1,4 @@
-import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { kubernetesRepository } from "../../components/hosts/render/apt";
 import { warningsIn } from "../../components/steps/warnings";
 import { Failure } from "../failure";
 import { withProgress } from "../progress";
@@ -80,7 +80,6 @@ function stage(plan: Plan, { run, version }: ReachedNode): Promise<string> {
     CONTAINERD_PACKAGE: plan.containerdPackage,
     KUBERNETES_VERSION: version,
     KUBERNETES_REPOSITORY: kubernetesRepository(version),
-    KUBERNETES_KEY: kubernetesKey,
   });
 }
 

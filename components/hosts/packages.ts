@@ -5,15 +5,18 @@ import { loadBalancerServices } from "./monitoring";
 /** The packages that a node has in the version of Kubernetes. */
 export const kubernetesPackages: readonly string[] = ["kubeadm", "kubectl", "kubelet"];
 
-/** Packages that the product's own steps, the kubelet and kube-proxy use on a node, beside Kubernetes' own. */
+/** Packages that the product's own steps, the kubelet, kube-proxy and pod networks use on a node, in any version. */
 const nodePackages = [
   "ca-certificates",
   "conntrack",
   "curl",
   "ethtool",
+  "iproute2",
   "iptables",
   "jq",
   "kmod",
+  // The only package here that comes from Kubernetes' repository.
+  "kubernetes-cni",
   "openssl",
   "socat",
 ];
@@ -47,7 +50,7 @@ export const allRolePackages: readonly string[] = [
   ]),
 ];
 
-/** What a role needs from the distribution. Services, whose packages have the same names, must not start with the package's own configuration. */
+/** The packages that a role needs in any version. Services, whose packages have the same names, must not start with the package's own configuration. */
 export function packagesOf(role: Role, spec: Spec): { PACKAGES: string; SERVICES: string } {
   const { backup, monitoring } = spec;
   const balancer = loadBalancerOfRole(role, spec);

@@ -24,7 +24,7 @@ import {
   loadBalancerOfRole,
   type HostEntry,
 } from "../../config/facts/topology";
-import { kubernetesKey, kubernetesRepository, mirrorSource } from "./render/apt";
+import { kubernetesRepository, mirrorSource } from "./render/apt";
 import {
   configParameters,
   lowestVersionParameter,
@@ -130,7 +130,6 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     ...versionParameters(spec, host),
     ...heldKubeletParameters(spec, own.kubernetes.version),
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
-    KUBERNETES_KEY: spec.mirror.apt === undefined ? kubernetesKey : "",
     ...serviceParameters(spec),
     ...lowestVersionParameter(own),
     REGISTRY_MIRROR: defaultMirror(spec),

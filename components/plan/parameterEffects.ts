@@ -78,7 +78,6 @@ export const preparationEffects: EffectsOf<"prepare-node", "containerd"> = {
   CLUSTER_VERSION: "harmless",
   KUBERNETES_REPOSITORY: "harmless",
   KUBELET_REPOSITORY: "harmless",
-  KUBERNETES_KEY: "harmless",
   SANDBOX_IMAGE: "harmless",
   SHUTDOWN_SECONDS: "harmless",
   CONTAINERD_PACKAGE: "harmless",

@@ -166,6 +166,12 @@ export function teardownProgram(hasRegistries = false): string {
   return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
 }
 
+/** The program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. Its arguments are a repository and a file. */
+export function keyringProgram(): string {
+  const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
+  return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
+}
+
 /** The program that claims a host for its stack, or releases it. */
 export function claimProgram(): string {
   return formatGuard() + compact(script("claim"));

@@ -22,7 +22,6 @@ export interface ConversionSteps {
     /** The version of the node's kubelet. */
     KUBERNETES_VERSION: string;
     KUBERNETES_REPOSITORY: string;
-    KUBERNETES_KEY: string;
   };
   "begin-conversion-turn": ConversionTurn & { DRAIN_SECONDS: string };
   "convert-node": { HOST_NAME: string };

@@ -93,8 +93,6 @@ export interface HostSteps {
       SANDBOX_IMAGE?: string;
       /** For how long the kubelet delays a shutdown. Only given if it has a grace period. */
       SHUTDOWN_SECONDS?: string;
-      /** The address of these repositories' key; empty with a mirror. */
-      KUBERNETES_KEY: string;
       CONTAINERD_PACKAGE: string;
       /** The configuration for containerd 1, in version 2. */
       CONTAINERD_CONFIG: string;

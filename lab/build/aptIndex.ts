@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, linkSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { architecture } from "./architecture";
@@ -16,6 +16,14 @@ export interface Repository {
   readonly list?: string;
   /** What `Release` says beside the checksums. */
   readonly fields: Readonly<Record<string, string>>;
+  /** When it was signed, as GnuPG's `--faked-system-time` takes it. Default: now. */
+  readonly signedAt?: string;
+}
+
+/** Links a folder's files into another one: the cache need not hold them twice. */
+export function link(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const name of readdirSync(from)) linkSync(path.join(from, name), path.join(to, name));
 }
 
 /** Writes the indexes of repositories, and signs them with a key of the lab. */
@@ -26,7 +34,7 @@ export async function indexRepositories(
 ): Promise<void> {
   await withGpg(context, async (gpg) => {
     await gpg("--import", path.join(context.of(key), "private.asc"));
-    for (const { root, packages, suite = ".", list = ".", fields } of repositories) {
+    for (const { root, packages, suite = ".", list = ".", fields, signedAt } of repositories) {
       const [suiteFolder, listFolder] = [path.join(root, suite), path.join(root, suite, list)];
       mkdirSync(path.join(root, packages), { recursive: true });
       mkdirSync(listFolder, { recursive: true });
@@ -42,8 +50,9 @@ export async function indexRepositories(
       const release = path.join(context.scratch, "Release");
       writeFileSync(release, `${await ftparchive(suiteFolder, ...settings, "release", ".")}\n`);
       const to = (name: string): string[] => ["--output", path.join(suiteFolder, name), release];
-      await gpg("--clearsign", ...to("InRelease"));
-      await gpg("--armor", "--detach-sign", ...to("Release.gpg"));
+      const time = signedAt === undefined ? [] : ["--faked-system-time", signedAt];
+      await gpg(...time, "--clearsign", ...to("InRelease"));
+      await gpg(...time, "--armor", "--detach-sign", ...to("Release.gpg"));
       copyFileSync(release, path.join(suiteFolder, "Release"));
     }
   });

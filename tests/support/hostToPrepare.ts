@@ -1,5 +1,5 @@
 import type { StepParameters } from "../../components/steps/steps";
-import { kubernetesKey, kubernetesRepository } from "../../components/hosts/render/apt";
+import { kubernetesRepository } from "../../components/hosts/render/apt";
 import { configParameters, registryMirror } from "../../components/kubernetes/render/containerd";
 import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
 import { FakeCluster } from "./fakeCluster";
@@ -20,7 +20,6 @@ const worker: StepParameters["prepare-node"] = {
   ROLE: "worker",
   KUBERNETES_VERSION: "1.37.2",
   KUBERNETES_REPOSITORY: "",
-  KUBERNETES_KEY: "",
   PACKAGES: "conntrack jq",
   SERVICES: "",
   CONTAINERD_PACKAGE: "containerd",
@@ -48,7 +47,6 @@ export const upstream = {
   APT_SOURCE: "",
   APT_KEY: "",
   KUBERNETES_REPOSITORY: kubernetesRepository("1.37.2"),
-  KUBERNETES_KEY: kubernetesKey,
 } as const;
 
 /** An image's index. The node has only the manifest of its own platform. */

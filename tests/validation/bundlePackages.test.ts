@@ -13,10 +13,7 @@ import { run } from "../../cli/bundle/programs";
 import { sha256Of } from "../../config/sha256";
 
 jest.mock("../../components/hosts/render/apt", () => ({
-  kubernetesRepository: (version: string) => `${url}/k8s-${version.split(".")[1]}/`,
-  get kubernetesKey() {
-    return `${url}/origin.asc`;
-  },
+  kubernetesRepository: (version: string) => `${url}/v1.${version.split(".")[1]}/deb/`,
 }));
 jest.setTimeout(60_000);
 
@@ -115,8 +112,9 @@ beforeAll(async () => {
     ]);
     // The same version is another file in each repository.
     packages.push(["kubernetes-cni 1.6.0-1.1"]);
-    const index = ["amd64", "arm64"].map((one) => indexOf(`k8s-${minor}`, one, packages));
-    await sign(`k8s-${minor}`, "", [["Packages", index.join("")]]);
+    const index = ["amd64", "arm64"].map((one) => indexOf(`v1.${minor}/deb`, one, packages));
+    await sign(`v1.${minor}/deb`, "", [["Packages", index.join("")]]);
+    fs.copyFileSync(at("origin.asc"), at(`v1.${minor}/deb/Release.key`));
   }
 });
 beforeEach(() => {
@@ -268,7 +266,10 @@ it.each([
   [{ names: ["tool", "to.l", "lib"] }, /the package to\.l is not available/],
   [{ names: ["broken"] }, /the package broken is not available[^]*Depends: nothing/],
   [{ kubernetes: ["1.37.2"] }, /the package kubeadm 1\.37\.2 is not available/],
-  [{ kubernetes: ["1.36.0"] }, /lists of packages cannot be read[^]*k8s-36/],
+  [
+    { kubernetes: ["1.36.0"] },
+    /key .* cannot be downloaded[^]*v1\.36[^]*version of Kubernetes is released/,
+  ],
 ])("explains %j", async (more, message) => {
   await expect(gather(more)).rejects.toThrow(message);
 });

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import path from "node:path";
 
+import { keyringProgram } from "../../../components/steps/bundle";
 import type { Architecture } from "../../../config/facts/etcdReleases";
 import { sha256Of } from "../../../config/sha256";
 import { Failure } from "../../failure";
@@ -13,8 +14,8 @@ import { isDiskFull, ProgramFailed, run } from "../programs";
 export interface Source {
   /** Its URL, suite and components, as in sources.list. */
   readonly entry: string;
-  /** The file or the URL of the key that has signed it. */
-  readonly key: string;
+  /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
+  readonly key: string | { readonly ofKubernetes: string };
 }
 
 /** apt with current lists of some sources, whose signatures it has checked. */
@@ -65,7 +66,11 @@ export async function withApt<T>(
         for (const left of [partial, `${partial}.FAILED`]) fs.rmSync(left, { force: true });
       }
     };
-    await writeSources(etc, sources, download);
+    await writeSources(etc, sources, async (key, file) => {
+      if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, file, env);
+      else if (/^https?:\/\//.test(key)) await download(key, file);
+      else fs.copyFileSync(key, file);
+    });
     const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
     await withProgress(
       `reading the lists of packages for ${architecture}`,
@@ -73,7 +78,7 @@ export async function withApt<T>(
     ).catch(
       explained(
         "the lists of packages cannot be read",
-        "check that this machine reaches these addresses, that its clock is right, and that the archive's keyring is current",
+        "check that this machine reaches these addresses, and that the archive's keyring is current",
       ),
     );
     const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
@@ -113,16 +118,28 @@ async function configure(etc: string, cache: string, architecture: Architecture)
   return file;
 }
 
+async function downloadKeyring(
+  repository: string,
+  file: string,
+  env: Readonly<Record<string, string>>,
+): Promise<void> {
+  await run("bash", ["-s", repository, file], { env, input: keyringProgram() }).catch(
+    explained(
+      "the key of Kubernetes' packages cannot be downloaded",
+      "check that this version of Kubernetes is released, and that this machine reaches that address",
+    ),
+  );
+}
+
 async function writeSources(
   etc: string,
   sources: readonly Source[],
-  download: (url: string, file: string) => Promise<void>,
+  fetchKey: (key: Source["key"], file: string) => Promise<void>,
 ): Promise<void> {
   const lines = [];
   for (const [i, key] of [...new Set(sources.map((one) => one.key))].entries()) {
     const copy = path.join(etc, `key-${i}`);
-    if (/^https?:\/\//.test(key)) await download(key, copy);
-    else fs.copyFileSync(key, copy);
+    await fetchKey(key, copy);
     // apt tells the two formats of keys by the file's name.
     const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
     fs.renameSync(copy, file);
@@ -132,13 +149,31 @@ async function writeSources(
   fs.writeFileSync(path.join(etc, "sources.list"), lines.join(""));
 }
 
+/** What to do about apt's messages whose cause is known. */
+const knownFixes: readonly (readonly [RegExp, string])[] = [
+  [
+    /Signature Packet v3/,
+    "this machine's apt refuses the old signature of that repository; make the bundle in a container with Debian 12",
+  ],
+  [
+    /k8s\.io.*(EXPKEYSIG|Expired on )/,
+    "the signing key of Kubernetes has expired, and none of its repositories has a renewed key yet; run this again when Kubernetes has published one",
+  ],
+  [
+    /EXPKEYSIG|Expired on |No binding signature at time/,
+    "the signing key of that repository has expired or was renewed; for the distribution's archive, update its keyring package, or name a current keyring with --keyring",
+  ],
+  [
+    /not valid yet|Release file .* is expired/,
+    "check this machine's clock, and that the archive is up to date",
+  ],
+];
+
 /** Puts a cause and a fix around what apt has said. A full disk stays as it is, because the fix would be wrong. */
 function explained(what: string, fix: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
-    const advice = error.message.includes("Signature Packet v3")
-      ? "this machine's apt refuses the old signature of that repository; make the bundle in a container with Debian 12"
-      : fix;
+    const advice = knownFixes.find(([said]) => said.test(error.message))?.[1] ?? fix;
     throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${advice}`);
   };
 }

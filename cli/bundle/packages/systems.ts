@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 
 import { minor } from "semver";
 
-import { kubernetesKey, kubernetesRepository } from "../../../components/hosts/render/apt";
+import { kubernetesRepository } from "../../../components/hosts/render/apt";
 import type { Architecture } from "../../../config/facts/etcdReleases";
 import { Failure } from "../../failure";
 import type { Source } from "./apt";
@@ -24,7 +24,7 @@ export interface WantedPackages {
   /** One of {@link systems}. */
   readonly system: string;
   readonly architectures: readonly Architecture[];
-  /** Packages of the distribution, and containerd.io, which comes from Docker's repository. */
+  /** Packages of the distribution, kubernetes-cni, and containerd.io, which comes from Docker's repository. */
   readonly names: readonly string[];
   /** The versions of Kubernetes that need kubeadm, kubectl and the kubelet. */
   readonly kubernetes: readonly string[];
@@ -72,9 +72,12 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): S
 
 /** The Kubernetes project's repositories of minor versions, such as 34. */
 export function kubernetesSources(minors: readonly number[]): Source[] {
-  return [...new Set(minors)]
+  const urls = [...new Set(minors)]
     .sort((a, b) => a - b)
-    .map((one) => ({ key: kubernetesKey, entry: `${kubernetesRepository(`1.${one}.0`)} /` }));
+    .map((number) => kubernetesRepository(`1.${number}.0`));
+  // The keyring of the oldest repository also has the keys of all later ones.
+  const key = { ofKubernetes: urls[0] ?? "" };
+  return urls.map((url) => ({ key, entry: `${url} /` }));
 }
 
 function keyringOf(id: "debian" | "ubuntu", given: string | undefined): string {

@@ -1,7 +1,6 @@
 import { minor as minorOf } from "semver";
 
 import type { MirrorSpec } from "../../../config/schema/spec";
-import { newestReleasedMinor } from "../../../config/facts/versions";
 
 /** The mirror's line for apt's sources; empty without a mirror. os/debian-repositories.sh installs the key. */
 export function mirrorSource(mirror: MirrorSpec["apt"]): string {
@@ -15,9 +14,3 @@ export function mirrorSource(mirror: MirrorSpec["apt"]): string {
 export function kubernetesRepository(kubernetesVersion: string): string {
   return `https://pkgs.k8s.io/core:/stable:/v1.${minorOf(kubernetesVersion)}/deb/`;
 }
-
-/**
- * The key of all these repositories. It expires every two years, and only repositories with new releases get the renewed one: so it is
- * taken from the newest that exists.
- */
-export const kubernetesKey = `${kubernetesRepository(`1.${newestReleasedMinor}.0`)}Release.key`;

@@ -1,6 +1,8 @@
 # The packages of Kubernetes and containerd on a node.
 
 KUBERNETES_PACKAGES=(kubelet kubeadm kubectl)
+# The CNI plugins come from the repository of Kubernetes too, but have versions of their own. A node's PACKAGES include this one.
+CNI_PACKAGE=kubernetes-cni
 
 # install_kubernetes: a member's kubelet and kubectl, and another package of containerd, are only downloaded here. They are installed when
 # it is this node's turn to be updated (update-node.sh).
@@ -13,7 +15,7 @@ install_kubernetes() {
   runtime=$(present_containerd)
   wanted=("$runtime" "${own[@]}")
   if joined_before; then wanted=("$runtime" "kubeadm=$tools" kubelet "kubectl${CLUSTER_VERSION:+=$tools}"); fi
-  if [[ -n $(missing_packages "$CONTAINERD_PACKAGE" "${own[@]}") ]]; then
+  if [[ -n $(missing_packages "$CONTAINERD_PACKAGE" "$CNI_PACKAGE" "${own[@]}") ]]; then
     if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$CONTAINERD_PACKAGE" "$runtime"; fi
     # Another version that was there before is on hold, if it was installed as kubernetes.io describes.
     unhold_packages "${KUBERNETES_PACKAGES[@]}"
@@ -24,6 +26,9 @@ install_kubernetes() {
   refuse_old_containerd
   rm -rf "$KUBELET_PACKAGES"
   download_packages "$KUBELET_PACKAGES" "${own[@]}"
+  # The next kubelet may drop a dependency that the node still needs.
+  # shellcheck disable=SC2086 # a list of names
+  if has_downloads "$KUBELET_PACKAGES"; then keep_dependencies kubelet $PACKAGES; fi
   hold_packages "${KUBERNETES_PACKAGES[@]}"
   for package in "${own[@]}"; do
     to_baseline package "${package%=*}" "${package#*=}"

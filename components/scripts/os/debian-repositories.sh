@@ -10,13 +10,13 @@ trust_mirror() {
 add_repositories() {
   # install_packages would first finish an interrupted installation, which may need these repositories. So it is called only if necessary.
   [[ -z $(missing_packages curl ca-certificates) ]] || install_packages curl ca-certificates
-  apt_add_repository kubeadm-ha "$KUBERNETES_KEY" "$KUBERNETES_REPOSITORY /"
-  # A kubelet that is held back comes from the repository of its own minor version, which has the same key.
+  apt_add_repository kubeadm-ha "$KUBERNETES_REPOSITORY /" apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY"
+  # A kubelet that is held back comes from the repository of its own minor version, whose key is in the same keyring.
   [[ -z ${KUBELET_REPOSITORY:-} ]] || REPOSITORIES+="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBELET_REPOSITORY /"$'\n'
   [[ " $* " == *" containerd.io "* ]] || return 0
   local source
   source=$(apt_docker_repository)
-  apt_add_repository kubeadm-ha-docker "${source%% *}/gpg" "$source"
+  apt_add_repository kubeadm-ha-docker "$source" apt_download_key "${source%% *}/gpg"
 }
 
 # record_containerd_source: keeps the source of containerd.io for `kubeadm-ha maintenance`, because the host's own sources lack it.
@@ -33,12 +33,12 @@ record_containerd_source() {
 # has already is left out, because apt refuses two entries of one repository with different keys.
 publish_repositories() {
   local list=/etc/apt/sources.list.d/kubeadm-ha.list entry url wanted=$APT_SOURCE text=''
-  [[ ! -f $list ]] || return 0
-  if [[ -n $KUBERNETES_REPOSITORY && -f $KEYRINGS/kubeadm-ha.asc ]]; then
+  if [[ -n $KUBERNETES_REPOSITORY && -s $KEYRINGS/kubeadm-ha.asc ]]; then
+    # The keyring is as old as the last installation, and an expired key would fail the host's own updates.
+    (PROXY_EXCEPTIONS=localhost use_proxy && apt_refresh_keyring kubeadm-ha apt_kubernetes_keyring apt_download_key "$KUBERNETES_REPOSITORY")
     wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
-    # The key is as old as the last installation, and an expired one would fail the host's own updates.
-    (PROXY_EXCEPTIONS=localhost use_proxy && apt_renew_key)
   fi
+  [[ ! -f $list ]] || return 0
   [[ ! -f $CONTAINERD_SOURCE ]] || wanted+=$'\n'$(<"$CONTAINERD_SOURCE")
   while read -r entry; do
     read -r _ _ url _ <<<"$entry"
@@ -58,56 +58,81 @@ apt_docker_repository() {
   (. /etc/os-release && echo "https://download.docker.com/linux/$ID $VERSION_CODENAME stable")
 }
 
-# apt_add_repository NAME KEY-URL SOURCE: the key is fetched each time, because such keys expire. If that fails, the last one is used,
-# which may still be valid.
+# apt_add_repository NAME SOURCE COMMAND...: adds the source with the keyring that apt_refresh_keyring gets from the command.
 apt_add_repository() {
+  apt_refresh_keyring "$1" "${@:3}"
+  REPOSITORIES+="deb [signed-by=$KEYRINGS/$1.asc] $2"$'\n'
+}
+
+# apt_refresh_keyring NAME COMMAND...: the command gets the file to write as its last argument. A keyring is fetched for each installation,
+# because keys expire. If that fails, the last keyring is used, which may still be valid.
+apt_refresh_keyring() {
   local keyring=$KEYRINGS/$1.asc said
   mkdir -p "$KEYRINGS"
-  if said=$(curl -fsSL --retry 3 --connect-timeout 10 -m 60 -o "$keyring.new" "$2" 2>&1); then
+  if said=$("${@:2}" "$keyring.new" 2>&1); then
     chmod 0644 "$keyring.new"
     mv -f "$keyring.new" "$keyring"
-  elif [[ -s $keyring ]]; then
-    note "$2 cannot be fetched, the last key is used: $said"
-  else
-    die "the package repository's key cannot be fetched from $2: $said" \
-      "let this host reach that address (by a proxy: /etc/environment), or $USE_MIRROR"
+    return
   fi
-  REPOSITORIES+="deb [signed-by=$keyring] $3"$'\n'
+  rm -f "$keyring.new"
+  [[ -s $keyring ]] || die "the package repository's key cannot be fetched from $said" \
+    "let this host reach that address (by a proxy: /etc/environment), or $USE_MIRROR"
+  note "the last key is used, because no key can be fetched from $said"
 }
 
-# apt_renew_key: fetches the key of the newest repository of Kubernetes, which may be newer than any that this release knows. All have the
-# same key, but only those with new releases get its later expiry. The last key stays unless the server says where its repositories end.
-apt_renew_key() {
-  local new=$KEYRINGS/kubeadm-ha.asc.new minor last said
-  [[ ${KUBERNETES_KEY:-${KUBERNETES_REPOSITORY:-}} =~ ^(.*/v1\.)([0-9]+)/deb/ ]] || return 0
-  local begin=${BASH_REMATCH[1]} first=${BASH_REMATCH[2]}
-  for ((minor = first; minor < first + 30; minor++)); do
-    said=$(curl -fsSL --connect-timeout 10 -m 60 -o "$new" "$begin$minor/deb/Release.key" 2>&1) || break
-    last=$(<"$new")
+# apt_download_key URL FILE: prints the URL and the reason if it fails.
+apt_download_key() {
+  local said
+  said=$(curl -fsSL --retry 3 --connect-timeout 10 -m 60 -o "$2" "$1" 2>&1) || { printf '%s: %s\n' "$1" "$said" && return 1; }
+}
+
+# apt_kubernetes_keyring DOWNLOAD REPOSITORY FILE: writes the keyring for this repository of Kubernetes, the three before it and all later
+# ones. DOWNLOAD is a command like apt_download_key. `kubeadm-ha bundle create` runs this function too, so it uses no other.
+#
+# All repositories have the same key, but each keeps the copy that was current at its last release. gpgv (Debian 12, Ubuntu) only reads the
+# first copy, which must not have expired. sqv (Debian 13) needs the copy that was current when the repository was signed. So the keyring
+# has every copy, the newest first. A copy is the newer, the later it first appears. The search begins four minor versions back, where no
+# releases are made any more, because the newest repository is not always the first to get a renewed copy.
+apt_kubernetes_keyring() {
+  local own=${2##*/v1.} minor said key keys=''
+  own=${own%%/*}
+  for ((minor = own - 4; minor < own + 30; minor++)); do
+    rm -f "$3"
+    if said=$("$1" "${2%/v1.*}/v1.$minor/deb/Release.key" "$3" 2>&1); then
+      key=$(<"$3")
+      [[ $keys == *"$key"* ]] || keys=$key$'\n'$keys
+    # pkgs.k8s.io answers with 403 for a repository that does not exist. curl prints "error: 403", and apt "  403  Forbidden".
+    elif ((minor == own)) || [[ ! $said =~ ("error: "|"  ")40[34] ]]; then
+      printf '%s\n' "$said" >&2
+      return 1
+    elif ((minor > own)); then
+      break
+    fi
   done
-  rm -f "$new"
-  [[ -z ${last:-} || ! $said =~ "error: 40"[34] ]] || write_if_changed "${new%.new}" 0644 "$last"
+  printf '%s' "$keys" >"$3"
 }
 
-# package_advice < OUTPUT: prints what to do if the package manager has met an expired key, and otherwise nothing.
+# package_advice < OUTPUT: prints what to do if the package manager has met an expired or a renewed key, and otherwise nothing.
 package_advice() {
-  local lines url
-  lines=$(grep -E "^[EW]: .*($APT_EXPIRED_KEY)") || return 0
+  local lines url keys="the Release.key of the newest minor version, followed by that of the version in use"
+  lines=$(grep -E "^[EW]: .*($APT_OUTDATED_KEY)") || return 0
   url=$(grep -m 1 -oE 'https?://\S+' <<<"$lines" | sed -n 1p) || true
   if [[ ! $lines =~ $APT_OF_KUBERNETES ]]; then
-    printf 'the signing key of %s has expired: renew it on this host' "${url:-a package source}"
-    [[ -z ${APT_SOURCE:-} ]] || printf '%s' "; for the stack's mirror, renew mirror.apt.keyFile, and run \`pulumi up\`"
-  elif [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]; then
-    printf '%s' "the signing key of pkgs.k8s.io has expired, and no renewed one could be fetched from there: check this host's clock, and" \
-      " that it reaches pkgs.k8s.io; until Kubernetes publishes a new key, $USE_MIRROR"
+    printf 'the signing key of %s has expired or was renewed: update it on this host' "${url:-a package source}"
+    [[ -z ${APT_SOURCE:-} ]] || printf '%s' "; for the stack's mirror, update mirror.apt.keyFile, and run \`pulumi up\`"
+    return
+  fi
+  printf 'the signing key of Kubernetes has expired or was renewed'
+  if [[ ($STEP == prepare-* && -z $APT_SOURCE) || ($STEP == stage-conversion && -n $REPOSITORIES) ]]; then
+    printf '%s' ", and no valid key could be fetched: check that this host reaches pkgs.k8s.io; until Kubernetes publishes a renewed key," \
+      " $USE_MIRROR"
   elif [[ $STEP == stage-conversion ]]; then
-    printf '%s' "the signing key of Kubernetes has expired in this host's entry for its mirror: give that entry the Release.key of the" \
-      " newest minor version, then $RUN_AGAIN"
+    printf '%s' ": give this host's entry for its mirror $keys, then $RUN_AGAIN"
   elif [[ $STEP == prepare-* ]]; then
-    printf 'the signing key of Kubernetes has expired: put the Release.key of its newest minor version into mirror.apt.keyFile'
+    printf '%s' ": mirror.apt.keyFile must have $keys"
   else
-    printf '%s' "the signing key of pkgs.k8s.io has expired in this host's own sources: delete that entry, which kubeadm-ha does not need" \
-      " (\`grep -r pkgs.k8s.io /etc/apt\` finds it), or give it the Release.key of the newest minor version"
+    printf '%s' ": delete its entry in this host's own sources, which kubeadm-ha does not need (\`grep -r pkgs.k8s.io /etc/apt\` finds it)," \
+      " or give that entry $keys"
   fi
 }
 

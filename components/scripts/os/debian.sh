@@ -21,9 +21,10 @@ APT_SOURCES=$STATE/sources.list.d
 # This file has the entry of apt's source list that containerd.io comes from.
 CONTAINERD_SOURCE=$STATE/containerd.list
 SEE_SOURCE="check that the package source answers and has all files ($APT_SOURCES on the host), then $RUN_AGAIN${APT_SOURCE:+$SEE_GAPS}"
-# How apt reports an expired key, with gpgv and with Debian 13's sqv; and what its messages have of the source of Kubernetes.
-APT_EXPIRED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on '
-APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes'
+# How apt reports an expired key, with gpgv and with Debian 13's sqv, and how sqv reports a key that was renewed after the repository was
+# signed. And what these messages have of the source of Kubernetes: its address, or its key's name or id.
+APT_OUTDATED_KEY='EXPKEYSIG|KEYEXPIRED|Expired on |No binding signature at time'
+APT_OF_KUBERNETES='(pkgs|packages)\.k8s\.io|isv:kubernetes|234654DA9A296436'
 # The repositories that add_repositories adds.
 APT_UPSTREAM='(pkgs\.k8s\.io|download\.docker\.com)'
 # These entries of apt's source list are either a mirror, which is used alone, or what is needed beside the host's own entries.
@@ -206,6 +207,14 @@ purge_removed() {
   done
 }
 
+# keep_dependencies PACKAGE NAME...: marks those of these that the package depends on as wanted for their own sake, so that no
+# `apt autoremove` takes them.
+keep_dependencies() {
+  local names
+  mapfile -t names < <(dpkg-query -W -f '${Depends} ${Recommends}' "$1" 2>/dev/null | tr -s ' ,' '\n' | grep -xFf <(printf '%s\n' "${@:2}") || true)
+  ((${#names[@]} == 0)) || run_logged apt_retry apt-mark manual "${names[@]}"
+}
+
 # hold_packages NAME...: keeps the operating system's updates from changing them.
 hold_packages() {
   run_logged apt_retry apt-mark hold "$@"
@@ -261,8 +270,6 @@ apt_install_once() {
   "${APT[@]}" --simulate "${install[@]}" 2>/dev/null |
     awk '$1 == "Inst" && $3 !~ /^\[/ { print $2 }' >>"$OUR_PACKAGES" || true
   "${APT[@]}" "${install[@]}" && return
-  # apt_retry tries again with the renewed key.
-  if grep -qE "($APT_OF_KUBERNETES).*($APT_EXPIRED_KEY)" <<<"$complaints"; then apt_renew_key; fi
   # If a source does not answer, apt only reports here that it does not know its packages.
   printf '%s\n' "$complaints"
   return 1

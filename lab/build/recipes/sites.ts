@@ -1,30 +1,28 @@
-import {
-  appendFileSync,
-  copyFileSync,
-  linkSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+
+import { minor } from "semver";
 
 import { capture } from "../../process";
 import { architecture } from "../architecture";
-import { indexRepositories, type Repository } from "../aptIndex";
+import { indexRepositories, link, type Repository } from "../aptIndex";
 import type { BuildContext, Recipe } from "../recipe";
 import { allSystems, systems, ubuntuLike, type System } from "../systems";
-import { currentVersion, etcdVersions, type KubernetesRelease } from "../versions";
+import { allReleases, etcdVersions, type KubernetesRelease } from "../versions";
 import { addedPackages, bundlePackages } from "./addedPackages";
 import { containerdIoPackage, containerdPackage } from "./containerdPackages";
 import { hostImage } from "./debian";
 import { etcdArchive } from "./files";
 import { aptKey, authority, debianKey, makeCertificate } from "./keys";
 import { cniPackage, kubernetesPackages } from "./kubernetesPackages";
+import { kubernetesKey, publishKubernetes } from "./kubernetesProject";
 import { securityUpdate } from "./ubuntuLike";
 
 const ubuntuArchive = "archive.ubuntu.com";
 const dockerDownloads = "download.docker.com";
+const kubernetesDownloads = "prod-cdn.packages.k8s.io/repositories/isv:/kubernetes:";
+
+const minors = [...new Set(allReleases.map(({ version }) => minor(version)))];
 
 /** The names that the lab's server answers for, beside those of the hosts' apt sources. One without files here is an image registry, or leads on to another name. */
 const names = [
@@ -54,10 +52,15 @@ export function sites(
   const etcds = etcdVersions(releases);
   return {
     name: "sites",
-    inputs: ["build/recipes/sites.ts", "build/aptIndex.ts", "build/systems.ts"],
-    parameters: { currentVersion },
+    inputs: [
+      "build/recipes/sites.ts",
+      "build/recipes/kubernetesProject.ts",
+      "build/aptIndex.ts",
+      "build/systems.ts",
+    ],
+    parameters: { minors: minors.join() },
     needs: [
-      ...[aptKey, debianKey, authority, cniPackage, bundlePackages],
+      ...[aptKey, debianKey, kubernetesKey, authority, cniPackage, bundlePackages],
       ...(hasUbuntu ? [containerdPackage, securityUpdate] : []),
       ...(docker ? [containerdIoPackage] : []),
       ...etcds.map(etcdArchive),
@@ -75,9 +78,13 @@ export function sites(
         ...(hasUbuntu
           ? [mirror(context, `${ubuntuLike.name}/apt`, releases, [...added, containerdPackage])]
           : []),
-        ...kubernetesProject(context, releases),
         ...(docker ? dockerProject(context) : []),
       ]);
+      await publishKubernetes(
+        context,
+        path.join(context.out, "internet", kubernetesDownloads),
+        kubernetesProject(context, releases),
+      );
       await indexRepositories(context, debianKey, [
         ...debian(context, sources),
         ...(hasUbuntu ? ubuntu(context) : []),
@@ -111,12 +118,6 @@ function linkEtcd(context: BuildContext, etcds: readonly string[]): void {
   }
 }
 
-/** Links a folder's files into another one: the cache need not hold them twice. */
-function link(from: string, to: string): void {
-  mkdirSync(to, { recursive: true });
-  for (const name of readdirSync(from)) linkSync(path.join(from, name), path.join(to, name));
-}
-
 /** Links the Debian packages that a system's hosts may install into a folder. */
 function linkDebian(context: BuildContext, system: System, to: string): void {
   link(path.join(context.of(hostImage(system)), "packages"), to);
@@ -144,34 +145,16 @@ function mirror(
   return { root, packages: ".", fields: { Origin: name, Label: name, Suite: "lab" } };
 }
 
-/** The Kubernetes project has a flat repository for each minor version, with its key in it. */
+/** The packages of each minor version. One that is not built has a repository too, so that the series has no gap, as upstream. */
 function kubernetesProject(
   context: BuildContext,
   releases: readonly KubernetesRelease[],
-): Repository[] {
-  // The product takes the key from the repository of the current version, whichever it installs.
-  const minors = new Set([currentVersion, ...releases.map(({ version }) => version)].map(minorOf));
-  return [...minors].map((minor) => {
-    const at = "internet/prod-cdn.packages.k8s.io/repositories/isv:/kubernetes:/core:/stable:";
-    const root = path.join(context.out, at, `v${minor}`, "deb");
-    const packages = architecture();
-    link(context.of(cniPackage), path.join(root, packages));
-    for (const release of releases) {
-      if (minorOf(release.version) !== minor) continue;
-      link(context.of(kubernetesPackages(release)), path.join(root, packages));
-    }
-    copyFileSync(path.join(context.of(aptKey), "public.asc"), path.join(root, "Release.key"));
-    const name = `isv:kubernetes:core:stable:v${minor}`;
-    return {
-      root,
-      packages,
-      fields: { Origin: `obs://build.opensuse.org/${name}/deb`, Label: name },
-    };
-  });
-}
-
-function minorOf(version: string): string {
-  return version.split(".", 2).join(".");
+): Map<number, string[]> {
+  const packages = new Map(minors.map((number) => [number, [context.of(cniPackage)]]));
+  for (const release of releases) {
+    packages.get(minor(release.version))?.push(context.of(kubernetesPackages(release)));
+  }
+  return packages;
 }
 
 /** A line of a host's apt sources. */

@@ -1,8 +1,4 @@
-import {
-  kubernetesKey,
-  kubernetesRepository,
-  mirrorSource,
-} from "../../../components/hosts/render/apt";
+import { kubernetesRepository, mirrorSource } from "../../../components/hosts/render/apt";
 import { testGoldens } from "../../support/golden";
 
 const flat = { url: "http://198.18.255.2/apt", suite: "./", components: [], keyFile: "apt.asc" };
@@ -21,8 +17,4 @@ testGoldens("apt", {
 it("uses the Kubernetes repository of the minor version if there is no mirror", () => {
   expect(mirrorSource(undefined)).toBe("");
   expect(kubernetesRepository("1.36.4")).toBe("https://pkgs.k8s.io/core:/stable:/v1.36/deb/");
-});
-
-it("takes the repositories' key from the newest, which is the last one to have an expired key", () => {
-  expect(kubernetesKey).toBe("https://pkgs.k8s.io/core:/stable:/v1.37/deb/Release.key");
 });

@@ -60,7 +60,7 @@ afterEach(() => host.remove());
 function step(name: ConversionStep) {
   const parameters = assignments({
     ...{ HOST_NAME: "cp1", KEYS_FOLDER: "/etc/kubernetes/ssl", CONTAINERD_PACKAGE: "containerd" },
-    ...{ KUBERNETES_VERSION: "1.34.3", KUBERNETES_REPOSITORY: "unused", KUBERNETES_KEY: "unused" },
+    ...{ KUBERNETES_VERSION: "1.34.3", KUBERNETES_REPOSITORY: "unused" },
   });
   // The sandbox has no processes of services.
   const program = conversionProgram(name).replace(

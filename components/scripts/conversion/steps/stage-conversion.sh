@@ -1,6 +1,6 @@
 # Downloads the packages and writes the files that convert-node installs, and copies the files that it replaces. The node's services stay
 # as they are.
-: "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}" "${KUBERNETES_KEY:?}"
+: "${HOST_NAME:?}" "${KEYS_FOLDER?}" "${CONTAINERD_PACKAGE:?}" "${KUBERNETES_VERSION:?}" "${KUBERNETES_REPOSITORY:?}"
 
 main() {
   local parts
@@ -67,7 +67,7 @@ stage_containerd() {
 stage_kubernetes() {
   local argument arguments=() own settings
   [[ -n $REPOSITORIES ]] || is_mirrored kubelet || add_repositories
-  download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}"
+  download_packages "$STAGED/packages" "${KUBERNETES_PACKAGES[@]/%/=$KUBERNETES_VERSION}" "$CNI_PACKAGE"
   stage_service kubelet kubeadm kubectl
   # kubespray's file with the arguments.
   stage_removal /etc/kubernetes/kubelet.env

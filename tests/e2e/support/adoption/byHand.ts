@@ -3,9 +3,11 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 
 import yaml from "js-yaml";
-import { minor } from "semver";
+import { minor, rsort } from "semver";
 
+import { kubernetesRepository } from "../../../../components/hosts/render/apt";
 import { kubeadmApi } from "../../../../config/facts/versions";
+import { allReleases } from "../../../../lab/build/versions";
 import { checkout } from "../../../../lab/lab";
 import { readStack, type Role } from "../../../../lab/stack";
 import { eventually } from "../eventually";
@@ -128,7 +130,9 @@ systemctl enable haproxy`;
 
 /** The commands that prepare a node. Containers load no kernel modules, and nobody in them may lower an oom_score_adj. */
 export function node(version: string): string {
-  const repository = `https://pkgs.k8s.io/core:/stable:/v1.${minor(version)}/deb/`;
+  const repository = kubernetesRepository(version);
+  // Only the newest repository has the renewed key.
+  const newest = kubernetesRepository(rsort(allReleases.map((one) => one.version))[0] ?? version);
   const key = "/etc/apt/keyrings/kubernetes-apt-keyring.asc";
   const packages = ["kubelet", "kubeadm", "kubectl"].map((name) => `'${name}=${version}-*'`);
   return `printf '%s\\n' overlay br_netfilter >/etc/modules-load.d/k8s.conf
@@ -136,8 +140,8 @@ printf '%s = 1\\n' net.bridge.bridge-nf-call-ip{,6}tables net.ipv4.ip_forward >/
 sysctl -q -p /etc/sysctl.d/k8s.conf
 apt-get -qq update
 apt-get -qq -y --no-install-recommends install ca-certificates curl conntrack iptables
-curl -fsSL --create-dirs -o ${key} ${repository}Release.key
-chmod 0755 /etc/apt/keyrings
+install -d -m 0755 /etc/apt/keyrings
+curl -fsSL ${newest}Release.key ${repository}Release.key >${key}
 echo 'deb [signed-by=${key}] ${repository} /' >/etc/apt/sources.list.d/kubernetes.list
 apt-get -qq update
 apt-get -qq -y --no-install-recommends install containerd ${packages.join(" ")}
