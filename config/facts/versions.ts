@@ -8,9 +8,6 @@ export const supportedMinors: Readonly<Record<"lowest" | "highest", number>> = {
   highest: minorOf(highestKnownMinor.newest),
 };
 
-/** The highest of them that has a release. A higher one is only known from its release candidate, and has no packages yet. */
-export const newestReleasedMinor = 37;
-
 /**
  * By how many minor versions a kubelet may be older than the API servers. Kubernetes' version skew policy has the same limit between a
  * kubelet and its node's kube-proxy, and kubeadm's preflight has it between a kubelet and kubeadm.

@@ -5,7 +5,7 @@ import path from "node:path";
 import { downloadsOf } from "../../../cli/images/downloads";
 import { imagesIn } from "../../../cli/images/imagesIn";
 import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
-import { newestReleasedMinor, supportedMinors } from "../../../config/facts/versions";
+import { supportedMinors } from "../../../config/facts/versions";
 import { allReleases } from "../../../lab/build/versions";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";
@@ -24,10 +24,11 @@ it.each(allReleases)("has the lab's tags of $version", ({ version, tags, etcd })
   ]);
 });
 
-it("knows every released minor version, and warns of a later patch release", () => {
-  for (let minor: number = supportedMinors.lowest; minor <= newestReleasedMinor; minor++)
+it("knows the earlier minor versions, and warns of a later patch release", () => {
+  // The highest may only be known from its release candidate.
+  for (let minor = supportedMinors.lowest; minor < supportedMinors.highest; minor++)
     expect([minor, areImagesKnown(`1.${minor}.0`)]).toEqual([minor, true]);
-  expect(areImagesKnown(`1.${newestReleasedMinor + 1}.0`)).toBe(false);
+  expect(areImagesKnown(`1.${supportedMinors.highest + 1}.0`)).toBe(false);
   expect(downloadsOf(spec).warnings).toEqual([]);
   const later = { ...spec, kubernetes: { ...spec.kubernetes, version: "1.36.99" } };
   expect(downloadsOf(later).warnings).toEqual([

@@ -60,7 +60,10 @@ afterEach(() => host.remove());
 function step(name: ConversionStep) {
   const parameters = assignments({
     ...{ HOST_NAME: "cp1", KEYS_FOLDER: "/etc/kubernetes/ssl", CONTAINERD_PACKAGE: "containerd" },
-    ...{ KUBERNETES_VERSION: "1.34.3", KUBERNETES_REPOSITORY: "unused" },
+    ...{
+      KUBERNETES_VERSION: "1.34.3",
+      KUBERNETES_REPOSITORY: "https://pkgs.k8s.io/core:/stable:/v1.34/deb/",
+    },
   });
   // The sandbox has no processes of services.
   const program = conversionProgram(name).replace(
@@ -186,8 +189,12 @@ it.each([
 });
 
 it.each([
-  ["pkgs.k8s.io", "", "until Kubernetes publishes a new key, add a mirror of the repository"],
-  ["a mirror", "kubelet | 1.34.3-1.1 | http://mirror.test", "in this host's entry for its mirror"],
+  ["pkgs.k8s.io", "", "until Kubernetes publishes a renewed key, add a mirror of the repository"],
+  [
+    "a mirror",
+    "kubelet | 1.34.3-1.1 | http://mirror.test",
+    "give this host's entry for its mirror",
+  ],
 ])("an expired key of %s gets advice that needs no stack file", (_, origin, advice) => {
   host.stub("apt-cache", `echo '${origin}' | grep .`);
   host.stub("curl", 'while [[ $1 != -o ]]; do shift; done; echo key >"$2"');
@@ -198,5 +205,5 @@ it.each([
   );
   const { code, stderr } = step("stage-conversion");
   expect([code, stderr]).toEqual([1, expect.stringContaining(advice)]);
-  expect(stderr).not.toMatch(/mirror\.apt|delete that entry/);
+  expect(stderr).not.toMatch(/mirror\.apt|delete its entry/);
 });
