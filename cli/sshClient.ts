@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 
 import { Failure } from "./failure";
+import { note } from "./print";
 
 /** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
 export const loginsAtOnce = 8;
@@ -35,8 +36,10 @@ export function runSsh(
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      printed.stderr = (printed.stderr + text).replaceAll(/^waiting for .*\n/gm, (line) => {
-        process.stderr.write(line);
+      // `ssh` ends its own lines with a carriage return.
+      const lines = (printed.stderr + text).replaceAll("\r\n", "\n");
+      printed.stderr = lines.replaceAll(/^waiting for .*\n/gm, (line) => {
+        note(line.trimEnd());
         return "";
       });
     });

@@ -1,3 +1,4 @@
+import { withPrintableTexts } from "../../components/text/printable";
 import type { Drift, HostDrift } from "./findDrift";
 import type { Difference } from "./hostAnswer";
 import type { NamedObject, ObjectDrift } from "./objectDrift";
@@ -6,7 +7,8 @@ import type { NamedObject, ObjectDrift } from "./objectDrift";
 export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
 /** The result for people: each host and each object that is not clean, a summary, and the repair. */
-export function report({ hosts, objects, repair }: Drift, paint: Paint): string {
+export function report(drift: Drift, paint: Paint): string {
+  const { hosts, objects, repair } = withPrintableTexts(drift);
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
   const counts = [
     [count(({ differences }) => differences.length > 0), "with drift"],
@@ -29,10 +31,10 @@ export function report({ hosts, objects, repair }: Drift, paint: Paint): string 
 function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint): string {
   const label = state === "skipped" ? "skipped" : "not checked";
   const lines = [
-    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${printable(reason)}`]),
+    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
     ...differences.flatMap(({ diff, note, ...difference }) => [
       sentence(difference),
-      ...(diff === undefined ? [] : [indented(colored(printable(diff.trimEnd()), paint))]),
+      ...(diff === undefined ? [] : [indented(colored(diff.trimEnd(), paint))]),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
   ];
@@ -47,19 +49,18 @@ function aboutObjects(
   const label = state === "skipped" ? "skipped" : "not checked";
   const title = ({ name, owner, addon }: NamedObject): string => {
     const own = owner === "pod-network" ? "the pod network" : owner;
-    return printable(`${name} of ${addon === undefined ? own : `the add-on ${addon}`}`);
+    return `${name} of ${addon === undefined ? own : `the add-on ${addon}`}`;
   };
-  const paths = (fields: readonly string[]): string[] =>
-    fields.map((field) => `  ${printable(field)}`);
+  const paths = (fields: readonly string[]): string[] => fields.map((field) => `  ${field}`);
   const lines = [
-    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${printable(reason)}`]),
+    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
     ...differences.flatMap(({ found, fields, note, ...object }) => [
       `${title(object)} ${found === "missing" ? "is missing" : "differs"}`,
       ...paths(fields),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
     ...ignored.flatMap(({ fields, managers, ...object }) => [
-      `not counted as drift: ${title(object)} has fields that ${printable(managers.join(", "))} has set`,
+      `not counted as drift: ${title(object)} has fields that ${managers.join(", ")} has set`,
       ...paths(fields),
     ]),
   ];
@@ -97,7 +98,7 @@ function sentence({ kind, name, expected, found }: Difference): string {
     case "nftables":
       return `nftables has no table ${name}`;
     case "drop-in":
-      return printable(found);
+      return found;
     case "manifest":
       return `${name} is ${found}`;
     case "swap":
@@ -110,14 +111,6 @@ function sentence({ kind, name, expected, found }: Difference): string {
 
 function colored(diff: string, paint: Paint): string {
   return diff.replace(/^[-+].*/gm, (line) => paint(line.startsWith("-") ? "red" : "green", line));
-}
-
-/** A host's file must not control the terminal. */
-function printable(text: string): string {
-  return text.replace(
-    /(?![\t\n])\p{Cc}/gu,
-    (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, "0")}`,
-  );
 }
 
 function indented(text: string): string {

@@ -8,6 +8,7 @@ import { confirm, yesOption, type YesOption } from "../confirm";
 import { refuseExistingEtcd } from "../existingEtcd";
 import { Failure, Unreachable } from "../failure";
 import { onFirst } from "../firstHost";
+import { write } from "../print";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -71,7 +72,7 @@ async function run(
   if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
   const members = membersIn(printed, all);
   const json = jsonText({ version: 1, members });
-  process.stdout.write(options.json === true ? json : memberTable(members));
+  write(options.json === true ? json : memberTable(members));
 }
 
 /** Defragments the members. No other host tries after a failure, because the first one may still be at work. */
@@ -79,9 +80,9 @@ async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Pro
   await hosts.lock("kubeadm-ha etcd defragment");
   try {
     const step = hosts.run(host, "defragment-etcd", { HOST_NAME: host, MEMBERS });
-    process.stdout.write(await withProgress(`${host}: defragmenting etcd's members`, step));
+    write(await withProgress(`${host}: defragmenting etcd's members`, step));
   } catch (error) {
-    if (error instanceof Failure) process.stdout.write(error.printed);
+    if (error instanceof Failure) write(error.printed);
     if (!(error instanceof Unreachable)) throw error;
     throw new Failure(
       `${error.message}\n  fix: the work may go on there; see \`kubeadm-ha logs ${host}\``,

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 
 import { stackCommand } from "../commandLine";
 import { confirm, yesOption, type YesOption } from "../confirm";
-import { note, print } from "../print";
+import { note, print, write } from "../print";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -52,5 +52,5 @@ async function run(options: StackOptions & YesOption): Promise<void> {
   process.once("exit", remind);
   await withProgress("releasing the cluster", release.run());
   process.off("exit", remind);
-  process.stdout.write(`\n${stackAdvice(spec, stack.name, state.component)}`);
+  write(`\n${stackAdvice(spec, stack.name, state.component)}`);
 }

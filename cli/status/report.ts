@@ -1,5 +1,6 @@
 import { styleText } from "node:util";
 
+import { withPrintableTexts } from "../../components/text/printable";
 import { jsonText } from "../../config/json";
 import type { ChosenStack, StackOptions } from "../configuration";
 import { withProgress } from "../progress";
@@ -44,6 +45,6 @@ export async function report(
     ? jsonText(status)
     : options.metrics
       ? metricsOf(status)
-      : picture(status, new Date(), (color, words) => styleText(color, words));
+      : picture(withPrintableTexts(status), new Date(), (color, words) => styleText(color, words));
   return { text, state: status.state };
 }

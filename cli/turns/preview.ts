@@ -3,6 +3,7 @@ import type { Rollout } from "../../components/plan/rollout";
 import type { KubeletLimits } from "../../components/plan/updateEffects";
 import { listed } from "../../components/plan/words";
 import type { TurnKind } from "../../components/steps/turnSteps";
+import { printableLine } from "../../components/text/printable";
 
 /** What the step `preview-turns` is asked. */
 export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
@@ -109,7 +110,9 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
           `fix: move the data and delete the claim, or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
         ]),
   ];
-  return lines.length === 0 ? ["no application is interrupted, and no pod moves"] : lines;
+  return lines.length === 0
+    ? ["no application is interrupted, and no pod moves"]
+    : lines.map(printableLine);
 }
 
 function applicationLine({ application, kind, effect, why, budgets }: AffectedApplication): string {

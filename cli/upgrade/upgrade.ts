@@ -19,6 +19,7 @@ import { Failure } from "../failure";
 import type { Gaps } from "../gaps/gaps";
 import { gapsOf, passwordsFor } from "../gaps/ofPlan";
 import { plansOf } from "../plan/command";
+import { write as print } from "../print";
 import { withProgress } from "../progress";
 import { readStack, type StackOptions } from "../stack";
 import { StackHosts } from "../stackHosts";
@@ -37,8 +38,6 @@ export interface UpgradeOptions extends StackOptions {
   readonly json?: true;
   readonly yes?: true;
 }
-
-const print = (text: string): void => void process.stdout.write(text);
 
 /** Shows the route to a version, and takes it. @throws Failure if something stands against it, or a run fails. */
 export async function upgrade(target: string, options: UpgradeOptions): Promise<void> {

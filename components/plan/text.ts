@@ -1,4 +1,5 @@
-// A plan as plain text and as Markdown. The commands use it too, so it loads nothing else.
+// A plan as plain text and as Markdown. The commands use it too, so it loads nothing of Pulumi.
+import { printableLine } from "../text/printable";
 import type { Objection, Plan } from "./plan";
 
 /** How the line about a cluster that has left the program begins. */
@@ -42,9 +43,16 @@ export function refusalText({ cluster, refusals }: Plan): string {
   ].join("\n");
 }
 
+/** A span of code that is a word of its own, so that no link or other backtick before it can take its first backtick; or markup. */
+const codeOrMarkup = /(?<=^|\s\(?)`[^`]+`(?!`)|[\\`*_<>[\]|~#&]|(?<![a-z\d])@/gi;
+
+/** An automatic link would swallow the backslash before a tag, and no backslash stops a mention: only a zero-width space does. */
+const replacements: Readonly<Record<string, string>> = { "<": "&lt;", "@": "@&#8203;" };
+
+/** A text as one line of Markdown, whose only markup is code. It may quote the cluster, and bots obey a line such as `/close`. */
 function escaped(text: string): string {
-  return text.replaceAll(/`[^`]*`|[\\*_<>[\]|~#&]/g, (found) =>
-    found.length > 1 ? found : `\\${found}`,
+  return printableLine(text).replaceAll(codeOrMarkup, (found) =>
+    found.length > 1 ? found : (replacements[found] ?? `\\${found}`),
   );
 }
 

@@ -15,7 +15,7 @@ check_own_cluster() {
 # refuse_open_turns: only a turn's record says that the cordon of its Node is not the user's.
 refuse_open_turns() {
   local found
-  found=$(kube get nodes -o json | jq -r "$TURN_OF_NODE"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by | tojson[1:-1]))"] | join(", ")') ||
+  found=$(kube get nodes -o json | jq -r "$TURN_OF_NODE"' [.items[] | select(turn.cordon) | "\(.metadata.name) (\(turn.by))"] | join(", ")') ||
     cannot_check "whether a node is out of service" "see that the API answers"
   [[ -z $found ]] || die "these nodes are still out of service: $found" "let that command finish, or uncordon them; then $RUN_AGAIN"
 }

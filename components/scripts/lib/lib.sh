@@ -26,15 +26,24 @@ run_step() {
   note "end"
 }
 
+# print_text TEXT: prints a message that may quote the cluster, another program or a user's command. A `?` replaces each control character
+# but tabs and line breaks, also in UTF-8, and breaks the tags `<{%…%}>`, which Pulumi would turn into colors.
+print_text() {
+  local text=${1//$'\r\n'/$'\n'}
+  text=${text//[$'\x01'-$'\x08\x0b'-$'\x1f\x7f']/?}
+  text=${text//$'\xc2'[$'\x80'-$'\x9f']/?}
+  printf '%s\n' "${text//'<{%'/'<{?'}"
+}
+
 # note TEXT: writes to the host's journal (journalctl -t kubeadm-ha) and the step's log. The text must never contain a secret.
 note() {
   logger -t kubeadm-ha -- "$STEP: $*" || true
-  printf '%(%T)T %s\n' -1 "$*" >>"$LOG"
+  { printf '%(%T)T ' -1 && print_text "$*"; } >>"$LOG"
 }
 
 # warn WHAT FIX: prints a line that Pulumi shows as a warning where the step's output is public (warningHook.ts).
 warn() {
-  printf 'warning %s: %s: %s\t%s\n' "$HOST_NAME" "$STEP" "$1" "$2"
+  print_text "warning $HOST_NAME: $STEP: ${1//[$'\t\n']/ }"$'\t'"${2//[$'\t\n']/ }"
 }
 
 # not_checked WHAT FIX: warns that a check could not run. Where data or the API are at risk, `cannot_check` ends the step instead.
@@ -49,13 +58,13 @@ die() {
   local full
   full=$(full_file_systems)
   {
-    printf '%s: %s: %s\n' "${HOST_NAME:-$(uname -n)}" "${STEP:-step}" "$1"
+    print_text "${HOST_NAME:-$(uname -n)}: ${STEP:-step}: $1"
     [[ -z $full ]] || printf '  no space left on device: %s\n' "${full//$'\n'/, }"
     # A program may also run out of space on a file system that is not quite full.
     if [[ -n $full || $1 == *"o space left on device"* ]]; then
-      printf '  fix: make room there, then try again%s\n' "${2:+. If that was not the reason: $2}"
+      print_text "  fix: make room there, then try again${2:+. If that was not the reason: $2}"
     else
-      printf '  fix: %s\n' "${2:-see $LOG_DIRECTORY/${STEP:-step}.log and journalctl -t kubeadm-ha on the host, then try again}"
+      print_text "  fix: ${2:-see $LOG_DIRECTORY/${STEP:-step}.log and journalctl -t kubeadm-ha on the host, then try again}"
     fi
   } >&2
   logger --size 16KiB -t kubeadm-ha -- "${STEP:-step}: failed: $1" || true

@@ -21,5 +21,5 @@ waited() {
 awaiting() {
   [[ -n ${SHOWS_PROGRESS:-} && $1 != "${AWAITED:-}" ]] && ((SECONDS >= ${AWAITED_AT:--7} + 10)) || return 0
   AWAITED=$1 AWAITED_AT=$SECONDS
-  (printf 'waiting for %s\n' "${1:0:600}" >&2) || true
+  (print_text "waiting for ${1:0:600}" >&2) || true
 }

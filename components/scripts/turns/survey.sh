@@ -13,14 +13,15 @@ SURVEY_NODE='{node: {name: .metadata.name, labels: (.metadata.labels // {}), tai
   minor: (.status.nodeInfo.kubeletVersion // "" | split(".")[1] // "0" | tonumber), turn: turn}}'
 
 # An application is named NAMESPACE/KIND.GROUP/NAME after the owner of its pods, and a Deployment after itself. A pod's `role` is `static`,
-# `daemon`, `bare` without an owner, `task` if it runs only once, and otherwise `replica`.
+# `daemon`, `bare` without an owner, `task` if it runs only once, and otherwise `replica`. The API accepts any text as an owner's kind and name,
+# so they are percent-encoded: an application is one word in lines, messages and options.
 SURVEY_POD='.metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | (first($meta.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: $meta.name}) as $owner
   | "-\($meta.labels["pod-template-hash"])" as $hash | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
   | {pod: {namespace: $meta.namespace, name: $meta.name, uid: $meta.uid, labels: $meta.labels, node: $spec.nodeName,
     application: "\($meta.namespace)/\(if $owner.kind == "ReplicaSet" and ($owner.name | endswith($hash))
-      then "Deployment.apps/\($owner.name | rtrimstr($hash))"
-      else "\([$owner.kind] + ($owner.apiVersion | split("/")[:-1]) | join("."))/\($owner.name)" end)",
+      then "Deployment.apps/\($owner.name | rtrimstr($hash) | @uri)"
+      else "\([$owner.kind] + ($owner.apiVersion | split("/")[:-1]) | join(".") | @uri)/\($owner.name | @uri)" end)",
     role: ({Node: "static", DaemonSet: "daemon", Pod: "bare"}[$owner.kind] // if ($spec.restartPolicy // "Always") == "Always" then "replica" else "task" end),
     ending: ($meta.deletionTimestamp != null), grace: $spec.terminationGracePeriodSeconds, created: $meta.creationTimestamp,
     ready: ($ready.status == "True"), changed: ($ready.lastTransitionTime // $meta.creationTimestamp),

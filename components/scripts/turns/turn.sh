@@ -116,7 +116,7 @@ judge_turn() {
     | (($turn.dead | not) and any($all[]; .evict != [] or .holds or .awaits != [])) as $moves
     | if $blocked == [] then "clear" elif all($blocked[]; .mayClear) then "wait" else "stop" end,
       ($blocked | map(.application) | join(" ")),
-      (busy_nodes($turn) | map("\(.name) (\(.turn.by | tojson[1:-1]))") | join(", ")),
+      (busy_nodes($turn) | map("\(.name) (\(.turn.by))") | join(", ")),
       {$moves, unguarded: [$all[] | select(.excused).id],
         pauses: [$all[] | select(.effect == "pauses" or .effect == "ends") | "the \(.kind) \(.application) \(.effect) (\(.why))"],
         cordons: (($turn.kind | is_whole) or ($moves and all($all[]; .cordons))),
