@@ -4,6 +4,7 @@ import type { ClusterConfig } from "../config/clusterConfig";
 import { specOfSeparateFormer } from "../config/facts/formerLoadBalancer";
 import { endpointText } from "../config/facts/topology";
 import { applyManifests } from "./addons/manifests";
+import { requireSshForAddons } from "./addons/send";
 import { endpointMoveOf } from "./endpoint/move";
 import {
   leaveEndpoint,
@@ -89,6 +90,7 @@ export async function createCluster(
   const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
   const keys = keyChangeIn(state, given, encrypts);
   const run = await announcePlan(name, state, withFormerKeys(state, given), encrypts, keys);
+  requireSshForAddons(state, given);
   const pinned = {
     ...withFormerKeys(state, given),
     repeats: run.begun.repeats,

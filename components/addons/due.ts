@@ -3,6 +3,7 @@ import type { Spec } from "../../config/schema/spec";
 import { restoreId } from "../etcd/restoreId";
 import type { StackState } from "../plan/state";
 import { addonsPart } from "../steps/repeats";
+import { manifestParameters } from "./render/parameters";
 import { appliedAddons, type AddonSummary } from "./summaries";
 
 /** The add-ons that a run applies. The step adds those that a failed run has touched, which only the cluster knows. */
@@ -23,6 +24,23 @@ export function dueAddons(
   const isDue = ({ digest }: AddonSummary): boolean =>
     allBecause !== undefined || !known.some((one) => one.digest === digest);
   return { addons: wanted.filter((one) => !one.bootstrap && isDue(one)), allBecause };
+}
+
+/** Whether the step `apply-manifests` is sure to run. It also runs for another login, and for new keys or replicas of metrics-server. */
+export function mustApplyManifests(
+  state: StackState,
+  spec: Spec,
+  wanted: readonly AddonSummary[],
+): boolean {
+  const before = state.applied("apply-manifests");
+  if (before === undefined) return spec.metricsServer || wanted.length > 0;
+  const { ADDONS, MAY_DELETE } = manifestParameters(spec, wanted, () => "");
+  return (
+    before["ADDONS"] !== ADDONS ||
+    before["MAY_DELETE"] !== MAY_DELETE ||
+    Boolean(before["METRICS_SERVER"]) !== spec.metricsServer ||
+    reasonForAll(state, spec) !== undefined
+  );
 }
 
 /** The charts that are uninstalled. One that becomes a bootstrap is not, and neither is one that moves to another namespace. */

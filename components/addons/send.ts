@@ -2,20 +2,40 @@
 // them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
 import { execFile } from "node:child_process";
 
-import type * as pulumi from "@pulumi/pulumi";
-import { ResourceHook } from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
 import { loginOf } from "../engine/connection";
+import { isMocked } from "../engine/isMocked";
 import { settle } from "../engine/settle";
+import type { StackState } from "../plan/state";
+import { sshClientFault } from "../ssh/clientFault";
 import { StackAccess } from "../ssh/stackAccess";
 import { asRoot } from "../steps/stepCommand";
+import { printableLine } from "../text/printable";
+import { mustApplyManifests } from "./due";
+import { summariesOf } from "./summaries";
 
 /**
  * Bash reads only this line of its input, and `cat` the rest. The file is `DELIVERY_FILE` of scripts/kubernetes/applied-addons.sh. It
  * may have secrets, so it is in memory, only root can read it, and the step deletes it.
  */
 const receiver = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
+
+/**
+ * Ends a run at its beginning that could not send the manifests at its end. A preview sends nothing, and may run on another machine.
+ *
+ * @throws RunError if the run applies manifests, and `ssh` cannot work on this machine.
+ */
+export function requireSshForAddons(state: StackState, config: ClusterConfig): void {
+  if (isMocked() || pulumi.runtime.isDryRun()) return;
+  const fault = mustApplyManifests(state, config.spec, summariesOf(config)) && sshClientFault();
+  if (!fault) return;
+  throw new pulumi.RunError(
+    `this run must send the manifests of add-ons or metrics-server with \`ssh\`, but ${fault.problem}; nothing was changed\n` +
+      `  fix: ${fault.fix}, then run \`pulumi up\` again`,
+  );
+}
 
 /**
  * The hooks that send the manifests right before the step `apply-manifests` runs.
@@ -29,8 +49,10 @@ export function sendingHooks(
   host: string,
   delivery: (isNew: boolean) => string,
 ): pulumi.ResourceHookBinding {
-  const hook = (name: string, isNew: boolean): ResourceHook[] => [
-    new ResourceHook(`kubeadm-ha-${name}-${cluster}`, () => send(config, host, delivery(isNew))),
+  const hook = (name: string, isNew: boolean): pulumi.ResourceHook[] => [
+    new pulumi.ResourceHook(`kubeadm-ha-${name}-${cluster}`, () =>
+      send(config, host, delivery(isNew)),
+    ),
   ];
   return { beforeCreate: hook("send-all", true), beforeUpdate: hook("send-changes", false) };
 }
@@ -42,11 +64,11 @@ async function send(config: ClusterConfig, host: string, delivery: string): Prom
   await new Promise<void>((resolve, reject) => {
     const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {
       if (error === null) return resolve();
-      const [reason, fix] =
-        error.code === "ENOENT"
-          ? ["this machine has no program ssh", "install OpenSSH's client"]
-          : [stderr.trim() || "no answer", `see that \`kubeadm-ha ssh ${host}\` works`];
-      const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${reason}`;
+      const { problem, fix } = sshClientFault() ?? {
+        problem: printableLine(stderr.trim()) || "no answer",
+        fix: `see that \`kubeadm-ha ssh ${host}\` works`,
+      };
+      const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${problem}`;
       reject(new Error(`${text}\n  fix: ${fix}, then run \`pulumi up\` again`));
     });
     child.stdin?.on("error", () => undefined).end(`${receiver}\n${delivery}\n`);

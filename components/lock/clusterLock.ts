@@ -1,6 +1,8 @@
 // Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). It does not load Pulumi's library.
 import { setTimeout as pause } from "node:timers/promises";
 
+import { sshClientFault } from "../ssh/clientFault";
+import { printableLine } from "../text/printable";
 import { holderText, newHolder, type Held } from "./holder";
 import { awaitLeftWork, type Listener } from "./leftWork";
 import type { LockHost } from "./lockHosts";
@@ -33,9 +35,15 @@ export interface LockOptions extends Listener {
 }
 
 /** A line of `take_cluster_lock` in cluster-lock.sh. */
-type Answer =
-  | (Held & { readonly state: "taken" | "held"; readonly renewed: string })
-  | { readonly state: "unavailable"; readonly reasons: readonly string[] };
+type Answer = (Held & { readonly state: "taken" | "held"; readonly renewed: string }) | Unavailable;
+
+/** No control plane has taken the lock. */
+interface Unavailable {
+  readonly state: "unavailable";
+  readonly reasons: readonly string[];
+  /** Whether any control plane has run the step, so that `ssh` works. */
+  readonly hasAskedApi: boolean;
+}
 
 /** The lock of one cluster. It is renewed in the background from {@link take} until {@link close}, or until the process ends. */
 export class ClusterLock {
@@ -58,7 +66,7 @@ export class ClusterLock {
   }
 
   /**
-   * Takes the lock, and waits for what an unfinished operation has left. Without the API there is no lock, and the caller goes on.
+   * Takes the lock, and waits for what an unfinished operation has left. Without the API or `ssh` there is no lock, and the caller goes on.
    *
    * @returns whether the caller has the lock.
    * @throws the refusal if another operation is under way.
@@ -69,10 +77,7 @@ export class ClusterLock {
     // The listeners of the hosts' owner delete the files that `ssh` needs.
     process.prependOnceListener("exit", this.atExit);
     if (answer.state === "unavailable") {
-      this.options.warn(
-        `going on without the cluster's lock, because no API server stores it: ${answer.reasons.join(", ")}\n` +
-          "  fix: make sure yourself that nobody else works on this cluster",
-      );
+      this.options.warn(withoutLock(answer));
       return false;
     }
     if (![this.holder, ""].includes(answer.holder)) await this.follow(answer);
@@ -165,21 +170,23 @@ export class ClusterLock {
 
   private async ask(): Promise<Answer> {
     const reasons: string[] = [];
+    let hasAskedApi = false;
     for (const host of this.controlPlanes()) {
       this.askedAt = Date.now();
       const [state, text = "", since = "", renewed = ""] = await host
         .ask(this.request("take"))
         .then(
           (lines) => lines.findLast(([word]) => word !== "") ?? [],
-          (error: Error) => ["unavailable", error.message],
+          (error: Error) => ["failed", error.message],
         );
       if (state === "taken" || state === "held") {
         this.answering = host.name;
         return { state, holder: text, since, renewed };
       }
-      reasons.push(`${host.name} (${text || "no answer"})`);
+      hasAskedApi ||= state === "unavailable";
+      reasons.push(`${host.name} (${printableLine(text) || "no answer"})`);
     }
-    return { state: "unavailable", reasons };
+    return { state: "unavailable", reasons, hasAskedApi };
   }
 
   private controlPlanes(): readonly LockHost[] {
@@ -194,4 +201,16 @@ export class ClusterLock {
     const LEASE_SECONDS = String(Math.ceil(this.times.lease / 1000));
     return { ACTION, HOLDER: this.holder, LEASE_SECONDS };
   }
+}
+
+/** The warning for a caller that goes on without the lock. */
+function withoutLock({ reasons, hasAskedApi }: Unavailable): string {
+  const fault = hasAskedApi ? undefined : sshClientFault();
+  const failure = hasAskedApi
+    ? "no API server stores it"
+    : "no control plane can be asked with `ssh`";
+  const cause = fault?.problem ?? `${failure}: ${reasons.join(", ")}`;
+  const care = "make sure yourself that nobody else works on this cluster";
+  const fix = fault === undefined ? care : `${fault.fix}; until then, ${care}`;
+  return `going on without the cluster's lock, because ${cause}\n  fix: ${fix}`;
 }

@@ -47,8 +47,7 @@ export function lockHost(
         const child = execFile("ssh", [...args, command], { timeout }, (error, stdout, stderr) => {
           remove?.();
           if (error === null) return resolve(stdout.split("\n").map((line) => line.split("\t")));
-          const silence = error.code === "ENOENT" ? "the program ssh is missing" : "no answer";
-          reject(new Error(stderr.trim().split("\n").at(-1) || silence));
+          reject(new Error(stderr.trim().split("\n").at(-1) || "no answer"));
         });
         child.stdin?.on("error", () => undefined).end(inputOf(request));
       }),

@@ -4,7 +4,7 @@ import path from "node:path";
 
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
-import { keyForOpenSsh } from "../../config/sources/sshPrivateKey";
+import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
 import type { StackSettings } from "../../config/sources/stackSettings";
 import { loginOf } from "../engine/connection";
 import { sshArguments } from "./arguments";
@@ -47,7 +47,7 @@ export class StackAccess {
   /** `ssh` refuses key files that Pulumi accepts: one that others can read, or one that is not written as it writes them. It gets a copy then. */
   private keyFile(privateKey: string | undefined): string {
     const own = absolutePath(this.settings.spec.ssh.privateKeyFile ?? "");
-    const text = keyForOpenSsh(privateKey ?? readLocalFile(own) ?? "");
+    const text = inOpenSshFormat(keyForOpenSsh(privateKey ?? readLocalFile(own) ?? ""));
     const found = statSync(own, { throwIfNoEntry: false });
     const isUsable =
       found?.isFile() === true && (found.mode & 0o077) === 0 && readFileSync(own, "utf8") === text;

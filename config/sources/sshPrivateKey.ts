@@ -57,6 +57,39 @@ export function shortestKey(text: string): string {
   return key.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
+/** The reverse of {@link shortestKey}: `ssh` only reads an Ed25519 key in PKCS #8 since OpenSSH 9.6. Any other text stays as it is. */
+export function inOpenSshFormat(text: string): string {
+  if (!text.startsWith("-----BEGIN PRIVATE KEY-----") || privateKeyFault(text)) return text;
+  const key = createPrivateKey(text);
+  if (key.asymmetricKeyType !== "ed25519") return text;
+  const { d = "", x = "" } = key.export({ format: "jwk" });
+  const publicHalf = Buffer.from(x, "base64url");
+  const pair = Buffer.concat([Buffer.from(d, "base64url"), publicHalf]);
+  const publicKey = asFields("ssh-ed25519", publicHalf);
+  // The two equal numbers that check a passphrase, the key, an empty comment, and the padding to a multiple of eight bytes.
+  const privateKey = [Buffer.alloc(8), publicKey, asFields(pair, ""), Buffer.of(1, 2, 3, 4, 5)];
+  const numberOfKeys = Buffer.of(0, 0, 0, 1);
+  const blob = Buffer.concat([
+    Buffer.from(magic),
+    asFields("none", "none", ""),
+    numberOfKeys,
+    asFields(publicKey, Buffer.concat(privateKey)),
+  ]);
+  const lines = blob.toString("base64").replaceAll(/.{1,70}/g, "$&\n");
+  return `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}-----END OPENSSH PRIVATE KEY-----\n`;
+}
+
+/** Puts its length in front of each value. */
+function asFields(...values: readonly (Buffer | string)[]): Buffer {
+  return Buffer.concat(
+    values.flatMap((value) => {
+      const length = Buffer.alloc(4);
+      length.writeUInt32BE(value.length);
+      return [length, Buffer.from(value)];
+    }),
+  );
+}
+
 function openSshFault(base64: string): PrivateKeyFault | undefined {
   const [cipher, , , , privateKey] = openSshFields(base64);
   if (cipher !== undefined && cipher.toString() !== "none") return "encrypted";

@@ -2,6 +2,9 @@
 import { ClusterLock } from "../../../components/lock/clusterLock";
 import { newHolder } from "../../../components/lock/holder";
 import type { LockHost } from "../../../components/lock/lockHosts";
+import { sshClientFault } from "../../../components/ssh/clientFault";
+
+jest.mock("../../../components/ssh/clientFault");
 
 let lease: { holder: string; since: string; renewed: number } | undefined;
 let down: Set<string>;
@@ -178,7 +181,28 @@ it("a cluster that is down locks nobody out, and the lock is taken when it is ba
   expect(lease?.holder).toBe(lock.holder);
 });
 
-it("neither does a cluster that goes down while its killed holder is awaited", async () => {
+describe("the warning of a caller without the lock", () => {
+  const without = "going on without the cluster's lock, because";
+  beforeEach(() => (down = new Set(["cp1", "cp2"])));
+
+  it("blames the API only if a control plane has asked it", async () => {
+    await take(lockFor("pulumi up"));
+    jest.spyOn(hosts[0]!, "ask").mockResolvedValueOnce([["unavailable", "no leader\x1b"]]);
+    await take(lockFor("pulumi up"));
+    expect(heard.map((text) => text.split("\n")[0])).toEqual([
+      `${without} no control plane can be asked with \`ssh\`: cp1 (Connection refused), cp2 (Connection refused)`,
+      `${without} no API server stores it: cp1 (no leader\\x1b), cp2 (Connection refused)`,
+    ]);
+  });
+
+  it("names the fault of this machine's ssh, and its fix", async () => {
+    jest.mocked(sshClientFault).mockReturnValueOnce({ problem: "it is missing", fix: "get it" });
+    expect((await take(lockFor("pulumi up"))).result).toBe(false);
+    expect(heard).toEqual([expect.stringContaining(`${without} it is missing\n  fix: get it; `)]);
+  });
+});
+
+it("a cluster that goes down while its killed holder is awaited locks nobody out", async () => {
   killed();
   setTimeout(() => (down = new Set(["cp1", "cp2"])), 5_000);
   expect((await take(lockFor("pulumi up"))).result).toBe(false);

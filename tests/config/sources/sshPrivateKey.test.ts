@@ -6,8 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { localFileProblems } from "../../../config/checks/localFileProblems";
-import { privateKeyFault, shortestKey } from "../../../config/sources/sshPrivateKey";
+import {
+  inOpenSshFormat,
+  privateKeyFault,
+  shortestKey,
+} from "../../../config/sources/sshPrivateKey";
 import { validate } from "../../../config/checks/validate";
+import { sshKey } from "../../support/sshKey";
 import { stackFile } from "../../support/stackFile";
 
 const directory = mkdtempSync(join(tmpdir(), "kubeadm-ha my key-"));
@@ -161,4 +166,21 @@ describe("the shortest format of a key", () => {
     ["a missing line", given.replace(/\n.{70}\n(.+\n-----END)/, "\n$1")],
     ["no text", ""],
   ])("leaves a key with %s as it is", (_, text) => expect(shortestKey(text)).toBe(text));
+});
+
+describe("a key for ssh", () => {
+  it("is the same Ed25519 key in OpenSSH's format if it was in PKCS #8", () => {
+    const converted = inOpenSshFormat(shortestKey(plain));
+    const file = join(directory, "converted");
+    writeFileSync(file, converted, { mode: 0o600 });
+    const publicKey = execFileSync("ssh-keygen", ["-y", "-f", file], { encoding: "utf8" });
+    expect(converted).toMatch(/^-----BEGIN OPENSSH /);
+    expect(readFileSync(join(directory, "plain.pub"), "utf8")).toContain(publicKey.trim());
+    expect(shortestKey(converted)).toBe(shortestKey(plain));
+  });
+
+  it("is otherwise unchanged", () => {
+    const others = [plain, older, sshKey, pem("a passphrase"), pem().slice(0, 50), ""];
+    expect(others.map(inOpenSshFormat)).toEqual(others);
+  });
 });
