@@ -182,7 +182,8 @@ export class EtcdCluster extends pulumi.ComponentResource {
   ): remote.Command | undefined {
     const { name, args } = this;
     const after = [initialized, ...args.hosts.prepared, ...args.endpointReady];
-    const restore = prepareRestore(name, args.spec.restore, members, { parent: this, after });
+    const options = { parent: this, after, state: args.state };
+    const restore = prepareRestore(name, args.spec.restore, members, options);
     if (restore === undefined) return undefined;
     const { host } = restore.member;
     return runStep(

@@ -1,11 +1,15 @@
 import type { remote } from "@pulumi/command";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 
 import type { Spec } from "../../config/schema/spec";
-import { firstAvailable, type HostWithSecrets } from "../hosts/host";
+import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
 import { runStep } from "../engine/command";
+import { outputOf } from "../engine/printed";
+import type { StackState } from "../plan/state";
 import { hostLines } from "../steps/records";
+import { withoutWarnings } from "../steps/warnings";
 import { restoreId } from "./restoreId";
+import { acceptedSource } from "./restoreProgress";
 
 /** A restore of etcd that the stack file asks for. */
 export interface Restore {
@@ -13,12 +17,19 @@ export interface Restore {
   readonly from: string;
   /** The host whose etcd member is restored. The others join it. */
   readonly member: HostWithSecrets;
-  /** The snapshot is there, and etcd is stopped on all other hosts. */
+  /** The source is there and intact, and etcd is stopped on all other hosts. */
   readonly prepared: readonly remote.Command[];
 }
 
+/** Where the steps of a restore belong. */
+interface RestoreOptions {
+  readonly parent: pulumi.Resource;
+  readonly after: readonly pulumi.Resource[];
+  readonly state: StackState;
+}
+
 /**
- * Registers the first part of a restore: getting the snapshot, and then stopping etcd's other members.
+ * Registers the first part of a restore: comparing its source with the data of all members, and then stopping etcd's other members.
  *
  * @param name what the logical names of its resources begin with.
  * @param members the hosts with an etcd member.
@@ -30,7 +41,7 @@ export function prepareRestore(
   name: string,
   restore: Spec["restore"],
   members: readonly HostWithSecrets[],
-  { parent, after }: { parent: pulumi.Resource; after: readonly pulumi.Resource[] },
+  { parent, after, state }: RestoreOptions,
 ): Restore | undefined {
   if (restore === undefined) return undefined;
   const available = members.filter(({ host }) => host.mode === "normal");
@@ -38,6 +49,13 @@ export function prepareRestore(
     available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
   const id = restoreId(restore);
   const lines = hostLines(members.map(({ host }) => host));
+  const others = available.filter((other) => other !== member).map(({ host }) => host);
+  const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
+  const accepted = acceptedSource(state);
+  const isAccepted = accepted["RESTORE"] === id;
+  const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
+  // Once the source is accepted, the parameter stays as it is, or the step would run again in the middle of the restore.
+  const inspected = isAccepted ? accepted["INSPECTED"] : printedBy(inspections);
   const fetched = runStep(
     `${name}-fetch-snapshot`,
     "fetch-snapshot",
@@ -47,22 +65,53 @@ export function prepareRestore(
       FROM: restore.from,
       RESTORE: id,
       EVEN_IF_HEALTHY: restore.evenIfHealthy ? "yes" : "no",
+      ...(inspected !== undefined && { INSPECTED: inspected }),
     },
-    {
-      parent,
-      dependsOn: [...after, ...members.map((one) => one.secretsInstalled)],
-    },
+    { parent, dependsOn: [...ready, ...inspections] },
   );
-  const stopped = available
-    .filter((one) => one !== member)
-    .map(({ host }) =>
+  const stopped = others.map((host) =>
+    runStep(
+      `${host.resourceName}-stop-etcd`,
+      "stop-etcd",
+      host.target,
+      { RESTORE: id, MEMBERS: lines },
+      { parent, dependsOn: [fetched] },
+    ),
+  );
+  return { from: restore.from, member, prepared: [fetched, ...stopped] };
+}
+
+/**
+ * Registers the steps that report which data these hosts have. The data may change between two attempts, so the steps run in every run
+ * until the restore's source is accepted. From then on they neither run again nor are added.
+ */
+function inspectData(
+  hosts: readonly Host[],
+  isAccepted: boolean,
+  { parent, after, state }: RestoreOptions,
+): remote.Command[] {
+  const inspections: remote.Command[] = [];
+  for (const host of hosts) {
+    const lastAttempt = state.registered(`${host.name}-inspect-etcd-data`)?.["ATTEMPT"];
+    const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
+    if (attempt === undefined) continue;
+    inspections.push(
       runStep(
-        `${host.resourceName}-stop-etcd`,
-        "stop-etcd",
+        `${host.resourceName}-inspect-etcd-data`,
+        "inspect-etcd-data",
         host.target,
-        { RESTORE: id, MEMBERS: lines },
-        { parent, dependsOn: [fetched] },
+        { ADDRESS: host.address },
+        { parent, dependsOn: after, publicOutput: true, runsAgainFor: { ATTEMPT: attempt } },
       ),
     );
-  return { from: restore.from, member, prepared: [fetched, ...stopped] };
+  }
+  return inspections;
+}
+
+/** The lines of all inspections; `undefined` if there are none. */
+function printedBy(inspections: readonly remote.Command[]): pulumi.Output<string> | undefined {
+  if (inspections.length === 0) return undefined;
+  return pulumi
+    .all(inspections.map(outputOf))
+    .apply((outputs) => outputs.map((output) => withoutWarnings(output).trimEnd()).join("\n"));
 }

@@ -1,6 +1,6 @@
 // What the state says of restores: how far one has come, and which one was the last.
 import type { Spec } from "../../config/schema/spec";
-import type { StackState } from "../plan/state";
+import type { Parameters, StackState } from "../plan/state";
 import { restoreId } from "./restoreId";
 
 /**
@@ -15,6 +15,11 @@ export function lastRestoreId(
   restore: Spec["restore"],
 ): string {
   return restoreId(restore) || (state.registered(check)?.["RESTORED"] ?? "");
+}
+
+/** The parameters with which `fetch-snapshot` last accepted the source of a restore. Nothing is stopped before that. */
+export function acceptedSource(state: StackState): Parameters {
+  return state.applied("fetch-snapshot") ?? state.applied("etcd-fetch-snapshot") ?? {};
 }
 
 /** Whether no worker is contacted before all control planes are back (docs/develop/design.md#a-restore-goes-first). */

@@ -24,13 +24,13 @@ export function restoreCluster(
   controlPlanes: readonly (HostWithSecrets & { readonly spec: NodeSpec })[],
   initialized: remote.Command,
 ): remote.Command | undefined {
-  const { name, spec, kubeadm, etcd, beforeJoins: parent } = cluster;
+  const { name, spec, kubeadm, etcd, state, beforeJoins: parent } = cluster;
   if (spec.restore === undefined) return undefined;
   const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
   // An external etcd has been restored on its own hosts.
   const stacked =
     spec.etcd.topology === "stacked"
-      ? prepareRestore(name, spec.restore, controlPlanes, { parent, after })
+      ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
       : undefined;
   const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);
   const patches = firstPatches(spec, host);

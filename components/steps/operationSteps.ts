@@ -33,6 +33,10 @@ export interface OperationSteps {
     /** A snapshot, as in `restore.from`. */
     FROM: string;
   };
+  "inspect-etcd-data": {
+    HOST_NAME: string;
+    ADDRESS: string;
+  };
   "fetch-snapshot": {
     HOST_NAME: string;
     /** The hosts with an etcd member, by `hostLines`. */
@@ -41,6 +45,8 @@ export interface OperationSteps {
     /** Identifies the restore. */
     RESTORE: string;
     EVEN_IF_HEALTHY: "yes" | "no";
+    /** What `inspect-etcd-data` has printed on the other members. */
+    INSPECTED?: string;
   };
   "stop-etcd": {
     HOST_NAME: string;

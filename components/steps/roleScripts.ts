@@ -179,6 +179,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   snapshots: etcdMembers,
   repository: etcdMembers,
   restore: etcdMembers,
+  "etcd-data": etcdMembers,
 };
 
 /** The others bring their own program. */
@@ -277,6 +278,7 @@ const installedSteps: Readonly<Record<InstalledStep, readonly Role[]>> = {
   "list-backups": etcdMembers,
   "keep-stack": etcdMembers,
   "rehearse-restore": etcdMembers,
+  "inspect-etcd-data": etcdMembers,
   "fetch-snapshot": etcdMembers,
   "stop-etcd": etcdMembers,
   "restore-etcd": etcdHosts,

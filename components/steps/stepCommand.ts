@@ -16,7 +16,7 @@ const longSteps: readonly Step[] = [
   ...(["restore-etcd", "restore-control-plane", "stop-etcd", "take-over-etcd"] as const),
   ...(["defragment-etcd", "show-logs", "encrypt-secrets", "apply-manifests", "take-over"] as const),
   ...(["stage-conversion", "begin-conversion-turn", "convert-node", "convert-records"] as const),
-  ...(["begin-turn", "end-turn", "end-conversion-turn"] as const),
+  ...(["begin-turn", "end-turn", "end-conversion-turn", "inspect-etcd-data"] as const),
 ];
 
 /**

@@ -67,7 +67,7 @@ export const restore = z.strictObject({
     )
     .default("latest")
     .describe(
-      "What to restore. `latest`: the newest snapshot on `host` and in the repository. `member`: the data of the etcd member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path of a snapshot on `host`.",
+      "What to restore. `latest`: the newest snapshot on `host` and in the repository. `member`: the data of the etcd member on `host`, if the other members are lost. Otherwise a snapshot's name, or the path on `host` of a snapshot, or of a database that a restore has put aside.",
     ),
   host: dottedName
     .optional()

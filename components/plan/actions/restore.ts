@@ -26,6 +26,9 @@ export function restoredMember(spec: Spec): string | undefined {
 function textOf(spec: Spec, { from }: NonNullable<Spec["restore"]>): string {
   const member = restoredMember(spec);
   if (from === "member") return `REBUILD ETCD from the data of its member on ${member} alone`;
+  if (from.endsWith("/snap/db")) {
+    return `REPLACE ALL DATA of the cluster with the database ${from} on ${member}`;
+  }
   const [, year, month, day, hour, minute] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)/.exec(from) ?? [];
   const snapshot =
     year === undefined

@@ -3,11 +3,11 @@ import { minor } from "semver";
 
 import { etcdMembersOf, etcdVersionOf, hasEtcd, majorityOf } from "../../../config/facts/topology";
 import { restoreId } from "../../etcd/restoreId";
+import { acceptedSource } from "../../etcd/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";
 import type { Objection } from "../plan";
 import type { Situation } from "../situation";
-import type { Parameters } from "../state";
 import { listed } from "../words";
 
 /** Other edits follow a restore in the same run. These few cannot. */
@@ -19,14 +19,9 @@ export function restoreRefusals(situation: Situation): Objection[] {
   );
 }
 
-/** Nothing is stopped before this step has succeeded. */
-function fetched({ state }: Situation): Parameters {
-  return state.applied("fetch-snapshot") ?? state.applied("etcd-fetch-snapshot") ?? {};
-}
-
 function abandoned(situation: Situation): Objection[] {
   const { state, kept } = situation;
-  const { RESTORE: id } = fetched(situation);
+  const { RESTORE: id } = acceptedSource(state);
   const isBack = (name: string): boolean => state.applied(`${name}-join`)?.["RESTORED"] === id;
   const isVerified = state.applied("verify")?.["RESTORED"] === id;
   if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isBack)) return [];
@@ -42,7 +37,7 @@ function abandoned(situation: Situation): Objection[] {
 /** Each host takes part once in a restore, so the hosts would keep the roles of the first attempt. */
 function otherSource(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
-  const { RESTORE, FROM, HOST_NAME } = fetched(situation);
+  const { RESTORE, FROM, HOST_NAME } = acceptedSource(situation.state);
   const isSame = FROM === spec.restore?.from && HOST_NAME === restoredMember(spec);
   if (RESTORE !== restoreId(spec.restore) || isSame) return [];
   return [

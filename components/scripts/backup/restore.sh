@@ -10,6 +10,9 @@ FETCHED_SNAPSHOT=$STATE/restore.db
 RESTORED_DATA=$STATE/restored-data
 # This file has the highest revision of etcd that this host has seen in a restore.
 HIGHEST_REVISION=$STATE/highest-revision
+# This file is beside restored data, and moves with them. It has their first revision, and the revision of their source.
+RESTORED_FROM='restored-from'
+ANOTHER_SOURCE="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
 # read_copies sets this to the copies in the repository.
 COPIES=''
 
@@ -22,11 +25,10 @@ require_etcdutl() {
   can_restore || die "this host has no etcdutl that can restore Kubernetes; nothing was changed" "$GET_ETCDUTL"
 }
 
-# get_snapshot FROM FILE: puts a verified snapshot into the file, and sets SNAPSHOT_REVISION. FROM is a name, a path on this host, or
-# `latest` for the newest one on this host and in the repository. The file is replaced as a whole or not at all: after a failed restore it
-# may be a link to a snapshot of this host, and the user may want to return to it.
+# get_snapshot FROM FILE: puts a verified snapshot into the file, and sets SNAPSHOT_NAME and SNAPSHOT_REVISION. FROM is a name, a path on
+# this host, or `latest` for the newest one on this host and in the repository. A path may also lead to a member's database.
 get_snapshot() {
-  local name=$1 new=$2.new
+  local name=$1 new=$2
   REPOSITORY_HELP+="; to do without it, set restore.from to a snapshot on this host (\`kubeadm-ha backup list\`)"
   rm -f "$new"
   if [[ $name != /* ]]; then
@@ -43,19 +45,32 @@ get_snapshot() {
     fetch_snapshot "$name" "$new" "$1"
   elif [[ ! -f $name ]]; then
     die "there is no file $name on this host; nothing was changed" "copy the snapshot to this host"
+  elif [[ $name -ef $MEMBER_DATABASE ]]; then
+    die "$name is the database of the etcd member on this host, which may still change; nothing was changed" \
+      "set restore.from: member, or name a copy of the file"
   # It gets a second name, because the next backup may delete the oldest snapshot.
   elif ! ln -L "$name" "$new" 2>>"$LOG"; then
     require_space "$STATE" "$(stat -Lc %s "$name")"
     cp "$name" "$new"
   fi
-  if is_whole "$new" && SNAPSHOT_REVISION=$(snapshot_revision "$new"); then
-    # After a failed restore of the same snapshot both are links to it, and `mv` refuses those.
-    if [[ $new -ef $2 ]]; then rm "$new"; else mv -f "$new" "$2"; fi
-    note "the snapshot is ${name##*/}, with revision $SNAPSHOT_REVISION"
-    return
+  SNAPSHOT_NAME=${name##*/}
+  [[ $1 != /* ]] || SNAPSHOT_NAME=$1
+  if ! passes_checksum "$1" "$new" || ! SNAPSHOT_REVISION=$(snapshot_revision "$new"); then
+    die "the snapshot $SNAPSHOT_NAME is damaged; nothing was changed" "$ANOTHER_SOURCE"
   fi
-  rm -f "$new"
-  die "the snapshot ${name##*/} is damaged; nothing was changed" "choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
+  ((SNAPSHOT_REVISION > 0)) || die "the snapshot $SNAPSHOT_NAME is empty; nothing was changed" "$ANOTHER_SOURCE"
+  note "the snapshot is $SNAPSHOT_NAME, with revision $SNAPSHOT_REVISION"
+}
+
+# passes_checksum FROM FILE: only a path may lead to a database without a checksum.
+passes_checksum() {
+  if [[ $1 == /* ]] && has_whole_pages "$2"; then return; fi
+  is_whole "$2"
+}
+
+# has_whole_pages FILE: succeeds for a member's database. A snapshot has 32 more bytes, which are its checksum.
+has_whole_pages() {
+  (($(stat -Lc %s "$1") % 4096 == 0))
 }
 
 # fetch_snapshot NAME FILE FROM
@@ -76,12 +91,17 @@ fetch_snapshot() {
   fi
 }
 
-# require_space FOLDER BYTES: ends the step unless that much and another 256 MiB are free. etcd also allocates 128 MiB for its log, and must
-# not stop because its disk is full.
+# has_space FOLDER BYTES: succeeds if that much and another 256 MiB are free, and sets NEEDED_MIB and FREE_MIB. etcd also allocates 128 MiB
+# for its log, and must not stop because its disk is full.
+has_space() {
+  NEEDED_MIB=$(($2 / 1024 / 1024 + 256))
+  FREE_MIB=$(df -B1M --output=avail "$1" | tail -n 1 | tr -d ' ')
+  ((FREE_MIB >= NEEDED_MIB))
+}
+
+# require_space FOLDER BYTES
 require_space() {
-  local needed=$(($2 / 1024 / 1024 + 256)) free
-  free=$(df -B1M --output=avail "$1" | tail -n 1 | tr -d ' ')
-  ((free >= needed)) || die "the restore needs $needed MiB in $1, and only $free MiB are free there; nothing was changed" "make room there"
+  has_space "$@" || die "the restore needs $NEEDED_MIB MiB in $1, and only $FREE_MIB MiB are free there; nothing was changed" "make room there"
 }
 
 # require_space_for_old_data: checks that there is room for them if they must be copied to another file system. Sets COPIED to their size,
@@ -110,17 +130,30 @@ highest_revision() {
 # put_data_aside: moves the data of a stopped etcd to REPLACED_DATA. They are deleted only when all of them are there, as links or, on
 # another file system, as copies.
 put_data_aside() {
-  local old=$ETCD_DATA/member new=$REPLACED_DATA/new moved=$ETCD_DATA/moved
+  local old=$ETCD_DATA/member new=$REPLACED_DATA/new moved=$ETCD_DATA/moved name last
   install -d -m 0700 "$REPLACED_DATA"
   if [[ -e $old ]]; then
     rm -rf "$new"
     cp -al "$old" "$new" 2>>"$LOG" || copy_data "$old" "$new" || die "etcd's old data cannot be copied to $REPLACED_DATA" \
       "make room there, or move $old away yourself"
-    mv -T "$new" "$REPLACED_DATA/$(date -u +%Y%m%dT%H%M%SZ)"
+    name=$REPLACED_DATA/$(date -u +%Y%m%dT%H%M%SZ)
+    # The order of the names tells which data are the latest, even if the clock has been set back.
+    last=$(find "$REPLACED_DATA" -mindepth 1 -maxdepth 1 -name '[0-9]*' | sort | tail -n 1)
+    [[ $name > $last ]] || name=$last+
+    mv -T "$new" "$name"
+    sync "$REPLACED_DATA"
     mv -T "$old" "$moved"
   fi
   rm -rf "$moved"
   rm -f "$ETCD_MEMBER"
+}
+
+# databases_aside: prints the databases in REPLACED_DATA, the latest first. Like has_data, it skips those without a write-ahead log.
+databases_aside() {
+  local directory
+  for directory in "$REPLACED_DATA"/[0-9]*; do
+    if compgen -G "$directory/wal/*.wal" >/dev/null; then echo "$directory/snap/db"; fi
+  done | tac
 }
 
 copy_data() {
@@ -128,43 +161,45 @@ copy_data() {
   cp -a "$1" "$2" 2>>"$LOG" && find "$2" -type f -exec sync -d {} +
 }
 
-# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS [OPTION]: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
+# unpack_snapshot FILE FOLDER NAME PEER-ADDRESS: writes the data of a new etcd cluster with one member, and sets NEW_REVISION.
 # Kubernetes' clients ignore everything that is older than the last revision they saw, so the new revision must be higher than any that the
 # cluster ever had, even if those data are lost. So it is the time in microseconds, which grows faster than etcd writes, and is exact in
 # JSON until 2255. If a known revision is higher, a clock is or was wrong, and the new one is a billion above that. The billion is not
 # always added, because the revision would then be ahead of the clock at the next restore.
 unpack_snapshot() {
-  local old known fix="choose another one for restore.from: \`kubeadm-ha backup list\` shows them"
-  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$fix"
+  local old known options=()
+  old=${SNAPSHOT_REVISION:-$(snapshot_revision "$1")} || die "the data to restore are damaged: $(tail -n 1 "$LOG" | cut -c 1-300)" "$ANOTHER_SOURCE"
   known=$(highest_revision "$old")
   NEW_REVISION=$(date +%s%6N)
   ((NEW_REVISION > known)) || NEW_REVISION=$((known + 1000000000))
-  run_or_die "the snapshot cannot be restored" "$fix" \
-    "$LIBRARY/etcdutl" snapshot restore "$1" "${@:5}" --data-dir "$2" --bump-revision $((NEW_REVISION - old)) --mark-compacted \
+  if has_whole_pages "$1"; then options=(--skip-hash-check); fi
+  run_or_die "the snapshot cannot be restored" "$ANOTHER_SOURCE" \
+    "$LIBRARY/etcdutl" snapshot restore "$1" "${options[@]}" --data-dir "$2" --bump-revision $((NEW_REVISION - old)) --mark-compacted \
     --name "$3" --initial-cluster "$3=https://$4" --initial-advertise-peer-urls "https://$4" --initial-cluster-token "restored-$NEW_REVISION"
+  write_if_changed "$2/member/$RESTORED_FROM" 0600 "$NEW_REVISION $old"
 }
 
-# restore_data FILE [OPTION]: makes this host the only member of a new etcd cluster.
+# restore_data FILE: makes this host the only member of a new etcd cluster.
 restore_data() {
   local new=$ETCD_DATA/new
   install -d -m 0700 "$ETCD_DATA"
   rm -rf "$new"
-  unpack_snapshot "$1" "$new" "$HOST_NAME" "$ADDRESS:2380" "${@:2}"
+  unpack_snapshot "$1" "$new" "$HOST_NAME" "$ADDRESS:2380"
   write_if_changed "$HIGHEST_REVISION" 0600 "$NEW_REVISION"
   : >"$new/member/${COMPLETE_DATA##*/}"
   mv -T "$new/member" "$ETCD_DATA/member"
   rm -rf "$new"
 }
 
-# replace_data: gives a stopped etcd the restored data. If FROM is `member`, they are made from the data that this host already has. A
-# second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
+# replace_data: gives a stopped etcd the restored data. If FROM is `member` or its database, they are made from the data that were
+# put aside last. A second run keeps them: if the restored etcd is full, the user makes room in it, and the next run continues.
 replace_data() {
   local source
   source="$RESTORE $FROM $(stat -c '%i %Y' "$FETCHED_SNAPSHOT" 2>>"$LOG" || true)"
   if [[ -e $ETCD_DATA/member && $(cat "$RESTORED_DATA" 2>>"$LOG") == "$source" ]]; then return; fi
   put_data_aside
-  if [[ $FROM == member ]]; then
-    restore_data "$(find "$REPLACED_DATA" -mindepth 1 -maxdepth 1 -name '2*' | sort | tail -n 1)/snap/db" --skip-hash-check
+  if [[ $FROM == member || $FROM == "$MEMBER_DATABASE" ]]; then
+    restore_data "$(databases_aside | sed -n 1p)"
   else
     restore_data "$FETCHED_SNAPSHOT"
   fi

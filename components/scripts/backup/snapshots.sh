@@ -100,9 +100,18 @@ is_whole() {
 }
 
 # snapshot_revision FILE: prints its revision, and fails if the database is damaged. jq would round a large revision, or print it with an
-# exponent.
+# exponent. etcdutl runs bbolt's check of all pages, and reads every key. Damage can make it panic, loop or allocate without end, so its time
+# and memory are limited.
 snapshot_revision() {
-  "$LIBRARY/etcdutl" snapshot status "$1" -w json 2>>"$LOG" | grep -oP '"revision":\K\d+'
+  local mib
+  # etcdutl jumps around in the file, which is only fast once the file is in the page cache.
+  cat "$1" 2>>"$LOG" >/dev/null || return 1
+  mib=$(($(stat -Lc %s "$1") / 1024 / 1024))
+  {
+    # An error may quote a value, which may be a Secret.
+    (ulimit -d $(((1024 + mib) * 1024)) && exec timeout $((120 + mib / 8)) "$LIBRARY/etcdutl" snapshot status "$1" -w json) 2>&1 >&3 |
+      sed -nE '1,20 { s/ value: .*//; p }' | cut -c 1-300 >>"$LOG"
+  } 3>&1 | grep -oP '"revision":\K\d+'
 }
 
 # member_revision ADDRESS: prints the revision of the member there, which also answers without a majority.

@@ -14,6 +14,7 @@ declare -gA LAYOUTS=(
   ['pod-network']='name namespace daemon removal...'
   # The function in each comment writes the lines.
   ['etcd']='id status name peer client learner'     # etcd_members
+  ['etcd-data']='name from state revision'          # inspect_etcd_data
   ['etcd-report']='id name mode'                    # report_etcd_members
   ['node-state']='name ready'                       # node_states
   ['node-version']='name version'                   # node_versions

@@ -1,4 +1,5 @@
 import { restoreId } from "../../../components/etcd/restoreId";
+import { stateAfter, type State } from "../../support/plans";
 import { standardInput } from "../../support/product";
 import { runProgram } from "../../support/program";
 import type { Registration } from "../../support/registrations";
@@ -60,6 +61,12 @@ describe.each([
     expect(beside.filter((name) => !name.endsWith("-stop-etcd"))).toEqual([]);
   });
 
+  it("compares the data of the other members with its source before it stops any", () => {
+    const inspections = product.before(stop).filter((name) => name.endsWith("-inspect-etcd-data"));
+    const prefix = etcd === 0 ? "cp" : "etcd";
+    expect(inspections.sort()).toEqual([2, 3].map((n) => `${prefix}${n}-inspect-etcd-data`));
+  });
+
   it("brings all control planes back before it checks or updates any", () => {
     expect(product.before("cp3-return")).toEqual(expect.arrayContaining(["restore", "cp2-return"]));
     expect(product.before("check-members")).toContain("cp3-return");
@@ -76,6 +83,47 @@ describe.each([
   it("checks Pod Security last", () => {
     expect(product.before("check-pod-security")).toContain("encrypt-secrets");
     expect(product.parameters("check-pod-security")["ONLY_POD_SECURITY"]).toBe("yes");
+  });
+});
+
+describe("the inspection of the members' data", () => {
+  const inspection = "cp2-inspect-etcd-data";
+  const fetchAfter = async (state: State) => {
+    const next = await stateAfter(stackFile({}, { ...agent, restore }), { state });
+    return { inspection: next[inspection]?.stdin, fetch: next["fetch-snapshot"].stdin };
+  };
+  let restored: State;
+  beforeAll(async () => {
+    restored = await stateAfter(stackFile({}, { ...agent, restore }));
+  });
+
+  it("runs again after a refusal, because the data may have changed", async () => {
+    const refused = { ...restored };
+    delete refused["fetch-snapshot"];
+    expect(restored[inspection].stdin).toContain("ATTEMPT='1'");
+    expect((await fetchAfter(refused)).inspection).toContain("ATTEMPT='2'");
+  });
+
+  it("does not run again once the source is accepted", async () => {
+    const fetch = restored["fetch-snapshot"].stdin.replace(
+      /INSPECTED='[^']*'/,
+      "INSPECTED='cp2 member intact 5\ncp3 member damaged 0'",
+    );
+    const state = {
+      ...restored,
+      "fetch-snapshot": { ...restored["fetch-snapshot"], stdin: fetch },
+    };
+    expect(await fetchAfter(state)).toEqual({ inspection: restored[inspection].stdin, fetch });
+  });
+
+  it("is not added to a restore that release 1.0.0 has begun", async () => {
+    const fetch = restored["fetch-snapshot"].stdin.replace(/INSPECTED='[^']*'\n/, "");
+    const others = Object.entries(restored).filter(([name]) => !name.includes("-inspect-"));
+    const state = {
+      ...Object.fromEntries(others),
+      "fetch-snapshot": { ...restored["fetch-snapshot"], stdin: fetch },
+    };
+    expect(await fetchAfter(state)).toEqual({ inspection: undefined, fetch });
   });
 });
 

@@ -2,11 +2,16 @@ import type { StepParameters } from "../../../components/steps/steps";
 import { addressOf, memberLines, memberParameters } from "../../support/etcdHost";
 import { FakeEtcdHost } from "../../support/fakeEtcdHost";
 import { controlPlane, JoiningNode } from "../../support/joiningNode";
+import { proposedRestore } from "../../support/restoreSource";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 
 const names = ["etcd1", "etcd2", "etcd3"];
 const snapshots = "/var/lib/kubeadm-ha/snapshots";
 const aside = "/var/lib/kubeadm-ha/replaced-etcd-data";
+const database = "/var/lib/etcd/member/snap/db";
+
+/** What the stub of etcdutl takes for a member's database: one page. */
+const databaseAt = (revision: number | "damaged"): string => `revision ${revision}\n`.padEnd(4096);
 
 describe("an external etcd", () => {
   let machine: Sandbox;
@@ -66,6 +71,7 @@ describe("an external etcd", () => {
   it("continues above its members and its earlier restores if the clock is behind", () => {
     snapshot(7);
     machine.write("/etcd/revision", `${1.9e15 + 1}\n`);
+    machine.write(database, databaseAt(7));
     expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1 + 1e9);
     machine.write("/etcd/revision", "7\n");
     expect(restoreAt(1.8e15, "r2")).toBe(1.9e15 + 1 + 2e9);
@@ -262,12 +268,136 @@ describe("an external etcd", () => {
   });
 
   it("can be restored from the data of its last member", () => {
-    machine.write("/var/lib/etcd/member/snap/db", "revision 9\n");
+    machine.write(database, databaseAt(9));
     loseMajority();
     expect(fetch({ FROM: "member" }).code).toBe(0);
     expect(restore({ FROM: "member" })).toMatchObject({ code: 0, stderr: "" });
-    expect(machine.read("/var/lib/etcd/member/snap/db")).toBe("revision 9\n");
+    expect(machine.read(database)).toBe(databaseAt(9));
     expect(revision()).toBeGreaterThan(1.7e15);
+  });
+
+  describe("without quorum", () => {
+    const member = { FROM: "member" };
+    const inspect = (): Outcome =>
+      machine.step("inspect-etcd-data", { HOST_NAME: "etcd1", ADDRESS: addressOf("etcd1") });
+    const putAside = (): void => {
+      const stopped = machine.step("stop-etcd", { ...stopParameters, RESTORE: "r0" });
+      expect(stopped).toEqual(succeeded);
+    };
+    beforeEach(() => {
+      snapshot(7);
+      machine.write(database, databaseAt(9));
+      loseMajority();
+    });
+
+    it("is not restored from a member if another is newer, unless its database is named", () => {
+      const INSPECTED = "etcd2 member intact 10\netcd3 member intact 11";
+      const { code, stderr } = fetch({ ...member, INSPECTED });
+      expect(code).toBe(1);
+      expect(stderr).toContain(
+        "etcd3 has newer data than the etcd member on this host (revision 9)",
+      );
+      expect(stderr).toContain(`to lose the newer writes, set restore.from: ${database};`);
+      expect(proposedRestore(stderr)).toMatchObject({ from: "member", host: "etcd3" });
+      expect(fetch({ FROM: database, INSPECTED })).toEqual(succeeded);
+      expect(restore({ FROM: database })).toMatchObject({ code: 0, stderr: "" });
+      expect(machine.read(database)).toBe(databaseAt(9));
+    });
+
+    it("is restored from a member that is as new as the others", () => {
+      const INSPECTED = "etcd2 member intact 9\netcd3 member empty 0";
+      expect(fetch({ ...member, INSPECTED })).toEqual(succeeded);
+    });
+
+    it("asks a member in maintenance for its revision", () => {
+      etcd.stop(addressOf("etcd1"));
+      etcd.start(addressOf("etcd2"));
+      machine.write("/etcd/revision", "10\n");
+      const { stderr } = fetch(member);
+      expect(stderr).toContain("the member on etcd2: unchecked, revision 10\n");
+      expect(stderr).toContain("remove `maintenance: true` from the entry of etcd2");
+    });
+
+    it("prints a section that keeps evenIfHealthy, and whose host stays a text", () => {
+      const INSPECTED = "10 member intact 10";
+      const { stderr } = fetch({ ...member, INSPECTED, EVEN_IF_HEALTHY: "yes" });
+      expect(proposedRestore(stderr)).toMatchObject({ host: "10", evenIfHealthy: true });
+    });
+
+    it("proposes the newest intact snapshot if all members are damaged, and else the repository", () => {
+      machine.write(database, databaseAt("damaged"));
+      const [intact = ""] = machine.list(snapshots);
+      machine.write(`${snapshots}/29990101T000000Z-etcd1-r8.db`, databaseAt(8));
+      const INSPECTED = "etcd2 member damaged 0\netcd3 member damaged 0";
+      const proposal = () => proposedRestore(fetch({ ...member, INSPECTED }).stderr);
+      expect(proposal()).toMatchObject({ from: intact, host: "etcd1" });
+      machine.delete(`${snapshots}/${intact}`);
+      expect(proposal()).toMatchObject({ from: "latest" });
+    });
+
+    it("proposes a member in place of a damaged snapshot", () => {
+      machine.write("/root/damaged.db", databaseAt("damaged"));
+      const { stderr } = fetch({ FROM: "/root/damaged.db" });
+      expect(stderr).toContain("the snapshot /root/damaged.db is damaged; nothing was changed");
+      expect(proposedRestore(stderr)).toMatchObject({ from: "member", host: "etcd1" });
+    });
+
+    it("takes a snapshot that is older than a member only if the stack file means it", () => {
+      const [name = ""] = machine.list(snapshots);
+      machine.write("/var/lib/kubeadm-ha/restore.db", "of an unfinished restore");
+      const { stderr } = fetch();
+      expect(stderr).toContain(`to lose the newer writes, set restore.from: ${name};`);
+      expect(proposedRestore(stderr)).toMatchObject({ from: "member", host: "etcd1" });
+      expect(machine.read("/var/lib/kubeadm-ha/restore.db")).toBe("of an unfinished restore");
+      expect(machine.has("/var/lib/kubeadm-ha/restore.db.new")).toBe(false);
+      expect(fetch({ FROM: name })).toEqual(succeeded);
+      expect(fetch({ EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
+    });
+
+    it("is restored from the member's data that another restore has put aside, whatever the clock says", () => {
+      machine.write(`${aside}/29990101T000000Z/snap/db`, databaseAt(3));
+      machine.write(`${aside}/29990101T000000Z/wal/0.wal`, "");
+      putAside();
+      // An etcd that fails to start leaves a database without a log.
+      machine.write(database, databaseAt(0));
+      expect(inspect().stdout).toBe("etcd1 member intact 9\n");
+      expect(fetch(member)).toEqual(succeeded);
+      expect(restore(member)).toMatchObject({ code: 0, stderr: "" });
+      expect(machine.read(database)).toBe(databaseAt(9));
+      expect(machine.list(aside)).toHaveLength(3);
+    });
+
+    it("does not take what was put aside long ago for a member that has lost its data since", () => {
+      putAside();
+      etcd.holds("etcd1", "c1");
+      machine.delete("/var/lib/etcd/member");
+      expect(fetch(member).stderr).toContain("this host has no etcd data; nothing was changed");
+    });
+
+    it("names the member's own data that an unfinished restore of an older snapshot has put aside", () => {
+      putAside();
+      const [kept = ""] = machine.list(aside);
+      machine.write("/var/lib/etcd/member/wal/0.wal", "");
+      machine.write(database, databaseAt(1.8e15));
+      machine.write("/var/lib/etcd/member/restored-from", `${1.8e15} 7\n`);
+      const { from } = proposedRestore(fetch(member).stderr);
+      expect(from).toBe(`${aside}/${kept}/snap/db`);
+      expect(fetch({ FROM: from })).toEqual(succeeded);
+      expect(restore({ FROM: from })).toMatchObject({ code: 0, stderr: "" });
+      expect(machine.read(database)).toBe(databaseAt(9));
+      expect(machine.read(from)).toBe(databaseAt(9));
+    });
+
+    it("does not call a database damaged that it cannot check", () => {
+      machine.stub("flock", '[[ $1 != -ns ]] || exit 1\nexec /usr/bin/flock "$@"');
+      machine.stub("df", "printf 'Avail\\n200\\n'");
+      expect(inspect().stdout).toMatch(
+        /^etcd1 member unchecked 0\n.*\nwarning .*not checked: .*\tmake room in /,
+      );
+      expect(fetch(member).stderr).toContain("only 200 MiB are free there; nothing was changed");
+      machine.write("/etcd/old", "");
+      expect(inspect().stdout).toMatch(/^etcd1 member unchecked 0\n[^]*\tcopy etcdutl from /);
+    });
   });
 
   it("is stopped on the other hosts, once for each restore", () => {

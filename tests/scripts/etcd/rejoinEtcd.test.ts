@@ -37,7 +37,7 @@ describe("a host that was a member before", () => {
     expect(host.etcd.voters()).toEqual(names);
   });
 
-  it("and whose join was interrupted replaces its learner, and deletes the learner's data", () => {
+  it("and whose join was interrupted replaces its learner and the learner's data", () => {
     host.running("etcd1");
     host.etcd.add("etcd2", addressOf("etcd2"), { learner: true });
     host.etcd.holds("etcd2", "c1");
@@ -69,11 +69,14 @@ describe("a host that was a member before", () => {
     expect(host.has("/etcd/enabled")).toBe(true);
   });
 
-  it("and was removed from etcd joins again", () => {
+  it("and was removed from etcd, as by a restore, joins again and keeps its old data", () => {
     host.running("etcd1", "etcd3");
     host.etcd.holds("etcd2", "c1");
     expect(host.join("etcd2")).toEqual(joined("new1"));
     expect(host.etcd.voters()).toEqual(names);
+    const aside = "/var/lib/kubeadm-ha/replaced-etcd-data";
+    const kept = host.list(aside).map((name) => host.read(`${aside}/${name}/id`));
+    expect(kept).toEqual(["id-etcd2\n"]);
   });
 });
 

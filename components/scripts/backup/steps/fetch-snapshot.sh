@@ -1,8 +1,14 @@
-# shellcheck disable=SC2034 # etcdctl.sh uses what seems unused here
-# The first step of a restore, on the host whose etcd member is restored. It refuses the restore while etcd works, and gets the snapshot, so
-# that nothing is stopped without one. It does not change etcd. MEMBERS lists the hosts with an etcd member, in the layout `host`. RESTORE
-# identifies the restore, in which each host takes part once.
-: "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}"
+# shellcheck disable=SC2034,SC2153 # shared scripts use what seems unused here, and set STATE
+# Runs on the host whose etcd member is restored, before anything is stopped. It refuses the restore while etcd works, gets the snapshot, and
+# proves that the source is intact and that no newer data are overlooked. It does not change etcd. MEMBERS lists the hosts with an etcd
+# member, in the layout `host`. RESTORE identifies the restore, in which each host takes part once. INSPECTED is what inspect-etcd-data has
+# printed on the other hosts.
+: "${HOST_NAME:?}" "${MEMBERS:?}" "${FROM:?}" "${RESTORE:?}" "${EVEN_IF_HEALTHY:?}" "${INSPECTED:=}"
+
+# The data that all hosts have, in the layout `etcd-data`.
+FOUND=''
+# The snapshot only replaces FETCHED_SNAPSHOT after all checks, because after a refusal the user may return to an unfinished restore.
+NEW_SNAPSHOT=$FETCHED_SNAPSHOT.new
 
 main() {
   ETCD_HOSTS=$MEMBERS
@@ -14,19 +20,23 @@ main() {
     die "etcd works: a majority of its members is healthy; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"
   require_etcdutl
-  local snapshot=$ETCD_DATA/member/snap/db
-  if [[ $FROM == member ]]; then
-    has_data || die "this host has no etcd data; nothing was changed" \
-      "set restore.host to the etcd member that was not lost"
+  trap 'rm -f "$NEW_SNAPSHOT"' EXIT
+  find_etcd_data
+  local source
+  source=$(member_databases | sed -n 1p)
+  if [[ $FROM == member ]] || [[ $FROM == "$MEMBER_DATABASE" && $FROM == "$source" ]]; then
+    check_member "$source"
   else
-    snapshot=$FETCHED_SNAPSHOT
-    get_snapshot "$FROM" "$snapshot"
+    source=$NEW_SNAPSHOT
+    check_snapshot
   fi
   require_space_for_old_data
   install -d -m 0700 "$ETCD_DATA"
-  require_space "$ETCD_DATA" $(($(stat -c %s "$snapshot") - COPIED))
+  require_space "$ETCD_DATA" $(($(stat -c %s "$source") - COPIED))
   # shellcheck disable=SC2046 # numbers
-  write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(revisions_of_members))"
+  write_if_changed "$HIGHEST_REVISION" 0600 "$(highest_revision $(pick etcd-data revision <<<"$FOUND"))"
+  # After a failed restore of the same snapshot both are links to it, and `mv` refuses those.
+  [[ $source != "$NEW_SNAPSHOT" || $source -ef $FETCHED_SNAPSHOT ]] || mv -f "$source" "$FETCHED_SNAPSHOT"
 }
 
 # refuse_another_source: ends the step if only restore.from has changed. Each restore.reason restores once, so that change would silently do
@@ -39,9 +49,80 @@ refuse_another_source() {
     "to restore from $FROM, write another restore.reason; otherwise remove the section \`restore\`"
 }
 
-revisions_of_members() {
-  local address
-  for address in $(pick host address <<<"$MEMBERS"); do
-    if tcp_open "$address" 2379; then member_revision "$address" || true; fi
-  done
+# find_etcd_data: sets FOUND. A member whose database was not checked, such as one in maintenance, is asked for its revision. This host's
+# turn is last, so that in an etcd that works no other member seems to be ahead.
+find_etcd_data() {
+  local name address revision
+  FOUND=$(pick etcd-data line state!=unchecked <<<"$INSPECTED")
+  while read -r name address; do
+    [[ -z $(pick etcd-data line name="$name" from=member <<<"$FOUND") ]] || continue
+    revision=$(tcp_open "$address" 2379 && member_revision "$address") || revision=0
+    FOUND+=$'\n'"$name member unchecked $revision"
+  done < <(pick host 'name address' name!="$HOST_NAME" <<<"$MEMBERS")
+  FOUND+=$'\n'$(inspect_etcd_data "$(pick host address name="$HOST_NAME" <<<"$MEMBERS")")
+}
+
+# check_member DATABASE: `member` stands for the newest data. A user who names the database by its path wants it even if others are newer.
+check_member() {
+  local state revision
+  read -r state revision < <(pick etcd-data 'state revision' name="$HOST_NAME" from=member <<<"$FOUND")
+  case $state in
+    empty) refuse_source "this host has no etcd data" ;;
+    damaged) refuse_source "the data of the etcd member on this host are damaged" ;;
+    unchecked)
+      require_space "$STATE" "$(stat -c %s "$1")"
+      cannot_check "whether the data of the etcd member on this host are intact; nothing was changed" "see $LOG on this host"
+      ;;
+  esac
+  [[ $FROM != member ]] || refuse_older "the etcd member on this host" "$revision" "$1" <<<"$FOUND"
+  note "the member's data are $1, with revision $revision"
+}
+
+# check_snapshot: a user who names a snapshot, or sets evenIfHealthy, wants to go back in time. `latest` alone is also the default.
+check_snapshot() {
+  if [[ -z ${HEALTHY_MEMBER:-} && -n $(newest_etcd_data <<<"$FOUND") ]]; then ANOTHER_SOURCE+="; or $(propose_source)"; fi
+  get_snapshot "$FROM" "$NEW_SNAPSHOT"
+  [[ $FROM == latest && $EVEN_IF_HEALTHY == no ]] || return 0
+  refuse_older "the snapshot $SNAPSHOT_NAME" "$SNAPSHOT_REVISION" "$SNAPSHOT_NAME" < <(pick etcd-data line from=member <<<"$FOUND")
+}
+
+# refuse_older WHAT REVISION FROM < LINES: ends the step if one of the lines has newer data. FROM restores the source all the same.
+refuse_older() {
+  local name revision
+  read -r name revision <<<"$(newest_etcd_data | pick etcd-data 'name revision')"
+  ((${revision:-0} > $2)) || return 0
+  refuse_source "$name has newer data than $1 (revision $2)" "to lose the newer writes, set restore.from: $3; otherwise "
+}
+
+# refuse_source WHAT [BEGINNING-OF-THE-FIX]
+refuse_source() {
+  local name from state revision list=''
+  while read -r name from state revision; do
+    [[ $from != member ]] || from="the member"
+    [[ $revision == 0 ]] || state+=", revision $revision"
+    list+=$'\n'"    $from on $name: $state"
+  done < <(pick etcd-data line <<<"$FOUND" | sort -s -k 1,1)
+  die "$1; nothing was changed$list" "${2:-}$(propose_source)"
+}
+
+# propose_source: prints a fix that ends with the section for the newest data. The section is one line, so that it can be pasted however
+# Pulumi indents it. Its reason is new, because the present one may belong to a restore that has begun.
+propose_source() {
+  local name from state confirmation='' first=''
+  read -r name from state _ <<<"$(newest_etcd_data <<<"$FOUND")"
+  if [[ -z $name ]]; then
+    name=$HOST_NAME from=latest
+    printf 'no intact data were found on the hosts; if the backup repository has a snapshot, restore that: '
+  else
+    printf 'restore the newest data, which %s has: ' "$name"
+  fi
+  [[ $state != unchecked ]] || first="remove \`maintenance: true\` from the entry of $name if it has that, "
+  [[ $EVEN_IF_HEALTHY == no ]] || confirmation=', evenIfHealthy: true'
+  printf '%s\n' "${first}replace the section \`restore\` with this line, and $RUN_AGAIN"
+  printf '    restore: { from: %s, host: %s, reason: "%s from %s"%s }' "$from" "$(yaml_text "$name")" "$(date -u '+%F %T')" "$name" "$confirmation"
+}
+
+# yaml_text NAME: quotes a host's name that YAML could read as a number or a boolean.
+yaml_text() {
+  if [[ $1 =~ ^([0-9].*|y|n|yes|no|on|off|true|false|null)$ ]]; then printf '"%s"' "$1"; else printf %s "$1"; fi
 }

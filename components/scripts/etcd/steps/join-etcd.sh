@@ -205,6 +205,8 @@ join_as_learner() {
   stop_external_etcd
   # etcd may still have a member with this address: the learner of an interrupted join, or the member of a machine that was wiped.
   remove_members_at "$ADDRESS" "$HOST_NAME"
+  # A host that was in maintenance during a restore may have newer data than the restore's source.
+  if has_data; then put_data_aside; fi
   delete_data
   install_certificates
   configure_member

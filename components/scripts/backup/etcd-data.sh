@@ -1,0 +1,89 @@
+# shellcheck disable=SC2153 # lib.sh sets STATE
+# Finds out which copies of etcd's data this host has, whether they are intact, and how new they are. It changes none of them.
+
+MEMBER_DATABASE=$ETCD_DATA/member/snap/db
+# A running etcd locks its database, so a copy is checked in its place.
+DATABASE_COPY=$STATE/inspected.db
+
+# inspect_etcd_data ADDRESS: prints lines of the layout `etcd-data` for the member on this host, and for the newest intact snapshot if that
+# is newer. `from` is the value of restore.from for these data. `state` is intact, damaged, empty or unchecked. An unknown `revision` is 0.
+inspect_etcd_data() {
+  local databases database from result state revision=0 origin
+  databases=$(member_databases)
+  [[ -n $databases ]] || echo "$HOST_NAME member empty 0"
+  for database in $databases; do
+    from=$database
+    [[ $database != "${databases%%$'\n'*}" ]] || from=member
+    result=$(inspect_database "$database" "$1")
+    read -r state revision <<<"$result"
+    origin=$(sed -n "s/^$revision //p" "${database%/snap/db}/$RESTORED_FROM" 2>/dev/null || true)
+    # Restored data without any later write are only as new as their source. The data that they have replaced may be newer.
+    revision=${origin:-$revision}
+    echo "$HOST_NAME $from $state $revision"
+    [[ -n $origin ]] || break
+  done
+  inspect_snapshots "$revision"
+}
+
+# member_databases: prints the member's database, and then those that were put aside, the latest first. It prints nothing for a member that
+# is set up and has lost its data, because what was put aside before its last start may be months old.
+member_databases() {
+  if has_data; then
+    echo "$MEMBER_DATABASE"
+  elif [[ -e $ETCD_MEMBER || -e /etc/kubernetes/manifests/etcd.yaml ]]; then
+    return 0
+  fi
+  databases_aside
+}
+
+# inspect_database FILE ADDRESS: prints its state and its revision. The address is that of the member which may have the file open.
+inspect_database() (
+  local file=$1 revision
+  trap 'rm -f "$DATABASE_COPY"{,.part}' EXIT
+  if [[ ! -f $file ]] || ! has_whole_pages "$file"; then
+    echo damaged 0
+    return
+  fi
+  exec 8<"$file"
+  # The shared lock keeps an etcd that restarts again and again from writing to the file during the check.
+  flock -ns 8 || file=$DATABASE_COPY
+  if ! can_restore || { [[ $file != "$1" ]] && ! copy_open_database "$1" "$2"; }; then
+    echo unchecked 0
+  elif ! revision=$(snapshot_revision "$file"); then
+    echo damaged 0
+  elif ((revision == 0)); then
+    echo empty 0
+  else
+    echo intact "$revision"
+  fi
+)
+
+# copy_open_database FILE ADDRESS: writes DATABASE_COPY, unless that could fill the disk.
+copy_open_database() {
+  has_space "$STATE" "$(stat -c %s "$1")" && wait_until 60 "a copy of etcd's database" copy_between_writes "$@"
+}
+
+# copy_between_writes FILE ADDRESS: an etcd with quorum keeps writing, so it makes the copy itself. Without quorum it may not answer
+# clients, but it commits what it has applied within 100 ms, and then leaves the file as it is.
+copy_between_writes() {
+  if serves "$2" && ETCDCTL_SECONDS=600 etcdctl_at "$2" --command-timeout=10m snapshot save "$DATABASE_COPY"; then return; fi
+  install -m 0600 "$1" "$DATABASE_COPY" && cmp -s "$1" "$DATABASE_COPY"
+}
+
+# inspect_snapshots REVISION: prints the line of the newest intact snapshot on this host that has a higher revision.
+inspect_snapshots() {
+  local name revision
+  for name in $(snapshot_names | tac); do
+    [[ $name =~ -r([0-9]+)\.db$ && ${BASH_REMATCH[1]} -gt $1 ]] || continue
+    if is_whole "$SNAPSHOTS/$name" && revision=$(snapshot_revision "$SNAPSHOTS/$name"); then
+      echo "$HOST_NAME $name intact $revision"
+      return
+    fi
+  done
+}
+
+# newest_etcd_data < LINES: prints the line of the newest data that are not known to be damaged, or nothing. Of equally new data, it prefers
+# those that were checked, and then a member's.
+newest_etcd_data() {
+  pick etcd-data line revision!=0 | sort -s -k 4,4nr -k 3,3 -k 2,2r | sed -n 1p
+}

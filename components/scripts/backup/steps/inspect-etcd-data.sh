@@ -1,0 +1,12 @@
+# Runs before a restore on every etcd member but the one that is restored. It prints which data the host has, in the layout `etcd-data`, so
+# that fetch-snapshot can compare them with the restore's source. It changes nothing.
+: "${HOST_NAME:?}" "${ADDRESS:?}"
+
+main() {
+  local found fix=$GET_ETCDUTL
+  found=$(inspect_etcd_data "$ADDRESS")
+  echo "$found"
+  [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0
+  if can_restore; then fix="make room in $STATE for a copy of etcd's database"; fi
+  not_checked "whether the etcd member on this host has intact data" "$fix"
+}
