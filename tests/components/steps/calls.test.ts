@@ -70,6 +70,7 @@ const branchOnRole = [
   ...["prepare-node", "join", "teardown", "write-metrics", "observe", "begin-drill"],
   ...["begin-maintenance", "verify-host", "end-maintenance", "stop-etcd", "drift"],
   ...["trust-etcd-ca", "certificates-reissued", "use-endpoint"],
+  ...["inspect-etcd-data", "fetch-snapshot"],
 ];
 const sharedWith = (step: string): string[] =>
   hosts.map(scriptsOf).flatMap(({ shared, steps }) => (steps.includes(step) ? shared : []));

@@ -463,6 +463,17 @@ describe("a control plane that is no member of stacked etcd any more", () => {
   });
   afterEach(() => host.remove());
 
+  it("stops a restore at its inspection if its member has a second manifest", () => {
+    host.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp2\nrole=control-plane\n");
+    const pod = '{"metadata":{"name":"etcd","namespace":"kube-system"}}';
+    host.write("/etc/kubernetes/manifests/etcd.old", pod);
+    const parameters = { HOST_NAME: "cp2", ADDRESS: "192.168.1.22" };
+    expect(host.step("inspect-etcd-data", parameters, "control-plane")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("etcd.old also defines kube-system/etcd\n"),
+    });
+  });
+
   it("is stopped with its API server when another member is restored", () => {
     host.write("/var/lib/kubeadm-ha/marker", "cluster=c1\nname=cp2\nrole=control-plane\n");
     const parameters = { HOST_NAME: "cp2", RESTORE: "r1", MEMBERS: "cp2 192.168.1.22\n" };

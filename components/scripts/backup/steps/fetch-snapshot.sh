@@ -20,6 +20,8 @@ main() {
     die "etcd works: a majority of its members is healthy; nothing was changed" \
       "remove the section \`restore\` from the stack file; to undo all changes since the snapshot, set restore.evenIfHealthy: true"
   require_etcdutl
+  # The kubelet would start a stopped member again from a second manifest.
+  [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   trap 'rm -f "$NEW_SNAPSHOT"' EXIT
   find_etcd_data
   local source

@@ -4,6 +4,8 @@
 
 main() {
   local found fix=$GET_ETCDUTL
+  # The kubelet would start a stopped member again from a second manifest.
+  [[ $(owner) != *" control-plane" ]] || refuse_second_manifests
   found=$(inspect_etcd_data "$ADDRESS")
   echo "$found"
   [[ -n $(pick etcd-data line state=unchecked <<<"$found") ]] || return 0
