@@ -9,6 +9,7 @@ import {
 } from "../support/cluster/certificates";
 import { stepTimes } from "../support/cluster/journal";
 import { containerStarts, lostLeadership, runsWith } from "../support/cluster/staticPods";
+import { eventually } from "../support/eventually";
 import { driftOf } from "../support/hosts/drift";
 import { kubernetes, type Edit } from "../support/suite/stackFile";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
@@ -91,13 +92,16 @@ describe("settings of a running cluster", () => {
   it("stop at a copy beside a manifest, which status and drift name too, and arrive after the printed fix", async () => {
     const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
     await stacked.outputOf("cp2", `cp ${manifest} ${manifest}.bak`);
-    const { stdout } = await clusterStatus(stacked.lab, ["--json"]);
-    expect((JSON.parse(stdout) as Status).problems).toContainEqual(
-      expect.objectContaining({
-        name: "StaticPodDuplicate",
-        text: `cp2: ${manifest}.bak is a second manifest of kube-system/kube-apiserver`,
-      }),
-    );
+    // The kubelet may first restart that API server.
+    await eventually(120, async () => {
+      const { stdout } = await clusterStatus(stacked.lab, ["--json"]);
+      expect((JSON.parse(stdout) as Status).problems).toContainEqual(
+        expect.objectContaining({
+          name: "StaticPodDuplicate",
+          text: `cp2: ${manifest}.bak is a second manifest of kube-system/kube-apiserver`,
+        }),
+      );
+    });
     const { hosts } = await driftOf(stacked);
     expect(hosts.flatMap(({ differences }) => differences)).toMatchObject([
       { kind: "manifest", name: `${manifest}.bak` },
