@@ -6,18 +6,24 @@ pod_in() {
   { parse_manifest "$(<"$1")"; } 2>>"$LOG"
 }
 
+# user_pod_parts KIND: prints the containers or the paths of the pods that staticPods has put on this host, or is about to.
+user_pod_parts() {
+  local list
+  for list in "$POD_TRACES" "$WANTED_PODS"; do parts_in "$list" "$1" "$(pods_in "$list")"; done
+}
+
 # our_pod_names: prints NAMESPACE/NAME of each static pod of kubeadm and of the setting staticPods.
 our_pod_names() {
   local pod
   printf 'kube-system/%s\n' kube-apiserver kube-controller-manager kube-scheduler
   if [[ ! -f $STATE/existing-etcd && (-f $MANIFESTS/etcd.yaml || -f $STOPPED_MANIFESTS/etcd.yaml) ]]; then echo kube-system/etcd; fi
-  for pod in $(parts_in "$POD_TRACES" container "$(pods_in "$POD_TRACES")"); do echo "${pod%"-$HOST_NAME"/*}"; done
+  for pod in $(user_pod_parts container); do echo "${pod%"-$HOST_NAME"/*}"; done
 }
 
 # second_manifests: prints a line for each further file that defines one of those pods: the pod, a tab, and the path, quoted for the shell.
 second_manifests() {
   local file pod ours
-  ours=$(printf '%s\n' "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml && manifests_of "$(pods_in "$POD_TRACES")")
+  ours=$(printf '%s\n' "$MANIFESTS"/{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml && user_pod_parts file)
   for file in "$MANIFESTS"/*; do
     [[ -f $file && $'\n'$ours$'\n' != *$'\n'"$file"$'\n'* ]] || continue
     pod=$(pod_in "$file" | jq -rs '.[0].metadata | "\(.namespace // "default")/\(.name)"') || continue

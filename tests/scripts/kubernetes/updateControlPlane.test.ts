@@ -140,6 +140,8 @@ describe("etcd", () => {
     const joined = `    - --initial-cluster=cp2=https://${addressOf("cp2")}:2380,cp1=https://${addressOf("cp1")}:2380\n`;
     const file = "/etc/kubernetes/manifests/etcd.yaml";
     host.write(file, host.manifest("etcd").replace(/^.*--initial-cluster=.*\n/m, joined));
+    host.run(["systemctl", "restart", "kubelet"], "");
+    host.forget();
     expect(host.update()).toEqual(succeeded);
     expect(host.started()).toEqual([]);
     expect(host.update(etcd)).toEqual(succeeded);
