@@ -4,7 +4,7 @@ import { pendingIntermediate } from "../../components/plan/intermediateEtcd";
 import { jsonText } from "../../config/json";
 import { stackCommand } from "../commandLine";
 import { Failure } from "../failure";
-import { warn } from "../print";
+import { warn, write } from "../print";
 import { readStack, type Stack, type StackOptions } from "../stack";
 import { appliedIn } from "../state";
 import { table } from "../table";
@@ -34,7 +34,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
     shownCharts(stack.settings.spec, `the stack ${stack.name}`, stack.registryPasswords),
   );
   const json = jsonText(downloads);
-  process.stdout.write(options.json === true ? json : textOf(downloads));
+  write(options.json === true ? json : textOf(downloads));
   for (const warning of downloads.warnings) warn(warning);
 }
 
