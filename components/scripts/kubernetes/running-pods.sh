@@ -1,9 +1,9 @@
 # Whether a control plane node runs its static pods as their manifests say. The kubelet reads every file in the manifests' directory whose
 # name does not begin with a dot. If two files define the same pod, it may run either.
 
-# pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest.
+# pod_in FILE: prints the manifest as JSON, and fails for a file that is no manifest. kubectl's errors may quote a secret.
 pod_in() {
-  { parse_manifest "$(<"$1")"; } 2>>"$LOG"
+  { parse_manifest "$(<"$1")"; } 2>/dev/null
 }
 
 # user_pod_parts KIND: prints the containers or the paths of the pods that staticPods has put on this host, or is about to.
@@ -56,8 +56,8 @@ require_running_as_written() {
 # runs_as_written NAME: sets the caller's `difference`. Whether the pod runs at all is for the smoke test to say.
 runs_as_written() {
   local ids id wanted running
-  difference="not checked, because containerd or kubectl fails; see $LOG"
-  ids=$(running_containers "$1") && wanted=$(pod_in "$MANIFESTS/$1.yaml") || return 1
+  difference="not checked, because containerd or kubectl fails"
+  ids=$(running_containers "kube-system/$1-$HOST_NAME/$1") && wanted=$(pod_in "$MANIFESTS/$1.yaml") || return 1
   for id in $ids; do
     running=$(ctr -n k8s.io containers info "$id") || return 1
     compare_container "$1" "$wanted" "$running" || return 1
@@ -65,7 +65,7 @@ runs_as_written() {
 }
 
 # compare_container NAME POD-JSON CONTAINER-JSON: sets the caller's `difference`. It names arguments without their values, which may be
-# secret. The kubelet expands an argument with a `$`, so only the name of such an argument is compared.
+# secret. The kubelet expands variables, so of an argument with a `$` only the name is compared, and with a `$` in a name no argument is.
 compare_container() {
   local found wanted_image image arguments
   # shellcheck disable=SC2016 # These variables are jq's.
@@ -73,7 +73,7 @@ compare_container() {
     def flag: split("=")[0];
     (.[0].spec.containers[] | select(.name == $name)) as $wanted | .[1] as $running
     | ($wanted.command + $wanted.args) as $written | [$written[] | select(contains("$")) | flag] as $expanded
-    | def comparable: map(if flag | IN($expanded[]) then flag else . end);
+    | def comparable: if any($expanded[]; contains("$")) then [] else . end | map(if flag | IN($expanded[]) then flag else . end);
     ($written | comparable) as $a | ($running.Spec.process.args | comparable) as $b
     | [$wanted.image, $running.Image, ($a - $b + ($b - $a) | map(flag) | unique | join(", "))] | @tsv' <<<"$2$3") || return 1
   IFS=$'\t' read -r wanted_image image arguments <<<"$found"

@@ -78,8 +78,17 @@ describe("a container that does not follow its manifest", () => {
     expect(host.update()).toEqual(succeeded);
   });
 
-  it("is not one whose variables the kubelet has expanded", () => {
-    const expanded = argument("scheduler", "v", "$(LEVEL)");
+  it("is only looked for in our own pod, because a second scheduler has a container of that name too", () => {
+    expect(host.update()).toEqual(succeeded);
+    const lists = host.calls("ctr").filter((call) => call.endsWith("==kube-scheduler"));
+    expect(lists).toEqual([expect.stringContaining('pod.name"==kube-scheduler-cp1,')]);
+  });
+
+  it.each([
+    ["v", "$(LEVEL)"],
+    ["$(LEVEL)", "v"],
+  ])("is not one whose variables the kubelet has expanded: --%s=%s", (name, value) => {
+    const expanded = argument("scheduler", name, value);
     expect(host.update(expanded)).toEqual(succeeded);
     const running = host.manifest("kube-scheduler").replace("$(LEVEL)", "4");
     host.write("/host/stuck/kube-scheduler", running);

@@ -103,7 +103,7 @@ case "${0##*/} $*" in
   'systemctl '*) ;;
   'ctr --connect-timeout 2s plugins ls') holds /host/containerd broken || echo 'io.containerd.grpc.v1 cri linux/amd64 ok' ;;
   'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.name"=='*) ;;
-  'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.namespace"==kube-system,labels."io.kubernetes.container.name"=='*)
+  'ctr -n k8s.io containers ls -q labels."io.kubernetes.pod.namespace"==kube-system,'*)
     pod=${!#}
     pod=${pod##*==}
     if holds "/host/pods/$pod" --flaps; then start_pod "$pod"; fi
