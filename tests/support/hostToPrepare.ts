@@ -20,7 +20,7 @@ const worker: StepParameters["prepare-node"] = {
   ROLE: "worker",
   KUBERNETES_VERSION: "1.37.2",
   KUBERNETES_REPOSITORY: "",
-  PACKAGES: "conntrack jq",
+  PACKAGES: "conntrack jq kubernetes-cni",
   SERVICES: "",
   CONTAINERD_PACKAGE: "containerd",
   ...configParameters({}),

@@ -26,11 +26,20 @@ describe("packages", () => {
     const record = host.read("/var/lib/kubeadm-ha/packages") ?? "";
     return [...new Set(record.trim().split("\n"))].sort();
   };
-  const all = ["conntrack", "containerd", "jq", "kubeadm", "kubectl", "kubelet", "libdep"];
+  const all = [
+    "conntrack",
+    "containerd",
+    "jq",
+    "kubeadm",
+    "kubectl",
+    "kubelet",
+    "kubernetes-cni",
+    "libdep",
+  ];
 
   it("are installed with Kubernetes' exact version, and without removing others", () => {
     host.prepare();
-    expect(installed()).toEqual([`conntrack jq containerd ${kubernetes}`]);
+    expect(installed()).toEqual([`conntrack jq kubernetes-cni containerd ${kubernetes}`]);
     expect(host.installations()[0]).toContain(" --no-remove ");
   });
 
@@ -68,7 +77,10 @@ describe("packages", () => {
       if (update !== undefined) host.write("/var/lib/dpkg/updates/0001", update);
       expect(host.prepare()).toEqual(succeeded);
       expect(host.calls("dpkg")).toEqual(["dpkg --configure -a --force-confdef --force-confold"]);
-      expect(installed()).toEqual([...fixing, `conntrack jq containerd ${kubernetes}`]);
+      expect(installed()).toEqual([
+        ...fixing,
+        `conntrack jq kubernetes-cni containerd ${kubernetes}`,
+      ]);
       host.forget();
       expect(host.prepare()).toEqual(succeeded);
       expect(host.calls("dpkg")).toEqual([]);
