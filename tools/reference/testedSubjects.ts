@@ -31,7 +31,7 @@ export const subjects: readonly Subject[] = [
   {
     subject: "Pulumi",
     tested:
-      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, with Node.js 22 on Linux and the lab's own `command` plugin and language host",
+      "the CLI 3.259 and 3.280, and the SDK 3.270 and 3.280, with Node.js 22 on Linux and the lab's own `command` plugin and language host; the README's commands also with Node.js 26 and npm 12",
     untested:
       "**the official `command` plugin**, which has created one cluster with an earlier version of kubeadm-ha; the official language host; other versions; macOS and Windows",
   },
