@@ -212,8 +212,8 @@ const faults: Readonly<Record<string, Series>> = {
   PodsNotScheduled: { [queue("active", "cp2")]: constant(5) },
   NoNodeForPods: { [onHost("kubeadm_ha_pods_without_node")]: constant(3) },
   ApiServiceUnavailable: { [apiService("cp2")]: constant(1) },
-  StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
   ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
+  StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),
   },
