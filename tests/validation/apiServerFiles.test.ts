@@ -18,7 +18,9 @@ const runs = fileCases.flatMap((file) =>
       const minor = minorOf(release.version);
       const neighbors = [Math.max(minor - 1, 30), minor + 1];
       const isEdge = neighbors.some((other) => startsWith(file, other) !== startsWith(file, minor));
-      return isEdge || currentReleases.includes(release);
+      // Later releases remove a feature gate, and then refuse the argument, whatever the file says.
+      const hasGate = file.args?.["feature-gates"] !== undefined;
+      return isEdge || (currentReleases.includes(release) && !hasGate);
     })
     .map(({ version }) => ({ ...file, version })),
 );
