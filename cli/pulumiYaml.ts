@@ -6,7 +6,7 @@ import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
 import { isTree } from "../config/schema/fragments/tree";
 import { invisibleIn, retype } from "../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../config/sources/readLocalFile";
-import { unknownTags } from "../config/sources/yamlTags";
+import { unknownTags } from "../config/sources/yamlSchemas";
 import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../config/yaml";
 import { Failure } from "./failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";

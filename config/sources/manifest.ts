@@ -1,4 +1,4 @@
-import { CORE_SCHEMA, Type, YAMLException, type Schema } from "js-yaml";
+import { YAMLException, type Schema } from "js-yaml";
 
 import { groupOf } from "../facts/kinds";
 import { isTree, type Tree } from "../schema/fragments/tree";
@@ -10,6 +10,7 @@ import {
   publicReason,
 } from "../yaml";
 import { kubectlScalars } from "./kubectlScalars";
+import { yaml12 } from "./yamlSchemas";
 
 /** An object of Kubernetes in a manifest. */
 export interface ManifestObject {
@@ -36,14 +37,6 @@ export interface Manifest {
   readonly objects: readonly ManifestObject[];
   readonly faults: readonly ManifestFault[];
 }
-
-/** As in kubectl, a date is a text, and `<<` merges. */
-export const yaml12 = CORE_SCHEMA.extend({
-  implicit: [
-    new Type("tag:yaml.org,2002:merge", { kind: "scalar", resolve: (text) => text === "<<" }),
-  ],
-  explicit: [new Type("tag:yaml.org,2002:binary", { kind: "scalar" })],
-});
 
 /** One document of a manifest. The lines count from the document's first. */
 interface KnownDocument extends Manifest {

@@ -2,7 +2,7 @@ import { DEFAULT_SCHEMA } from "js-yaml";
 
 import { asTree } from "../schema/fragments/tree";
 import { loadYamlDocuments } from "../yaml";
-import { unknownTags } from "./yamlTags";
+import { unknownTags } from "./yamlSchemas";
 
 /** The text of a stack file, for the mistakes that are no longer visible in what Pulumi passes on. */
 export interface StackText {

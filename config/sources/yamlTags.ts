@@ -1,6 +1,5 @@
 // A YAML value without quotes that begins with `!` has a tag. Pulumi drops the tags that it does not know, and passes the rest on:
 // `run: ! kubectl get job/backup` arrives as `kubectl get job/backup`.
-import { Type } from "js-yaml";
 import { isNode, isPair, isScalar, isSeq, parseDocument, visit } from "yaml";
 
 /** A tag that has no effect. Its name is left out, because it may be a password that lacks its quotes. */
@@ -20,11 +19,6 @@ export const quoteAdvice =
 
 /** The tags that Go's YAML library, and so Pulumi, applies. */
 const applied = /^tag:yaml\.org,2002:(str|int|float|bool|null|timestamp|binary|map|seq|merge)$/;
-
-/** Types with which js-yaml drops unknown tags as Go's library does, instead of failing. */
-export const unknownTags: readonly Type[] = (["scalar", "sequence", "mapping"] as const).map(
-  (kind) => new Type("", { kind, multi: true }),
-);
 
 /** The tags in a text's first document that Go's library drops. */
 export function droppedTags(text: string): DroppedTag[] {

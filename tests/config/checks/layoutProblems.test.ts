@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_SCHEMA, load } from "js-yaml";
 
 import { readStack } from "../../../cli/stack";
-import { unknownTags } from "../../../config/sources/yamlTags";
+import { unknownTags } from "../../../config/sources/yamlSchemas";
 import { loadConfig } from "../../support/loadConfig";
 import { projectName, setConfig, stackName } from "../../support/pulumiConfig";
 import { sshKey } from "../../support/sshKey";
