@@ -3,7 +3,6 @@ import path from "node:path";
 
 import { hostsOf } from "../../config/facts/topology";
 import { validate } from "../../config/checks/validate";
-import { certificate } from "./certificate";
 import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { committedStackFiles, inputOf, root } from "./stackFiles";
@@ -37,7 +36,7 @@ export function furnishHome(home: string): void {
         write(download, `apiVersion: v1\nkind: Namespace\nmetadata: { name: ${name} }\n`);
     }
   }
-  write("site/registry-ca.crt", certificate(1));
+  write("site/registry-ca.crt", readFileSync(path.join(__dirname, "registry-ca.crt"), "utf8"));
   const sums = ["amd64", "arm64"].map(
     (one) => `${"0".repeat(64)}  etcd-v3.7.3-linux-${one}.tar.gz\n`,
   );
