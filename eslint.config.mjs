@@ -1,6 +1,31 @@
 import jest from "eslint-plugin-jest";
 import tseslint from "typescript-eslint";
 
+import { floors } from "./tools/eslint/floors.mjs";
+
+/** The folders of each parent, from the lowest floor to the highest. A folder only imports from lower floors. */
+const floorsOf = {
+  components: [
+    "text",
+    "network",
+    "steps",
+    "state",
+    "programs",
+    "ssh",
+    "engine",
+    "lock",
+    "render",
+    "plan",
+    "resources",
+  ],
+  "components/render": ["keys", "turns", "kubernetes"],
+  "components/resources": ["pki", "hosts", "etcd", "kubernetes", "addons", "run"],
+  cli: ["shared", "commands"],
+  "cli/shared": ["terminal", "project", "secrets", "hosts", "downloads", "setup"],
+  // Only the commands on which other commands build are listed.
+  "cli/commands": ["status", "init", "adopt", "plan", "upgrade"],
+};
+
 const tests = ["tests/**", "lab/tests/**"];
 
 /** What the layers of docs/develop/architecture.md must not import. */
@@ -15,8 +40,14 @@ const forbidden = {
     message: "Only components/engine creates remote.Command and remote.CopyToRemote.",
   },
   pulumi: {
-    group: ["@pulumi/*", "**/engine/*", "**/config/clusterConfig"],
-    message: "Renderers and steps are pure: they take plain values and return text.",
+    group: ["@pulumi/*", "**/engine/*"],
+    message:
+      "The state's model, steps, renderers and the plan are pure: they know nothing of Pulumi.",
+  },
+  clusterConfig: {
+    group: ["**/config/clusterConfig"],
+    allowTypeImports: true,
+    message: "That file loads Pulumi.",
   },
   components: {
     group: ["**/components/**", "@pulumi/command", "@pulumi/tls", "@pulumi/random"],
@@ -75,8 +106,16 @@ export default tseslint.config(
     rules: { "no-restricted-imports": "off" },
   },
   layer(["components/engine/**/*.ts"]),
-  layer(["components/{*/render,network,steps,text}/**/*.ts"], forbidden.pulumi),
-  layer(["components/plan/**/!(announce|runRecords).ts"], forbidden.pulumi),
+  layer(
+    ["components/{text,network,steps,state,programs,ssh,render,plan}/**/*.ts"],
+    forbidden.pulumi,
+    forbidden.clusterConfig,
+  ),
+  {
+    files: ["{cli,components}/**/*.ts"],
+    plugins: { house: { rules: { floors } } },
+    rules: { "house/floors": ["error", floorsOf] },
+  },
   layer(["config/**/*.ts"], forbidden.components),
   {
     files: ["index.ts", "{cli,components,config,library,tools}/**/*.ts"],

@@ -2,9 +2,9 @@
 // The start of `kubeadm-ha`. Its commands are listed in program.ts.
 import { CommanderError } from "commander";
 
-import { Failure } from "./failure";
-import { note } from "./print";
 import { commandNames, createProgram, loadCommand } from "./program";
+import { Failure } from "./shared/terminal/failure";
+import { note } from "./shared/terminal/print";
 
 /** Ends with an error. A {@link Failure}, and a file that cannot be used, is a message without a stack trace. */
 function fail(error: Error, status = 1): void {

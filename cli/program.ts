@@ -2,8 +2,8 @@ import path from "node:path";
 
 import { Help, type Command } from "commander";
 
-import { documentedCommand } from "./commandLine";
-import { packageFolder, packageVersion } from "./packageFolder";
+import { commandsIn, pathOf, documentedCommand } from "./shared/terminal/commandLine";
+import { packageFolder, packageVersion } from "./shared/terminal/packageFolder";
 
 /** All commands, in the order of the help. Each is a folder with a command.ts. */
 export const commandNames: readonly string[] = [
@@ -33,7 +33,8 @@ export const commandNames: readonly string[] = [
 
 /** What the command.ts in each command's folder exports. */
 interface CommandModule {
-  createCommand(): Command;
+  /** @param wholeProgram creates `kubeadm-ha` with all its commands. */
+  createCommand(wholeProgram: () => Command): Command;
   /** The exit status after an error. Default: 1. */
   readonly failed?: number;
 }
@@ -41,7 +42,7 @@ interface CommandModule {
 /** Loads one of {@link commandNames}. */
 export function loadCommand(name: string): CommandModule {
   // eslint-disable-next-line @typescript-eslint/no-require-imports -- Loading the other commands would slow down every start.
-  return require(`./${name}/command`) as CommandModule;
+  return require(`./commands/${name}/command`) as CommandModule;
 }
 
 /** `kubeadm-ha` with these commands. Where commander would end the process, it throws a CommanderError. */
@@ -61,7 +62,7 @@ export function createProgram(names: readonly string[] = commandNames): Command 
     .version(packageVersion())
     // What follows a command's name belongs to that command, even `--version`.
     .enablePositionalOptions();
-  for (const name of names) program.addCommand(loadCommand(name).createCommand());
+  for (const name of names) program.addCommand(loadCommand(name).createCommand(createProgram));
   for (const command of commandsIn(program)) {
     command.configureHelp({ boxWrap, subcommandTerm: (one) => one.name() });
     command.exitOverride().showHelpAfterError(`  fix: see \`${pathOf(command)} --help\``);
@@ -77,14 +78,4 @@ function boxWrap(text: string, width: number): string {
     return head + rest.replaceAll("\n", `\n${" ".repeat(head.length)}`);
   });
   return lines.join("\n");
-}
-
-/** A command, and all commands below it. */
-export function commandsIn(command: Command): readonly Command[] {
-  return [command, ...command.commands.flatMap(commandsIn)];
-}
-
-/** The words that call a command, such as `kubeadm-ha status`. */
-export function pathOf(command: Command): string {
-  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }

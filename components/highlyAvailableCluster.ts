@@ -1,12 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../config/clusterConfig";
-import { clusterOptions, createCluster, type Created } from "./createCluster";
+import { createCluster } from "./createCluster";
+import { clusterOptions } from "./engine/clusterOptions";
 import { throwPlainly } from "./engine/plainError";
 import { readState } from "./engine/readState";
-import { addressesOf, inventoryOf } from "./hosts/inventory";
-import type { ClientAccess, Health, Inventory, NodeAddress } from "./outputs";
-import { clusterType } from "./urns";
+import { addressesOf, inventoryOf } from "./resources/hosts/inventory";
+import type { Created } from "./resources/run/endRun";
+import type { ClientAccess, Health, Inventory, NodeAddress } from "./state/outputs";
+import { clusterType } from "./state/urns";
 
 /**
  * The cluster of a stack file. All its addresses are known, so they are plain values here. The package's class of this name, in

@@ -1,12 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { clusterOptions, createCluster, type Created } from "../components/createCluster";
+import { createCluster } from "../components/createCluster";
+import { clusterOptions } from "../components/engine/clusterOptions";
 import { throwPlainly } from "../components/engine/plainError";
 import { readState } from "../components/engine/readState";
-import { withoutStandIns } from "../components/engine/standIns";
-import { addressesOf, inventoryOf, type Addresses } from "../components/hosts/inventory";
-import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
-import { clusterType } from "../components/urns";
+import { withoutPlaceholders } from "../components/engine/placeholders";
+import { addressesOf, inventoryOf, type Addresses } from "../components/resources/hosts/inventory";
+import type { Created } from "../components/resources/run/endRun";
+import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";
+import { clusterType } from "../components/state/urns";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { configOfArgs } from "./configOfArgs";
 import { refuseLossOfEtcd } from "./majority";
@@ -47,7 +49,7 @@ export class HighlyAvailableCluster extends pulumi.ComponentResource {
     const output = <T>(
       pick: (all: Awaited<typeof registered>) => pulumi.Input<T>,
     ): pulumi.Output<T> =>
-      pulumi.output(registered.then((all) => withoutStandIns(pick(all)))) as pulumi.Output<T>;
+      pulumi.output(registered.then((all) => withoutPlaceholders(pick(all)))) as pulumi.Output<T>;
     this.endpoint = output(({ endpoint }) => endpoint);
     this.kubeconfig = output(({ kubeconfig }) => kubeconfig);
     this.nodes = output(({ nodes }) => nodes);

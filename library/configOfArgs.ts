@@ -3,7 +3,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { isMocked } from "../components/engine/isMocked";
 import { settle } from "../components/engine/settle";
 import { resolveConfig, type ClusterConfig, type GivenKeys } from "../config/clusterConfig";
-import { valueAt } from "../config/schema/fragments/tree";
 import type { HostAddress } from "../config/schema/spec";
 import { parseBackupCredentials } from "../config/sources/backupCredentials";
 import { encryptionKeyFile } from "../config/sources/encryptionKey";
@@ -15,6 +14,7 @@ import {
   type StackFile,
 } from "../config/sources/stackFile";
 import { problemsText } from "../config/sources/stackSettings";
+import { valueAt } from "../config/tree";
 import type { HighlyAvailableClusterArgs } from "./args";
 import { settleSettings, type SettledSettings } from "./settleSettings";
 

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isMocked } from "../components/engine/isMocked";
 import { shortenStackTraces } from "../components/engine/stackTraces";
 import { HighlyAvailableCluster } from "../components/highlyAvailableCluster";
-import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/outputs";
+import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";
 import { resolveConfig } from "../config/clusterConfig";
 import { readStackFile } from "../config/readStackFile";
 

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import type { StackState } from "../components/plan/state";
+import type { StackState } from "../components/state/state";
 import { hostEntriesOf, isAtEndpoint, majorityOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/sources/settingsRecord";
 import type { StackSettings } from "../config/sources/stackSettings";

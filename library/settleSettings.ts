@@ -2,12 +2,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { Netmask } from "netmask";
 
 import { settle } from "../components/engine/settle";
-import { addressFor, ipv6AddressFor, wordFor } from "../components/engine/standIns";
+import { addressFor, ipv6AddressFor, wordFor } from "../components/engine/placeholders";
 import type { Problem } from "../config/checks/problem";
 import { cidr } from "../config/schema/values";
 import { lateKindOf } from "./lateValues";
 
-/** Settings in which each Output is replaced: by its value or, in a preview, by a stand-in. */
+/** Settings in which each Output is replaced: by its value or, in a preview, by a placeholder. */
 export interface SettledSettings {
   readonly values: Readonly<Record<string, unknown>>;
   /** The Outputs that were in them, by path. */
@@ -35,9 +35,11 @@ export async function settleSettings(settings: object): Promise<SettledSettings>
     const [output, result] = [outputs.get(path), settled.get(path)?.known];
     if (output === undefined) return cleaned(value, path);
     if (result !== undefined) return mapLeaves(result.value, cleaned, path);
-    const standIn = pulumi.runtime.isDryRun() ? standInFor(output, path, network) : undefined;
-    if (standIn === undefined) problems.push({ path, message: whyUnknown() });
-    return standIn;
+    const placeholder = pulumi.runtime.isDryRun()
+      ? placeholderFor(output, path, network)
+      : undefined;
+    if (placeholder === undefined) problems.push({ path, message: whyUnknown() });
+    return placeholder;
   });
   for (const [path, { isSecret }] of settled)
     if (isSecret) problems.push({ path, message: secret });
@@ -54,7 +56,7 @@ function whyUnknown(): string {
     : "is not known, because its resource has failed or was left out; run `pulumi up` without --target and --exclude";
 }
 
-function standInFor(
+function placeholderFor(
   output: pulumi.Output<unknown>,
   path: string,
   network: string,

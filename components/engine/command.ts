@@ -2,19 +2,29 @@ import { remote, type types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Role } from "../../config/facts/topology";
-import { assignments } from "../steps/assignments";
-import { baselineParameter } from "../steps/baselines";
-import { repeatParameter } from "../steps/repeats";
-import { installedStep } from "../steps/stepCommand";
+import { programOf } from "../programs/bundle";
+import { broughtStep, installedStep, stepInput } from "../programs/stepCommand";
+import { runParameters } from "../steps/repeats";
+import {
+  steps,
+  type CommandName,
+  type Step,
+  type StepWith,
+  type TriggerName,
+  type Values,
+} from "../steps/steps";
+import { assignments } from "../text/assignments";
 import type { DialledHost } from "./connectionFailure";
 import type { Dialling } from "./connectionHook";
 import { hooked, ledgerOf } from "./hooks";
-import type { PrepareStep, RegistryStep, Step, StepParameters } from "../steps/steps";
 
 /** A step's parameters as Pulumi knows them: some only when other resources are there. */
 export type StepInputs<S extends Step> = {
-  readonly [K in keyof StepParameters[S]]: pulumi.Input<StepParameters[S][K]>;
+  readonly [K in keyof Values<S>]: pulumi.Input<Values<S>[K]>;
 };
+
+/** The Commands or other resources that something waits for. What is `undefined` is left out. */
+export type After = readonly (pulumi.Resource | undefined)[];
 
 /** Where and for whom a step runs. */
 export interface StepTarget {
@@ -42,8 +52,8 @@ export interface StepTarget {
 /** Order, parent and lifetime of a step. */
 export interface StepOptions {
   readonly parent: pulumi.Resource;
-  /** Leaf resources only: a component here would serialise everything below it. What is `undefined` is left out. */
-  readonly dependsOn: readonly (pulumi.Resource | undefined)[];
+  /** Leaf resources only: a component here would serialise everything below it. */
+  readonly dependsOn: After;
   /** The parameters hold keys: standard input is encrypted in the state as a whole. Default: false. */
   readonly secret?: boolean;
   /**
@@ -57,28 +67,31 @@ export interface StepOptions {
 }
 
 /** The options of a step that has other reasons to run than its parameters. */
-export interface RepeatedStepOptions extends StepOptions {
-  /** No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. */
-  readonly runsAgainFor?: Readonly<Record<string, pulumi.Input<string>>>;
+export interface RepeatedStepOptions<S extends Step> extends StepOptions {
+  /** See `StepDefinition.runsAgainFor`. */
+  readonly runsAgainFor?: Partial<Record<TriggerName<S>, pulumi.Input<string | undefined>>>;
 }
 
-/** Runs an installed step whenever one of its parameters or the connection changes. The host's name is always one of them. */
-export function runStep<
-  S extends Exclude<Step, "preflight" | RegistryStep | PrepareStep | "teardown" | "claim">,
->(
-  name: string,
+/** The steps that {@link runStep} can run. The others have their own functions in hostCommands.ts and preparation.ts. */
+type OrdinaryStep = Exclude<
+  StepWith<{ roles: unknown } | { program: "short" }>,
+  StepWith<{ isStartedOnHost: true }>
+>;
+
+/** Runs a step whenever one of its parameters or the connection changes. */
+export function runStep<S extends OrdinaryStep>(
+  name: NoInfer<CommandName<S>>,
   step: S,
   target: StepTarget,
-  parameters: Omit<StepInputs<S>, "HOST_NAME">,
-  options: RepeatedStepOptions,
+  parameters: StepInputs<S>,
+  options: RepeatedStepOptions<S>,
 ): remote.Command {
+  const { user } = target.host.login;
+  const values = { HOST_NAME: target.host.name, ...parameters, ...options.runsAgainFor };
+  const isInstalled = steps[step].roles !== undefined;
   return command(name, step, target, options, {
-    create: installedStep(step, target.host.login.user),
-    stdin: standardInput(target, {
-      HOST_NAME: target.host.name,
-      ...parameters,
-      ...options.runsAgainFor,
-    }),
+    create: isInstalled ? installedStep(step, user) : broughtStep(step, user),
+    stdin: standardInput(step, target, values, { after: isInstalled ? "" : programOf(step) }),
   });
 }
 
@@ -92,8 +105,8 @@ export function command(
 ): remote.Command {
   const dials = create !== undefined && !target.isOutOfReach;
   const hasDelete = args.delete !== undefined;
-  const repeated = repeatParameter(step, target.host.name, target.repeats);
-  const stdin = pulumi.concat(baselineParameter(step), repeated, args.stdin);
+  const first = step === "host-key" ? {} : runParameters(step, target.host.name, target.repeats);
+  const stdin = pulumi.concat(assignments(first), args.stdin);
   const warns = dials && publicOutput === true;
   const own: pulumi.CustomResourceOptions = {
     ...(warns && hooked(order.parent, (hooks) => hooks.warn())),
@@ -108,7 +121,7 @@ export function command(
     optionsOnHost(target, order, { name, step, dials, hasDelete }),
     own,
     options,
-  ].reduce<pulumi.CustomResourceOptions>((all, one) => pulumi.mergeOptions(all, one), {});
+  ].reduce<pulumi.CustomResourceOptions>((all, next) => pulumi.mergeOptions(all, next), {});
   const registered = new remote.Command(
     name,
     {
@@ -144,7 +157,7 @@ export function optionsOnHost(
 ): pulumi.CustomResourceOptions {
   const own = {
     parent,
-    dependsOn: dependsOn.filter((one) => one !== undefined),
+    dependsOn: dependsOn.filter((resource) => resource !== undefined),
     ...(isOutOfReach && {
       ignoreChanges: ["*"],
       ...hooked(parent, (hooks) => hooks.keep("maintenance")),
@@ -155,18 +168,19 @@ export function optionsOnHost(
   return createdBy === undefined ? own : pulumi.mergeOptions(own, { dependsOn: createdBy });
 }
 
-/** The parameters as shell assignments, with the text before and after them. No step uses the generation or the machine's id. */
+/** The assignments that make all steps of a host run again for another machine. No script reads them. */
+export function machineInput({ generation, machineId }: StepTarget): string {
+  return assignments({ GENERATION: String(generation), MACHINE: machineId });
+}
+
+/** A step's values as shell assignments, with the text before and after them. */
 export function standardInput(
-  { generation, machineId }: StepTarget,
-  parameters: object,
+  step: Step,
+  target: StepTarget,
+  values: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
-  const values = pulumi.output(parameters as Record<string, pulumi.Input<string>>);
-  const machine = {
-    GENERATION: String(generation),
-    ...(machineId !== undefined && { MACHINE: machineId }),
-  };
   return pulumi
-    .all([values, after])
-    .apply(([known, end]) => before + assignments({ ...machine, ...known }) + end);
+    .all([pulumi.output(values), after])
+    .apply(([known, end]) => before + machineInput(target) + stepInput(step, known) + end);
 }

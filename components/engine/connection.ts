@@ -1,7 +1,7 @@
 import type { types } from "@pulumi/command";
 
 import type { ClusterConfig } from "../../config/clusterConfig";
-import type { SshLogin } from "../../config/facts/logins";
+import { loginOf, type SshLogin } from "../../config/facts/logins";
 import { shortestKey } from "../../config/sources/sshPrivateKey";
 
 /** Seconds in which a TCP connection must come about. */
@@ -36,11 +36,4 @@ export function connectionOf(
     perDialTimeout,
   });
   return { ...connection(login), ...(bastion !== undefined && { proxy: connection(bastion) }) };
-}
-
-/** How one logs in to a host. */
-export function loginOf({ logins }: Pick<ClusterConfig, "logins">, hostName: string): SshLogin {
-  const login = logins.get(hostName);
-  if (login === undefined) throw new Error(`no SSH login is known for ${hostName}`);
-  return login;
 }

@@ -1,7 +1,7 @@
 // Finds out whether a cluster's component has got another parent without an alias.
 import * as pulumi from "@pulumi/pulumi";
 
-import { clusterType } from "../urns";
+import { clusterType } from "../state/urns";
 import { settle } from "./settle";
 
 /** Pulumi's SDK has no public way to read these. The parent of a component in the plugin has neither. */

@@ -1,12 +1,14 @@
 // Each cluster has hooks of its own. A hook only exists in the run that has registered it, and one process may serve several runs: the
 // inline programs of the Automation API. The engine accepts each name once in a run, so the names end with the cluster's.
-import type * as pulumi from "@pulumi/pulumi";
+import { AsyncResource } from "node:async_hooks";
 
+import * as pulumi from "@pulumi/pulumi";
+
+import { warningsIn } from "../programs/warnings";
 import { ConnectionHooks } from "./connectionHook";
 import { isMocked } from "./isMocked";
 import { Ledger } from "./ledger";
 import { replacementHook, type KeptFor } from "./replacementHook";
-import { warningHook } from "./warningHook";
 
 /** The hooks of one cluster in one run. Each is registered when a resource first needs it. */
 export class ClusterHooks {
@@ -81,4 +83,24 @@ function hooksOf(parent: pulumi.Resource | undefined): ClusterHooks {
   const hooks = parent && hooksBelow.get(parent);
   if (hooks === undefined) throw new Error("a resource with hooks must be a part of a cluster");
   return hooks;
+}
+
+/**
+ * The hook of Commands that have just run and whose output is public: it shows the warnings that their step has printed. A
+ * hook, because what a step printed stays in the state, and would be warned of long after it was fixed.
+ *
+ * @param cluster the name of the cluster's component.
+ */
+function warningHook(cluster: string): pulumi.ResourceHook {
+  return new pulumi.ResourceHook(
+    `kubeadm-ha-warnings-${cluster}`,
+    // In the plugin, `pulumi.log` only finds the engine in the context that has created the cluster.
+    AsyncResource.bind(async ({ newOutputs }: pulumi.ResourceHookArgs) => {
+      for (const text of warningsIn(String(newOutputs?.["stdout"] ?? ""))) {
+        await pulumi.log.warn(text);
+      }
+    }),
+    // A warning that cannot be given is no reason to fail.
+    { ignoreErrors: true },
+  );
 }

@@ -1,13 +1,13 @@
-// The Commands that bring their own program, or run something when they are deleted.
+// The Commands that come before a host has scripts, or that run something when they are deleted.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { claimProgram, preflightProgram, registryProgram, teardownProgram } from "../steps/bundle";
-import { packed } from "../steps/packed";
-import { asRoot, installedStep, withSudo } from "../steps/stepCommand";
-import type { RegistryStep } from "../steps/steps";
+import { claimProgram, preflightProgram, teardownProgram } from "../programs/bundle";
+import { packed } from "../programs/compact";
+import { broughtStep, installedStep, withSudo } from "../programs/stepCommand";
 import {
   command,
+  machineInput,
   standardInput,
   type RepeatedStepOptions,
   type StepInputs,
@@ -29,7 +29,7 @@ export function readHostKey(
     "host-key",
     target,
     { ...options, publicOutput: true },
-    { create: `cat ${hostKeyFile}`, stdin: standardInput(target, {}) },
+    { create: `cat ${hostKeyFile}`, stdin: pulumi.output(machineInput(target)) },
   );
 }
 
@@ -38,40 +38,20 @@ export function runPreflight(
   name: string,
   target: StepTarget,
   parameters: StepInputs<"preflight">,
-  options: RepeatedStepOptions,
+  options: RepeatedStepOptions<"preflight">,
 ): remote.Command {
   return command(name, "preflight", target, options, {
     create: "bash -s",
     stdin: standardInput(
+      "preflight",
       target,
-      { ...parameters, ...options.runsAgainFor },
+      { HOST_NAME: target.host.name, ...parameters, ...options.runsAgainFor },
       {
         before: withSudo(target.host.name, target.host.login.user),
         after: packed(preflightProgram(parameters)),
       },
     ),
   });
-}
-
-/** Runs a step for `registries` whenever its parameters change. They have passwords, so its whole input is secret. */
-export function runRegistryStep<S extends RegistryStep>(
-  name: string,
-  step: S,
-  target: StepTarget,
-  parameters: Omit<StepInputs<S>, "HOST_NAME">,
-  options: StepOptions,
-): remote.Command {
-  const all = { HOST_NAME: target.host.name, ...parameters };
-  return command(
-    name,
-    step,
-    target,
-    { ...options, secret: true },
-    {
-      create: `${asRoot(step, target.host.login.user)} bash -s`,
-      stdin: standardInput(target, all, { after: registryProgram(step) }),
-    },
-  );
 }
 
 /**
@@ -84,9 +64,10 @@ export function registerTeardown(
   parameters: StepInputs<"teardown">,
   { hasRegistries, ...options }: StepOptions & { readonly hasRegistries: boolean },
 ): remote.Command {
+  const values = { HOST_NAME: target.host.name, ...parameters };
   return command(name, "teardown", target, options, {
-    delete: `${asRoot("teardown", target.host.login.user)} bash -s`,
-    stdin: standardInput(target, parameters, { after: teardownProgram(hasRegistries) }),
+    delete: broughtStep("teardown", target.host.login.user),
+    stdin: standardInput("teardown", target, values, { after: teardownProgram(hasRegistries) }),
   });
 }
 
@@ -103,9 +84,9 @@ export function registerClaim(
 ): remote.Command {
   const claim = { ...options, options: pulumi.mergeOptions(options.options, replacedInPlace) };
   return command(name, "claim", target, claim, {
-    create: `${asRoot("claim", target.host.login.user)} bash -s claim`,
-    delete: `${asRoot("claim", target.host.login.user)} bash -s release`,
-    stdin: standardInput(target, parameters, { after: claimProgram() }),
+    create: `${broughtStep("claim", target.host.login.user)} claim`,
+    delete: `${broughtStep("claim", target.host.login.user)} release`,
+    stdin: standardInput("claim", target, parameters, { after: claimProgram() }),
   });
 }
 
@@ -122,7 +103,10 @@ export function registerMonitoring(
   teardown: remote.Command,
   options: StepOptions,
 ): remote.Command {
-  const { user } = target.host.login;
+  const {
+    name: hostName,
+    login: { user },
+  } = target.host;
   const own = { ...replacedInPlace, deletedWith: teardown };
   return command(
     name,
@@ -132,7 +116,7 @@ export function registerMonitoring(
     {
       create: installedStep("configure-monitoring", user),
       delete: installedStep("remove-monitoring", user),
-      stdin: standardInput(target, parameters),
+      stdin: standardInput("configure-monitoring", target, { HOST_NAME: hostName, ...parameters }),
     },
   );
 }

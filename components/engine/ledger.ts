@@ -3,7 +3,7 @@
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { isInCluster, nameIn, typeIn } from "../urns";
+import { isInCluster, nameIn, typeIn } from "../state/urns";
 import { settle } from "./settle";
 
 /** What a Command's outputs repeat once it has run. */
@@ -85,18 +85,18 @@ export class Ledger {
     const failed = undone.filter((name) => this.begun.has(name));
     if (failed.length > 0) {
       throw new pulumi.RunError(
-        `${some(failed)} failed, so this run removes no host and deletes nothing\n` +
+        `${abridged(failed)} failed, so this run removes no host and deletes nothing\n` +
           "  fix: correct what the step's error names and run `pulumi up` again, or set the settings back",
       );
     }
     const dropped = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);
     if (dropped.length > 0) {
       throw new pulumi.RunError(
-        `this run has left out ${some(undone)}, so it must not delete ${some(dropped)}; no host was removed\n${runWhole}`,
+        `this run has left out ${abridged(undone)}, so it must not delete ${abridged(dropped)}; no host was removed\n${runWhole}`,
       );
     }
     await pulumi.log.warn(
-      `this run has left out ${some(undone)}, so the cluster does not have all its settings yet`,
+      `this run has left out ${abridged(undone)}, so the cluster does not have all its settings yet`,
     );
     return false;
   }
@@ -139,7 +139,8 @@ async function isDone(step: remote.Command, asked: Asked | undefined): Promise<b
   );
 }
 
-function some(names: readonly string[]): string {
+/** The first three names, and how many more there are. */
+function abridged(names: readonly string[]): string {
   const shown = names.slice(0, 3).join(", ");
   return names.length > 3 ? `${shown} and ${names.length - 3} more` : shown;
 }

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
-import { assignments } from "../steps/assignments";
-import { uploadRunner, type Program } from "../steps/bundle";
-import { withoutComments } from "../steps/compact";
-import { asRoot } from "../steps/stepCommand";
+import { uploadRunner, type Program } from "../programs/bundle";
+import { withoutComments } from "../programs/compact";
+import { broughtStep } from "../programs/stepCommand";
 import type { PrepareStep } from "../steps/steps";
+import { assignments } from "../text/assignments";
 import {
   command,
   optionsOnHost,
@@ -19,12 +19,12 @@ import {
   type StepTarget,
 } from "./command";
 import { settle } from "./settle";
-import { digestOf } from "./standIns";
+import { digestOf } from "./placeholders";
 
 /** A preparation, and how its program can get to the host. */
 export interface Preparation<S extends PrepareStep> {
   readonly step: S;
-  readonly parameters: StepInputs<S>;
+  readonly parameters: StepInputs<S> & { readonly HOST_NAME: string };
   readonly program: Program;
   /** The host takes files by SFTP. Otherwise the program goes on standard input, of which Pulumi's state has two copies. */
   readonly acceptsUpload: pulumi.Input<boolean>;
@@ -69,8 +69,8 @@ export function runPreparation<S extends PrepareStep>(
     target,
     { parent, dependsOn: [claim, ...dependsOn], options: { dependsOn: uploaded } },
     {
-      create: `${asRoot(step, target.host.login.user)} bash -s`,
-      stdin: standardInput(target, parameters, { after: text }),
+      create: broughtStep(step, target.host.login.user),
+      stdin: standardInput(step, target, parameters, { after: text }),
     },
   );
 }

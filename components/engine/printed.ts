@@ -1,7 +1,7 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import { ownOutput } from "../steps/ownOutput";
+import { ownOutput } from "../programs/ownOutput";
 
 /** What the Command of an installed step has printed itself. */
 export function outputOf(step: remote.Command): pulumi.Output<string> {

@@ -2,10 +2,10 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
-import { newerStateRefusal } from "../format";
-import { isRemembered, stackState, type Outputs, type StackState } from "../plan/state";
-import { kubernetesProvidersIn } from "../plan/surroundings";
-import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../urns";
+import { newerStateRefusal } from "../state/format";
+import { isRemembered, stackState, type Outputs, type StackState } from "../state/state";
+import { kubernetesProvidersIn } from "../state/surroundings";
+import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../state/urns";
 import { unaliasedUrn } from "./formerParent";
 import { ClusterHooks, provideHooks } from "./hooks";
 import { isMocked } from "./isMocked";
@@ -37,8 +37,8 @@ export async function readState(name: string, component: pulumi.Resource): Promi
   const refusal = newerStateRefusal(all);
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
   provideHooks(component, new ClusterHooks(name, new Set(Object.keys(state))));
-  const own = all.filter((one) => isInCluster(one.urn) && isRemembered(one));
-  const resources = new Map(own.map((one) => [one.name, one.outputs]));
+  const own = all.filter((resource) => isInCluster(resource.urn) && isRemembered(resource));
+  const resources = new Map(own.map((resource) => [resource.name, resource.outputs]));
   const surroundings = {
     kubernetesProviders: kubernetesProvidersIn(state),
     unaliasedUrn: await unaliasedUrn(name, component, Object.keys(state)),
@@ -47,7 +47,8 @@ export async function readState(name: string, component: pulumi.Resource): Promi
 }
 
 function stackName(): string {
-  const [organization, stack] = [pulumi.getOrganization(), pulumi.getStack()];
+  const organization = pulumi.getOrganization();
+  const stack = pulumi.getStack();
   // A file or object store has one organization, and an old one takes no other name than the stack's.
   return organization === "organization"
     ? stack

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { nameIn } from "../urns";
+import { nameIn } from "../state/urns";
 
 /**
  * Why a resource must not be replaced.

@@ -1,15 +1,15 @@
 // Runs the step `lock-cluster` with the program `ssh`, in the commands and in Pulumi's program alike.
 import { execFile, spawnSync } from "node:child_process";
 
+import { loginOf } from "../../config/facts/logins";
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
-import { loginOf } from "../engine/connection";
+import { programOf } from "../programs/bundle";
+import { asRoot } from "../programs/stepCommand";
 import { StackAccess, type AccessSettings } from "../ssh/stackAccess";
-import { assignments } from "../steps/assignments";
-import { lockProgram } from "../steps/bundle";
-import { asRoot } from "../steps/stepCommand";
-import type { StepParameters } from "../steps/steps";
+import type { Values } from "../steps/steps";
+import { assignments } from "../text/assignments";
 
-type Request = Omit<StepParameters["lock-cluster"], "HOST_NAME">;
+type Request = Values<"lock-cluster">;
 
 /** A host that the holder of the lock can ask. */
 export interface LockHost {
@@ -37,7 +37,7 @@ export function lockHost(
   const command = `${asRoot("lock-cluster", user)} bash -s`;
   // The line break ends what the login shell has printed.
   const inputOf = (request: Request): string =>
-    `echo\n${assignments({ HOST_NAME: name, ...request })}${lockProgram()}`;
+    `echo\n${assignments({ HOST_NAME: name, ...request })}${programOf("lock-cluster")}`;
   return {
     name,
     isControlPlane,

@@ -8,7 +8,7 @@ import { missingSshAgent } from "../../config/sources/sshAgent";
 import type { Dialling } from "../engine/connectionHook";
 import { beforeEachStep } from "../engine/hooks";
 import { settle } from "../engine/settle";
-import type { StackState } from "../plan/state";
+import type { StackState } from "../state/state";
 import { ClusterLock } from "./clusterLock";
 import { holderVariable } from "./holder";
 import { lockHostsOf } from "./lockHosts";

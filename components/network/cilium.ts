@@ -1,6 +1,6 @@
 import { endpointOf } from "../../config/facts/topology";
-import type { Tree } from "../../config/schema/fragments/tree";
 import type { CniSpec, Spec } from "../../config/schema/spec";
+import type { Tree } from "../../config/tree";
 import { merge } from "../text/merge";
 import { yamlDocuments } from "../text/yaml";
 import chart from "./ciliumChart.json";

@@ -1,4 +1,4 @@
-import { podNetworkLines } from "../steps/records";
+import { podNetworkLines } from "../text/records";
 import { ciliumDaemonSet } from "./cilium";
 import { flannelDaemonSet } from "./flannel";
 

@@ -1,10 +1,11 @@
 // Which hosts a run makes download something. `kubeadm-ha plan --live` asks them whether they can.
 import { isKubernetesNode, type HostEntry } from "../../config/facts/topology";
 import type { Spec } from "../../config/schema/spec";
-import { prepareParameters } from "../hosts/preparation";
-import { pendingIntermediate } from "./intermediateEtcd";
+import { prepareParameters } from "../render/hosts/preparation";
+import { pendingIntermediate } from "../state/intermediateEtcd";
+import type { Applied } from "../state/state";
+import type { PrepareStep } from "../steps/steps";
 import type { Situation } from "./situation";
-import type { Parameters } from "./state";
 import type { Unfinished } from "./unfinished";
 
 /** The names of the hosts that download something in a run. */
@@ -19,9 +20,9 @@ export interface Downloaders {
 
 /** The parameters of a preparation that decide what it downloads, and from where. */
 const decisive = [
-  ...["APT_SOURCE", "APT_KEY", "PACKAGES", "CONTAINERD_PACKAGE", "KUBERNETES_VERSION"],
-  ...["CLUSTER_VERSION", "REGISTRY_MIRROR", "IMAGES", "KUBEADM_CONFIG", "SANDBOX_IMAGE"],
-  ...["ETCD_VERSION", "ETCD_SOURCE"],
+  ...(["APT_SOURCE", "APT_KEY", "PACKAGES", "CONTAINERD_PACKAGE", "KUBERNETES_VERSION"] as const),
+  ...(["CLUSTER_VERSION", "REGISTRY_MIRROR", "IMAGES", "KUBEADM_CONFIG", "SANDBOX_IMAGE"] as const),
+  ...(["ETCD_VERSION", "ETCD_SOURCE"] as const),
 ];
 
 /**
@@ -39,8 +40,12 @@ export function downloadersOf(
   const changes = (entry: HostEntry): boolean => {
     const { name } = entry.host;
     const before = state.applied(`${name}-prepare`) ?? {};
-    const after: Parameters = prepareParameters({ ...entry, config: wanted, clusterId: "" }).inputs;
-    const files = state.applied(`${name}-registries`)?.["FILES"] ?? "";
+    const after: Applied<PrepareStep> = prepareParameters({
+      ...entry,
+      config: wanted,
+      clusterId: "",
+    }).inputs;
+    const files = state.applied(`${name}-registries`)?.FILES ?? "";
     return (
       repeated.has(name) ||
       decisive.some((key) => before[key] !== after[key]) ||

@@ -2,14 +2,20 @@
 import { formerEndpointText } from "../../config/facts/formerLoadBalancer";
 import { apiServerPort } from "../../config/facts/ports";
 import { loadBalancerOfRole, loadBalancerOnControlPlanes } from "../../config/facts/topology";
-import { endpointMoveOf, establishedEndpoint, mentionPattern, partsOf } from "../endpoint/move";
+import type { Objection } from "../../config/failure";
+import {
+  endpointMoveOf,
+  establishedEndpoint,
+  mentionPattern,
+  partsOf,
+} from "../state/endpointMove";
+import type { NodeUpdate } from "../state/state";
 import { namesOf } from "./members";
 import { nodeSettings } from "./nodeSettings";
-import { action, onHosts, type Action, type Objection } from "./plan";
+import { action, onHosts, type Action } from "./plan";
 import type { Situation } from "./situation";
-import type { Parameters } from "./state";
 import { wantedUpdate } from "./wanted";
-import { listed } from "./words";
+import { formatList } from "./words";
 
 const page = "kubeadm-ha/docs/operate/endpoint.md";
 
@@ -28,7 +34,7 @@ function droppedEndpoint({ state, wanted }: Situation): string | undefined {
 /** An API server's own address needs nothing to keep it working. */
 function isApiServer({ state }: Situation, endpoint: string): boolean {
   const { HOST_NAME, ADDRESS } = state.applied("init") ?? {};
-  const nodes = state.applied("verify")?.["NODES"] ?? `${HOST_NAME} ${ADDRESS} control-plane`;
+  const nodes = state.applied("verify")?.NODES ?? `${HOST_NAME} ${ADDRESS} control-plane`;
   return [...nodes.matchAll(/^(\S+) (\S+) control-plane\b/gm)].some(([, ...hosts]) =>
     hosts.some((host) => endpoint === `${host}:${apiServerPort}`),
   );
@@ -43,8 +49,8 @@ export function endpointActions(situation: Situation): Action[] {
     (name) => (state.applied(`${name}-configure`) !== undefined) !== runs,
   );
   const balancers = runs
-    ? action("change", `install the load balancer on ${listed(changed)}`, changed)
-    : action("delete", `remove the load balancer from ${listed(changed)}`, changed, {
+    ? action("change", `install the load balancer on ${formatList(changed)}`, changed)
+    : action("delete", `remove the load balancer from ${formatList(changed)}`, changed, {
         interrupts: true,
       });
   const dropped = droppedEndpoint(situation);
@@ -59,7 +65,7 @@ export function endpointActions(situation: Situation): Action[] {
 function moveActions(situation: Situation): Action[] {
   const { state, wanted, kept, nodes } = situation;
   const move = endpointMoveOf(state, wanted.spec, wanted.isUnknown);
-  if (!move?.count || state.applied("leave-endpoint")?.["MOVE"] === String(move.count)) return [];
+  if (!move?.count || state.applied("leave-endpoint")?.MOVE === String(move.count)) return [];
   const stays =
     formerEndpointText(wanted.spec) === move.from
       ? "; the former endpoint stays until you remove `formerLoadBalancer`"
@@ -114,7 +120,7 @@ function boundPods(situation: Situation): Objection[] {
 function movedLoadBalancers(situation: Situation): Objection[] {
   const { state, wanted, kept, erased } = situation;
   const isOnControlPlanes = loadBalancerOnControlPlanes(wanted.spec);
-  const have = (step: string): boolean =>
+  const have = (step: "configure" | "verify"): boolean =>
     namesOf(kept, "control-plane").some((name) => state.applied(`${name}-${step}`) !== undefined);
   const hasMoved = isOnControlPlanes
     ? !have("configure") && erased.some((one) => one.role === "load-balancer" && one.isMember)
@@ -133,7 +139,7 @@ function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
   if (away.length === 0) return [];
   return [
     {
-      problem: `the endpoint cannot change while ${listed(away)} ${away.length > 1 ? "are" : "is"} in maintenance: the new load balancer would lead to an API server without a certificate for it`,
+      problem: `the endpoint cannot change while ${formatList(away)} ${away.length > 1 ? "are" : "is"} in maintenance: the new load balancer would lead to an API server without a certificate for it`,
       fix: "bring all control planes back, and remove `maintenance: true`; set `gone: true` for one that is permanently lost",
     },
   ];
@@ -142,7 +148,7 @@ function controlPlanesInMaintenance({ wanted }: Situation): Objection[] {
 /** Tokens name their issuer. It must neither change at once, nor stay only at an address that goes away. */
 function issuerAtEndpoint({ state, wanted }: Situation, was: string): Objection[] {
   const pattern = new RegExp(mentionPattern(was, wanted.kubeadm.endpoint));
-  const issuersIn = (update: Parameters = {}): string[] =>
+  const issuersIn = (update: NodeUpdate = {}): string[] =>
     nodeSettings(update)["kube-apiserver"]["service-account-issuer"]?.split(",") ?? [];
   const isBound = wanted.effective.controlPlanes.some((node) => {
     const before = issuersIn(state.applied(`${node.name}-update`));
@@ -171,7 +177,7 @@ export function endpointWarnings(situation: Situation): Objection[] {
   if (former === undefined || !situation.exists) return [];
   const files = mentioningFiles(situation, mentionPattern(former, endpoint));
   const inFiles = {
-    problem: `these still mention the former endpoint ${former}: ${listed(files, 10)}`,
+    problem: `these still mention the former endpoint ${former}: ${formatList(files, 10)}`,
     fix: `put ${endpoint} there`,
   };
   const outside = {

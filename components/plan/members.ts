@@ -1,6 +1,6 @@
 // Which hosts stay, come and go.
 import { hostEntriesOf, type HostEntry, type Role } from "../../config/facts/topology";
-import type { StackHost, StackState } from "./state";
+import type { StackHost, StackState } from "../state/state";
 import type { Wanted } from "./wanted";
 
 /** The hosts of the stack, compared with those of the stack file. */

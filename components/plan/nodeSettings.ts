@@ -3,23 +3,23 @@ import { parse as parseToml } from "smol-toml";
 
 import { criPlugins } from "../../config/facts/containerd";
 import { staticPods } from "../../config/facts/ownSettings";
-import { asTree, valueAt, type Tree } from "../../config/schema/fragments/tree";
 import { controlPlaneFilesPath } from "../../config/sources/controlPlaneFiles";
+import { asTree, valueAt, type Tree } from "../../config/tree";
 import { loadYaml, loadYamlDocuments } from "../../config/yaml";
+import type { NodeUpdate } from "../state/state";
+import type { NodeService } from "../steps/node";
 import { merge } from "../text/merge";
 import { groupBy } from "./groupBy";
-import type { NodeService } from "./parameterEffects";
-import type { Parameters } from "./state";
 import { flattened, type Flat } from "./words";
 
 /** The settings of each service. A service restarts when one of them changes. */
-export function nodeSettings(parameters: Parameters): Readonly<Record<NodeService, Flat>> {
+export function nodeSettings(parameters: NodeUpdate): Readonly<Record<NodeService, Flat>> {
   const { KUBEADM_CONFIG } = parameters;
   const { cluster, kubelet, patches } = documentsIn(parameters);
-  const files = asTree(loadYaml(parameters["FILES"] ?? ""));
+  const files = asTree(loadYaml(parameters.FILES ?? ""));
   const pod = (name: keyof typeof staticPods): Flat =>
     KUBEADM_CONFIG === undefined ? {} : staticPodSettings(name, cluster, patches, files);
-  const toml = parseToml(parameters["CONTAINERD_CONFIG"] ?? "");
+  const toml = parseToml(parameters.CONTAINERD_CONFIG ?? "");
   return {
     "kube-apiserver": {
       ...pod("kube-apiserver"),
@@ -30,7 +30,7 @@ export function nodeSettings(parameters: Parameters): Readonly<Record<NodeServic
     etcd: valueAt(cluster, "etcd.local") === undefined ? {} : pod("etcd"),
     kubelet: {
       ...flattened(kubelet),
-      ...argumentsIn(parameters["KUBELET_ARGUMENTS"] ?? ""),
+      ...argumentsIn(parameters.KUBELET_ARGUMENTS ?? ""),
     },
     containerd: {
       ...flattened(asTree(toml["plugins"])[criPlugins.server]),
@@ -62,23 +62,23 @@ export function otherSettings(cluster: Tree): Flat {
 }
 
 /** The ClusterConfiguration in the parameters of a step. That of a control plane's update has the node's own settings. */
-export function kubeadmSettings(parameters: Parameters): Tree {
+export function kubeadmSettings(parameters: NodeUpdate): Tree {
   return documentsIn(parameters).cluster;
 }
 
 /** The KubeletConfiguration of a node, with its own settings. */
-export function kubeletSettings(parameters: Parameters): Tree {
+export function kubeletSettings(parameters: NodeUpdate): Tree {
   return documentsIn(parameters).kubelet;
 }
 
-function documentsIn(parameters: Parameters): Record<"cluster" | "kubelet" | "patches", Tree> {
+function documentsIn(parameters: NodeUpdate): Record<"cluster" | "kubelet" | "patches", Tree> {
   const { KUBEADM_CONFIG, OWN_CONFIG = KUBEADM_CONFIG, KUBELET_CONFIG, IMAGES } = parameters;
   const documents = [OWN_CONFIG, KUBELET_CONFIG, IMAGES].flatMap((text) =>
     loadYamlDocuments(text ?? ""),
   );
   const ofKind = (kind: string): Tree =>
     asTree(documents.find((one) => asTree(one)["kind"] === kind));
-  const patches = asTree(JSON.parse(parameters["PATCHES"] ?? "{}"));
+  const patches = asTree(JSON.parse(parameters.PATCHES ?? "{}"));
   const ownKubelet = asTree(patches["kubeletconfiguration+merge.json"]);
   const kubelet = merge(ofKind("KubeletConfiguration"), ownKubelet);
   return { cluster: ofKind("ClusterConfiguration"), kubelet, patches };

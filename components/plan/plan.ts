@@ -1,18 +1,8 @@
 // What a plan consists of. `kubeadm-ha plan --json` prints these types, so their fields must keep their meaning.
 import type { HeldPool } from "../../config/facts/pools";
-
-/** What can restart on a host. */
-export type Service =
-  | "kube-apiserver"
-  | "kube-controller-manager"
-  | "kube-scheduler"
-  | "etcd"
-  | "kubelet"
-  | "containerd"
-  | "load-balancer"
-  | "kube-proxy"
-  | "static-pod"
-  | "pod-network";
+import type { Objection } from "../../config/failure";
+import type { Service } from "../steps/definition";
+import { tableOf, writtenValues, type Step } from "../steps/steps";
 
 /** The static pods of a control plane, without etcd. */
 export const controlPlaneServices: readonly Service[] = [
@@ -59,12 +49,6 @@ export interface Action {
   /** Whether the Kubernetes API is unavailable for a while. */
   readonly apiAway: boolean;
   readonly needsApproval: readonly ApprovalReason[];
-}
-
-/** A warning, or a reason why a run must not begin. */
-export interface Objection {
-  readonly problem: string;
-  readonly fix: string;
 }
 
 /** What `pulumi up` will do to one cluster. */
@@ -115,7 +99,7 @@ export function action(
 export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | "needsApproval"> {
   const rank = ({ kind }: Action): number => actionKinds.indexOf(kind);
   return {
-    actions: actions.toSorted((one, other) => rank(one) - rank(other)),
+    actions: actions.toSorted((a, b) => rank(a) - rank(b)),
     needsApproval: approvalReasons.filter((reason) =>
       actions.some(({ needsApproval }) => needsApproval.includes(reason)),
     ),
@@ -125,4 +109,16 @@ export function withActions(actions: readonly Action[]): Pick<Plan, "actions" | 
 /** Each of these services on each of these hosts. */
 export function onHosts(hosts: readonly string[], services: readonly Service[]): Restart[] {
   return hosts.flatMap((host) => services.map((service) => ({ host, service })));
+}
+
+/** Why a service restarts or reloads, by the parameters whose definitions name that service. */
+export function reasonsFor(service: Service, step: Step, before: object, after: object): string[] {
+  const was = writtenValues(step, before);
+  const is = writtenValues(step, after);
+  const reasons: string[] = [];
+  for (const [name, { effect }] of Object.entries(tableOf(step))) {
+    const concernsService = typeof effect === "object" && effect.service === service;
+    if (concernsService && was[name] !== is[name]) reasons.push(effect.why);
+  }
+  return reasons;
 }

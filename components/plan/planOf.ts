@@ -1,12 +1,14 @@
 import { heldPoolsOf } from "../../config/facts/pools";
+import type { Objection } from "../../config/failure";
+import type { StackState } from "../state/state";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { chartWarnings, hookActions } from "./actions/charts";
 import { foundationActions } from "./actions/foundation";
 import { hostActions, servicesOf } from "./actions/hosts";
 import { inClusterActions } from "./actions/inCluster";
-import { keyActions } from "./actions/keys";
 import { intermediateEtcdActions } from "./actions/intermediateEtcd";
+import { keyActions } from "./actions/keys";
 import { nodeActions } from "./actions/nodes";
 import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
@@ -24,7 +26,6 @@ import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
 import { rolloutOf, type DisturbingActions, type Rollout } from "./rollout";
 import { situationOf, type Situation } from "./situation";
-import type { StackState } from "./state";
 import type { Unfinished } from "./unfinished";
 import type { Wanted } from "./wanted";
 import {
@@ -35,7 +36,31 @@ import {
   removedInMaintenance,
   untestedNetwork,
 } from "./warnings";
-import { listed } from "./words";
+import { formatList } from "./words";
+
+/** What can refuse the change of a cluster that exists. */
+const refusalSources = [
+  fixedSettingRefusals,
+  endpointRefusals,
+  versionRefusals,
+  kubeletRefusals,
+  memberRefusals,
+  restoreRefusals,
+  keyRefusals,
+];
+
+const warningSources = [
+  providerWarnings,
+  encryptionWarnings,
+  endpointWarnings,
+  removedInMaintenance,
+  finishedSections,
+  lostRunRecords,
+  emergencyWarnings,
+  chartWarnings,
+  agingWarnings,
+  untestedNetwork,
+];
 
 /** Compares what the stack has with what the stack file asks for. It reads nothing but its arguments. */
 export function planOf(
@@ -48,72 +73,64 @@ export function planOf(
   readonly downloaders: Downloaders | undefined;
 } {
   const situation = situationOf(state, wanted);
-  const [ofHosts, ofNodes] = [hostActions(situation), nodeActions(situation)];
-  const inCluster = inClusterActions(situation);
-  const ofAddons = [...addonActions(situation), ...hookActions(situation)];
-  const repeated = repetition(situation, unfinished);
+  const { actions, disturbing, appliesAddons } = actionsOf(situation, unfinished);
+  const heldPools = heldPoolsOf(wanted.spec);
+  const plan = {
+    cluster: wanted.spec.name,
+    ...withActions(actions.map((planned) => inDoubt(planned, unfinished))),
+    ...(heldPools.length > 0 && { behind: heldPools }),
+    warnings: warningSources.flatMap((warn) => warn(situation)),
+    refusals: refusalsOf(situation),
+  };
+  const rollout = rolloutOf(situation, disturbing, unfinished);
+  const drains = rollout.turns.some(({ kind }) => kind === "drain");
+  const restartsNetwork = actions
+    .flatMap(({ restarts, mayRestart }) => [...restarts, ...mayRestart])
+    .some(({ service }) => service === "pod-network");
+  const startsPods = appliesAddons || drains || restartsNetwork;
+  return { plan, rollout, downloaders: downloadersOf(situation, unfinished, startsPods) };
+}
+
+/** All lines of the plan, and those among them that restart kubelets. */
+function actionsOf(
+  situation: Situation,
+  unfinished: Unfinished,
+): { actions: Action[]; disturbing: DisturbingActions; appliesAddons: boolean } {
+  const hostChanges = hostActions(situation);
+  const nodeChanges = nodeActions(situation);
+  const clusterChanges = inClusterActions(situation);
+  const addonChanges = [...addonActions(situation), ...hookActions(situation)];
+  const repetitions = repetition(situation, unfinished);
+  const adoptions = hostChanges.filter(({ kind }) => kind === "adopt");
   const disturbing: DisturbingActions = {
     keys: keyActions(situation),
     "intermediate-etcd": intermediateEtcdActions(situation),
-    update: [...ofHosts.filter(({ kind }) => kind === "adopt"), ...ofNodes, ...repeated],
+    update: [...adoptions, ...nodeChanges, ...repetitions],
     "use-endpoint": endpointActions(situation),
     "static-pods": staticPodActions(situation),
-    encrypt: inCluster,
+    encrypt: clusterChanges,
   };
   const actions = [
     ...restoreActions(situation),
-    ...ofHosts,
+    ...hostChanges,
     ...disturbing.keys,
     ...disturbing["intermediate-etcd"],
-    ...ofNodes,
+    ...nodeChanges,
     ...disturbing["use-endpoint"],
     ...disturbing["static-pods"],
     ...preparationActions(situation),
     ...foundationActions(situation),
-    ...inCluster,
-    ...ofAddons,
-    ...repeated,
+    ...clusterChanges,
+    ...addonChanges,
+    ...repetitions,
   ];
-  const judges = [
-    fixedSettingRefusals,
-    endpointRefusals,
-    versionRefusals,
-    kubeletRefusals,
-    memberRefusals,
-    restoreRefusals,
-    keyRefusals,
-  ];
-  const behind = heldPoolsOf(wanted.spec);
-  const plan = {
-    cluster: wanted.spec.name,
-    ...withActions(actions.map((one) => inDoubt(one, unfinished))),
-    ...(behind.length > 0 && { behind }),
-    warnings: [
-      providerWarnings,
-      encryptionWarnings,
-      endpointWarnings,
-      removedInMaintenance,
-      finishedSections,
-      lostRunRecords,
-      emergencyWarnings,
-      chartWarnings,
-      agingWarnings,
-      untestedNetwork,
-    ].flatMap((warn) => warn(situation)),
-    refusals: [
-      ...parentRefusals(situation),
-      ...wanted.keys.refusals,
-      ...(situation.exists ? judges.flatMap((judge) => judge(situation)) : []),
-    ],
-  };
-  const rollout = rolloutOf(situation, disturbing, unfinished);
-  const startsPods =
-    ofAddons.some(({ kind }) => kind !== "delete") ||
-    rollout.turns.some(({ kind }) => kind === "drain") ||
-    actions.some(({ restarts, mayRestart }) =>
-      [...restarts, ...mayRestart].some(({ service }) => service === "pod-network"),
-    );
-  return { plan, rollout, downloaders: downloadersOf(situation, unfinished, startsPods) };
+  return { actions, disturbing, appliesAddons: addonChanges.some(({ kind }) => kind !== "delete") };
+}
+
+function refusalsOf(situation: Situation): Objection[] {
+  const refusals = [...parentRefusals(situation), ...situation.wanted.keys.refusals];
+  if (situation.exists) refusals.push(...refusalSources.flatMap((refuse) => refuse(situation)));
+  return refusals;
 }
 
 /** The step that has failed may have restarted its service already. */
@@ -122,7 +139,7 @@ function inDoubt(planned: Action, { parts }: Unfinished): Action {
   return {
     ...planned,
     restarts: planned.restarts.filter(isSure),
-    mayRestart: [...planned.mayRestart, ...planned.restarts.filter((one) => !isSure(one))],
+    mayRestart: [...planned.mayRestart, ...planned.restarts.filter((restart) => !isSure(restart))],
   };
 }
 
@@ -136,7 +153,7 @@ function repetition({ kept, wanted, isAlone }: Situation, { repeated }: Unfinish
     : [];
   const restarts = hosts.length > 0 ? "; what that run has changed restarts again" : "";
   const pruned = repeated.has(addonsPart) ? "; objects that only its add-ons had are pruned" : "";
-  const text = `undo what the last run, which did not finish, may have left on ${listed([...hosts, ...others])}${restarts}${pruned}`;
+  const text = `undo what the last run, which did not finish, may have left on ${formatList([...hosts, ...others])}${restarts}${pruned}`;
   return [
     action("repeat", text, hosts, {
       mayRestart: [...servicesOf(entries, wanted.spec), ...again],

@@ -2,9 +2,10 @@
 import { nodesOf } from "../../config/facts/topology";
 import type { NodeSpec } from "../../config/schema/spec";
 import type { SettingsRecord } from "../../config/sources/settingsRecord";
-import { endpointMoveOf } from "../endpoint/move";
-import { nodeLabels } from "../kubernetes/render/nodeMetadata";
-import { rulesOf, type TurnRules } from "../turns/rules";
+import { nodeLabels } from "../render/kubernetes/nodeMetadata";
+import { rulesOf, type TurnRules } from "../render/turns/rules";
+import { endpointMoveOf } from "../state/endpointMove";
+import type { DisturbingStep } from "../steps/steps";
 import type { Downloaders } from "./downloads";
 import { namesOf } from "./members";
 import type { Action, Plan } from "./plan";
@@ -12,20 +13,6 @@ import type { Situation } from "./situation";
 import type { Unfinished } from "./unfinished";
 import { updateEffects, type UpdateEffects } from "./updateEffects";
 import { wantedUpdate } from "./wanted";
-
-/** The steps that can restart a member's kubelet, by their resources' names after the node's, in the order of a run. */
-const disturbingSteps = [
-  "static-pods",
-  "use-endpoint",
-  "intermediate-etcd",
-  "update",
-  "encrypt",
-  "kubelet-keys",
-  "verify-kubelets",
-] as const;
-
-/** One of {@link disturbingSteps}. */
-export type DisturbingStep = (typeof disturbingSteps)[number];
 
 /** A step that disturbs a node. */
 export interface PlannedTurn extends UpdateEffects {
@@ -80,6 +67,8 @@ export function rolloutOf(
     .filter((name) => isRestoring || unfinished.setBack.has(name));
   const isNode = ({ role }: { role: string }): boolean => /^(worker|control-plane)$/.test(role);
   const joining = new Set(namesOf(added, "worker", "control-plane"));
+  const isDedicated = (node: NodeSpec): boolean =>
+    "schedulable" in node && node.schedulable === false;
   const skipped = new Set(repaired);
   return {
     turns: turnsOf(situation, actions, unfinished).filter(({ node }) => !skipped.has(node)),
@@ -97,10 +86,7 @@ export function rolloutOf(
           ...{ "kubernetes.io/hostname": node.name, "kubernetes.io/os": "linux" },
           ...nodeLabels(node),
         },
-        taints: [
-          ...node.taints,
-          ...("schedulable" in node && node.schedulable === false ? [controlPlaneTaint] : []),
-        ],
+        taints: isDedicated(node) ? [...node.taints, controlPlaneTaint] : node.taints,
       })),
     rules: { turns: rulesOf(spec), removal: rulesOf(spec, true) },
   };
@@ -140,24 +126,23 @@ function turnsOf(
   // A node that returns from maintenance may have missed a change of keys, which is then in no action.
   const rekeyed = (step: DisturbingStep, all: readonly string[], due: string[]): string[] =>
     all.filter((name) => {
-      const stage = Number(state.applied(`${name}-${step}`)?.["KEYS_STAGE"] ?? 0);
+      const stage = Number(state.applied(`${name}-${step}`)?.KEYS_STAGE ?? 0);
       return stage < (due.includes(name) ? next.stage : reached);
     });
   const restartedForKeys = actions.keys.flatMap(({ restarts }) => restarts.map(({ host }) => host));
   // A repetition stays in the plan until a run ends, also for the nodes that have had it.
   const isRepetition = ({ kind }: Action): boolean => kind === "repeat";
   const hasToRepeat = (name: string): boolean =>
-    state.applied(`${name}-update`)?.["REPEATED"] !== String(unfinished.next.begun.repeats[name]);
+    state.applied(`${name}-update`)?.REPEATED !== String(unfinished.next.begun.repeats[name]);
   // So does a move of the endpoint.
   const move = String(endpointMoveOf(state, wanted.spec, wanted.isUnknown)?.count);
-  const hasToMove = (name: string): boolean =>
-    state.applied(`${name}-use-endpoint`)?.["MOVE"] !== move;
+  const hasToMove = (name: string): boolean => state.applied(`${name}-use-endpoint`)?.MOVE !== move;
   const disturbed: Readonly<Record<DisturbingStep, readonly string[]>> = {
     "static-pods": kubeletsIn(actions["static-pods"]),
     "use-endpoint": kubeletsIn(actions["use-endpoint"]).filter(hasToMove),
     "intermediate-etcd": kubeletsIn(actions["intermediate-etcd"]),
     update: [
-      ...kubeletsIn(actions.update.filter((one) => !isRepetition(one))),
+      ...kubeletsIn(actions.update.filter((action) => !isRepetition(action))),
       ...kubeletsIn(actions.update.filter(isRepetition)).filter(hasToRepeat),
       ...adoptees.filter(lacks("update")),
       ...rekeyed("update", nodes, restartedForKeys),
@@ -171,7 +156,8 @@ function turnsOf(
       ? planes.filter(lacks("verify-kubelets"))
       : [],
   };
-  return disturbingSteps.flatMap((step) => {
+  // The keys are in the order of a run.
+  return (Object.keys(disturbed) as DisturbingStep[]).flatMap((step) => {
     const names = new Set(disturbed[step]);
     return nodesOf(wanted.spec)
       .filter(({ name }) => names.has(name))

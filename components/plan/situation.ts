@@ -1,7 +1,7 @@
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
-import { restoreId } from "../etcd/restoreId";
+import { restoreId } from "../state/restoreProgress";
+import type { StackState } from "../state/state";
 import { membersOf, namesOf, type Members } from "./members";
-import type { StackState } from "./state";
 import type { Wanted } from "./wanted";
 
 /** What every part of a plan looks at. */
@@ -27,21 +27,36 @@ export function situationOf(state: StackState, wanted: Wanted): Situation {
   const kept = new Set(members.kept.map(({ host }) => host.name));
   const isAlone = (hosts: readonly { readonly name: string }[]): boolean =>
     hosts.filter(({ name }) => kept.has(name)).length === 1;
-  const isPending = (step: string, parameter: string): boolean =>
-    spec.restore !== undefined && state.applied(step)?.[parameter] !== restoreId(spec.restore);
-  const restores = isPending("restore", "RESTORE");
+  const isPending = (reached: string | undefined): boolean =>
+    spec.restore !== undefined && reached !== restoreId(spec.restore);
+  const restores = isPending(state.applied("restore")?.RESTORE);
   return {
     ...members,
     state,
     wanted,
     exists: state.applied("init") !== undefined,
     restores,
-    isRestoring: restores || isPending("verify", "RESTORED"),
+    isRestoring: restores || isPending(state.applied("verify")?.RESTORED),
     nodes: namesOf(members.kept, "control-plane", "worker"),
     isAlone: {
       apiServer: isAlone(spec.controlPlanes),
       etcd: isAlone(etcdMembersOf(spec)),
       loadBalancer: isAlone(loadBalancerHostsOf(spec)),
     },
+  };
+}
+
+/** The versions that the control planes and the members of an external etcd have. */
+export function runningVersions({
+  state,
+  kept,
+}: Situation): Record<"kubernetes" | "etcd", string[]> {
+  return {
+    kubernetes: namesOf(kept, "control-plane").flatMap(
+      (name) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
+    ),
+    etcd: namesOf(kept, "etcd").flatMap(
+      (name) => state.applied(`${name}-join`)?.ETCD_VERSION ?? [],
+    ),
   };
 }

@@ -1,6 +1,7 @@
 // A plan as plain text and as Markdown. The commands use it too, so it loads nothing of Pulumi.
+import type { Objection } from "../../config/failure";
 import { printableLine } from "../text/printable";
-import type { Objection, Plan } from "./plan";
+import type { Plan } from "./plan";
 
 /** How the line about a cluster that has left the program begins. */
 export const wholeCluster = "ERASE THE WHOLE CLUSTER";

@@ -2,10 +2,10 @@
 // success. A step that has failed halfway would therefore not run for the former file, and its changes would stay.
 import { hostEntriesOf, nodesOf, type HostEntry } from "../../config/facts/topology";
 import { sha256Of } from "../../config/sha256";
-import { summariesOf } from "../addons/summaries";
-import { imagesConfiguration } from "../kubernetes/render/kubeadm";
+import { imagesConfiguration } from "../render/kubernetes/kubeadm";
+import { summariesOf } from "../state/addonSummaries";
+import type { RunRecord, Runs } from "../state/state";
 import { addonsPart, clusterPart } from "../steps/repeats";
-import type { RunRecord, Runs } from "./state";
 import type { Wanted } from "./wanted";
 
 /** What the runs since the last successful one mean for this run. */

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 
 import { minor } from "semver";
 
-import type { Tree } from "../../config/schema/fragments/tree";
+import type { Tree } from "../../config/tree";
+import type { NodeUpdate } from "../state/state";
 import { kubeletSettings } from "./nodeSettings";
-import type { Parameters } from "./state";
 
 /** What a KubeletConfiguration says about the pods that its kubelet admits. */
 export interface KubeletLimits {
@@ -29,12 +29,12 @@ const limitingArguments =
   /--(max-pods|pods-per-core|(kube|system)-reserved|reserved-(cpus|memory)|eviction-hard|allowed-unsafe-sysctls|(cpu|memory)-manager-policy)=\S*/g;
 
 /** Compares the parameters of a node's last update with those of its next one. */
-export function updateEffects(before: Parameters, after: Parameters): UpdateEffects {
-  const minorOf = ({ KUBERNETES_VERSION: version = "0.0.0" }: Parameters): number => minor(version);
-  const { CONTAINERD_PACKAGE: formerPackage = after["CONTAINERD_PACKAGE"] } = before;
+export function updateEffects(before: NodeUpdate, after: NodeUpdate): UpdateEffects {
+  const minorOf = ({ KUBERNETES_VERSION: version = "0.0.0" }: NodeUpdate): number => minor(version);
+  const { CONTAINERD_PACKAGE: formerPackage = after.CONTAINERD_PACKAGE } = before;
   const drains =
     minorOf(before) !== minorOf(after) ||
-    formerPackage !== after["CONTAINERD_PACKAGE"] ||
+    formerPackage !== after.CONTAINERD_PACKAGE ||
     kubeletNeedsDrain(before, after);
   if (drains) return { kind: "drain" };
   const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
@@ -50,14 +50,14 @@ export function updateEffects(before: Parameters, after: Parameters): UpdateEffe
  * Whether the kubelet's new settings need a drained node: its CPU or memory manager would refuse its checkpoint, or arguments decide which
  * pods it admits, which a turn does not predict.
  */
-export function kubeletNeedsDrain(before: Parameters, after: Parameters): boolean {
+export function kubeletNeedsDrain(before: NodeUpdate, after: NodeUpdate): boolean {
   const [was, is] = [kubeletSettings(before), kubeletSettings(after)];
   const isStatic = (settings: Tree, policy: string): boolean =>
     /^static$/i.test(String(settings[policy]));
   const refuses = (policy: string, settings: readonly string[]): boolean =>
     isStatic(was, policy) !== isStatic(is, policy) ||
     (isStatic(is, policy) && differ(was, is, settings));
-  const argumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: Parameters): string =>
+  const argumentsIn = ({ KUBELET_ARGUMENTS: line = "" }: NodeUpdate): string =>
     (line.match(limitingArguments) ?? []).sort().join(" ");
   return (
     refuses("cpuManagerPolicy", reservations) ||

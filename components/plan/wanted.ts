@@ -4,16 +4,17 @@ import type { NodeSpec } from "../../config/schema/spec";
 import type { Addon } from "../../config/sources/addons";
 import type { ControlPlaneFiles } from "../../config/sources/controlPlaneFiles";
 import type { StackSettings } from "../../config/sources/stackSettings";
-import type { PreparationFiles } from "../hosts/preparation";
-import { clusterSettings, type ClusterSettings } from "../kubernetes/render/clusterSettings";
-import { shownFiles } from "../kubernetes/render/controlPlaneFiles";
+import type { PreparationFiles } from "../render/hosts/preparation";
+import { clusterSettings, type ClusterSettings } from "../render/kubernetes/clusterSettings";
+import { shownFiles } from "../render/kubernetes/controlPlaneFiles";
 import {
   controlPlaneUpdate,
   workerUpdate,
   type ControlPlaneValues,
-} from "../kubernetes/render/updateParameters";
-import type { KeyChange } from "../pki/keyChange";
-import type { Parameters, StackState } from "./state";
+} from "../render/kubernetes/updateParameters";
+import type { NodeUpdate, StackState } from "../state/state";
+import { writtenValues } from "../steps/steps";
+import type { KeyChange } from "./keys/keyChange";
 
 /** A stack file, with the local files that it names. */
 export interface Asked
@@ -50,19 +51,20 @@ export function wantedOf(asked: Asked): Wanted {
 }
 
 /** The parameters that a node's update will get. */
-export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec): Parameters {
-  const { parameters, runsAgainFor } = wanted.spec.controlPlanes.some(
-    ({ name }) => name === node.name,
-  )
-    ? controlPlaneUpdate(wanted, node, wanted.keys.next, valuesOf(state, wanted, node.name))
-    : workerUpdate(wanted, node, wanted.keys.next);
-  return { ...parameters, ...runsAgainFor };
+export function wantedUpdate(state: StackState, wanted: Wanted, node: NodeSpec): NodeUpdate {
+  const keys = wanted.keys.next;
+  if (wanted.spec.controlPlanes.some(({ name }) => name === node.name)) {
+    const update = controlPlaneUpdate(wanted, node, keys, valuesOf(state, wanted, node.name));
+    return writtenValues("update-control-plane", { ...update.parameters, ...update.runsAgainFor });
+  }
+  const update = workerUpdate(wanted, node, keys);
+  return writtenValues("update-worker", { ...update.parameters, ...update.runsAgainFor });
 }
 
 /** The plan comes before any resource, so a value that only the run finds out counts as unchanged. */
 function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlaneValues<string> {
   const before = state.applied(`${host}-update`) ?? {};
-  const former = (name: string): string => before[name] ?? "";
+  const former = (name: keyof NodeUpdate): string => before[name] ?? "";
   return {
     clusterId: former("CLUSTER_ID"),
     certificatesUntil: former("CERTIFICATES_UNTIL"),
@@ -70,13 +72,13 @@ function valuesOf(state: StackState, wanted: Wanted, host: string): ControlPlane
     membersRemoved: former("REMOVED"),
     restoreId: former("RESTORED"),
     shownFiles: wantedFiles(state, wanted, host) ?? former("FILES"),
-    etcdCas: wanted.etcdCas ?? before["ETCD_CAS"],
+    etcdCas: wanted.etcdCas ?? before.ETCD_CAS,
   };
 }
 
 /** The fingerprints of secret files are made with the key of the service accounts, which every control plane has got. */
 function wantedFiles(state: StackState, wanted: Wanted, host: string): string | undefined {
-  const key = state.applied(`${host}-certificates`)?.["SERVICE_ACCOUNT_KEY"];
+  const key = state.applied(`${host}-certificates`)?.SERVICE_ACCOUNT_KEY;
   if (key === undefined || wanted.secretFiles === undefined) return undefined;
   return shownFiles(wanted.effective.kubernetes.files, wanted.secretFiles, key);
 }

@@ -1,7 +1,7 @@
 import { minor } from "semver";
 
 import { podNetworkWarnings, versionWarnings } from "../../config/checks/versionWarnings";
-import type { Objection } from "./plan";
+import type { Objection } from "../../config/failure";
 import type { Situation } from "./situation";
 
 /** Warns of the sections `restore`, `adopt` and `keys.replace` when they have done their work. */
@@ -33,7 +33,7 @@ export function finishedSections({ state, wanted, isRestoring }: Situation): Obj
 
 /** Warns of removed entries that were in maintenance, because the removal contacts their hosts. */
 export function removedInMaintenance({ state, erased }: Situation): Objection[] {
-  const away = (state.applied("reconcile-members")?.["NODES_IN_MAINTENANCE"] ?? "").split(" ");
+  const away = (state.applied("reconcile-members")?.NODES_IN_MAINTENANCE ?? "").split(" ");
   return erased
     .filter(({ name }) => away.includes(name))
     .map(({ name }) => ({
@@ -67,7 +67,7 @@ export function agingWarnings({ wanted }: Situation): Objection[] {
 
 /** Warns before a cluster gets a minor version that its pod network is not tested with. Afterwards there is no way back, and so no fix. */
 export function untestedNetwork({ state, wanted: { spec } }: Situation): Objection[] {
-  const verified = state.applied("verify")?.["KUBERNETES_VERSION"];
+  const verified = state.applied("verify")?.KUBERNETES_VERSION;
   const hasIt = verified !== undefined && minor(verified) === minor(spec.kubernetes.version);
   return hasIt ? [] : podNetworkWarnings(spec);
 }

@@ -1,8 +1,8 @@
 // How a plan words lists and differences.
-import { isTree } from "../../config/schema/fragments/tree";
+import { isTree } from "../../config/tree";
 
 /** "w1", "w1 and w2", or "w1, w2, w3, w4, w5 and 95 more". */
-export function listed(words: readonly string[], most = 5): string {
+export function formatList(words: readonly string[], most = 5): string {
   const shown =
     words.length > most + 1 ? [...words.slice(0, most), `${words.length - most} more`] : words;
   return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
@@ -15,9 +15,9 @@ export function ofHosts(noun: string, hosts: readonly string[]): string {
 
 /** The hosts, and how many of them change at a time. */
 export function inTurn(hosts: readonly string[], atOnce = 1): string {
-  if (hosts.length < 2) return listed(hosts);
-  if (atOnce === 1) return `${listed(hosts)}, one after the other`;
-  return `${listed(hosts)}, ${atOnce >= hosts.length ? "all at once" : `${atOnce} at a time`}`;
+  if (hosts.length < 2) return formatList(hosts);
+  if (atOnce === 1) return `${formatList(hosts)}, one after the other`;
+  return `${formatList(hosts)}, ${atOnce >= hosts.length ? "all at once" : `${atOnce} at a time`}`;
 }
 
 /** Settings by their paths, such as `evictionHard.memory.available`. */
@@ -51,7 +51,7 @@ function isShown(key: string, value = "default"): boolean {
 }
 
 /** The first few differences. */
-export function because(changes: readonly string[]): string {
+export function summarizeChanges(changes: readonly string[]): string {
   const more = changes.length > 4 ? [`and ${changes.length - 3} more`] : [];
   return [...changes.slice(0, more.length > 0 ? 3 : 4), ...more].join(", ");
 }

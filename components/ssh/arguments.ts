@@ -1,5 +1,5 @@
 import type { SshLogin } from "../../config/facts/logins";
-import { shellQuote } from "../steps/assignments";
+import { shellQuote } from "../text/assignments";
 
 /** What `ssh` needs besides a login. It does not read the user's configuration, because Pulumi does not either. */
 export interface SshAccess {

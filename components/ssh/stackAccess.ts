@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
+import { loginOf } from "../../config/facts/logins";
 import { knownHostsName } from "../../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../../config/sources/readLocalFile";
 import { inOpenSshFormat, keyForOpenSsh } from "../../config/sources/sshPrivateKey";
 import type { StackSettings } from "../../config/sources/stackSettings";
-import { loginOf } from "../engine/connection";
 import { sshArguments } from "./arguments";
 
 /** What says how to reach the hosts of a stack. */

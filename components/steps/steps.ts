@@ -1,46 +1,124 @@
-import type { ConversionSteps } from "./conversionSteps";
-import type { EndpointSteps } from "./endpointSteps";
-import type { EtcdSteps } from "./etcdSteps";
-import type { HostSteps } from "./hostSteps";
-import type { InspectionSteps } from "./inspectionSteps";
-import type { KeySteps } from "./keySteps";
-import type { KubernetesSteps } from "./kubernetesSteps";
-import type { LoadBalancerSteps } from "./loadBalancerSteps";
-import type { OperationSteps } from "./operationSteps";
-import type { TurnSteps } from "./turnSteps";
+// All steps, and the types that follow from their definitions.
+import { backupSteps } from "./backup";
+import { clusterSteps } from "./cluster";
+import { controlPlaneSteps } from "./controlPlane";
+import { conversionSteps } from "./conversion";
+import { harmless, required, type ParameterTable, type StepDefinition } from "./definition";
+import { endpointSteps } from "./endpoint";
+import { etcdSteps } from "./etcd";
+import { hostSteps } from "./host";
+import { inspectionSteps } from "./inspection";
+import { loadBalancerSteps } from "./loadBalancer";
+import { nodeSteps } from "./node";
+import { operationSteps } from "./operation";
+import { turnSteps } from "./turn";
 
-/**
- * The parameters of every step: the `: "${NAME:?}"` contract of `components/scripts/steps/<step>.sh` in TypeScript. A test
- * holds the two together.
- */
-export interface StepParameters
-  extends
-    HostSteps,
-    LoadBalancerSteps,
-    EndpointSteps,
-    EtcdSteps,
-    KubernetesSteps,
-    KeySteps,
-    TurnSteps,
-    OperationSteps,
-    ConversionSteps,
-    InspectionSteps {}
+const definitions = {
+  ...hostSteps,
+  ...loadBalancerSteps,
+  ...endpointSteps,
+  ...etcdSteps,
+  ...nodeSteps,
+  ...controlPlaneSteps,
+  ...clusterSteps,
+  ...turnSteps,
+  ...backupSteps,
+  ...operationSteps,
+  ...conversionSteps,
+  ...inspectionSteps,
+};
+type Definitions = typeof definitions;
 
-/** The name of a step: a file in components/scripts/steps; `claim` is in `launch`. */
-export type Step = keyof StepParameters;
+/** The name of a step, which is also that of its script. */
+export type Step = keyof Definitions;
+
+/** The definition of each step. */
+export const steps: Readonly<Record<Step, StepDefinition>> = definitions;
+
+/** The names of all steps. */
+export const stepNames = Object.keys(steps) as readonly Step[];
+
+/** The steps whose definitions have these properties, such as `{ program: "inspection" }`. */
+export type StepWith<Properties> = {
+  [S in Step]: Definitions[S] extends Properties ? S : never;
+}[Step];
 
 /** Steps that prepare a host for its role. */
-export type PrepareStep = "prepare-load-balancer" | "prepare-etcd" | "prepare-node";
-
-/** Steps for `registries`, which bring their own program. */
-export type RegistryStep = "check-registries" | "configure-registries";
-
-/** Steps that only read, and bring their own program. */
-export type InspectionStep = keyof InspectionSteps;
-
-/** Steps of `kubeadm-ha convert`, which bring their own program. */
-export type ConversionStep = keyof ConversionSteps;
+export type PrepareStep = StepWith<{ resources: readonly ["prepare"] }>;
 
 /** Steps that install keys and certificates. */
-export type CertificatesStep =
-  "certificates-control-plane" | "certificates-worker" | "certificates-etcd";
+export type CertificatesStep = StepWith<{ resources: readonly ["certificates"] }>;
+
+/** Steps that only read. */
+export type InspectionStep = StepWith<{ program: "inspection" }>;
+
+/** Steps of `kubeadm-ha convert`. */
+export type ConversionStep = StepWith<{ program: "conversion" }>;
+
+/** What the names of those Commands end with that can restart a member's kubelet. */
+export type DisturbingStep = Definitions[StepWith<{ turns: unknown }>]["turns"][number];
+
+/** The values of a table of parameters. */
+export type ValuesOf<Table extends ParameterTable> = {
+  -readonly [K in keyof Table as Table[K]["isOptional"] extends true ? never : K]: NonNullable<
+    Table[K]["value"]
+  >;
+} & {
+  -readonly [
+    K in keyof Table as Table[K]["isOptional"] extends true ? K : never
+  ]?: Table[K]["value"];
+};
+
+/** The values that a step gets, besides the host's name. */
+export type Values<S extends Step> = Omit<ValuesOf<Definitions[S]["parameters"]>, "HOST_NAME">;
+
+/** The values that each step's script reads. */
+export type StepParameters = { [S in Step]: Values<S> & { HOST_NAME: string } };
+
+/** The values of a step that a builder sets for the run and for the plan alike. Those in `Late` have the type `T`. */
+export type BuiltParameters<S extends Step, T = string, Late extends string = never> = {
+  readonly [K in keyof Values<S>]: K extends Late ? T : Values<S>[K];
+};
+
+/** The names of the values that only make a step run again. */
+export type TriggerName<S extends Step> = Definitions[S] extends { runsAgainFor: infer Table }
+  ? keyof Table
+  : never;
+
+/** The names of all values that a step's Command can have. */
+export type ParameterName<S extends Step> = S extends Step
+  ? keyof StepParameters[S] | TriggerName<S> | "GENERATION" | "MACHINE" | "BASELINE" | "REPEATED"
+  : never;
+
+type EndingOf<S extends Step> = Definitions[S] extends { resources: readonly string[] }
+  ? Definitions[S]["resources"][number]
+  : S;
+
+/** The names that a step's Commands can have, such as `cp1-update`, or `begin-update-cp1` for a turn. */
+export type CommandName<S extends Step = Step> =
+  S extends `${infer Point extends "begin" | "end"}-turn`
+    ? `${string}${Point}-${string}`
+    : EndingOf<S> | `${string}-${EndingOf<S>}`;
+
+/** The steps that a Command with this name can run. */
+export type StepNamed<Name> = { [S in Step]: Name extends CommandName<S> ? S : never }[Step];
+
+/** A step's parameters and the values that make it run again, in the order of its standard input. */
+export function tableOf(step: Step): ParameterTable {
+  const { parameters, runsAgainFor } = steps[step];
+  const hostName: ParameterTable =
+    "HOST_NAME" in parameters ? {} : { HOST_NAME: harmless(required()) };
+  return { ...hostName, ...parameters, ...runsAgainFor };
+}
+
+/** The values as a step gets them: in the order of its definition, and without those that it leaves out. */
+export function writtenValues(step: Step, values: object): Record<string, string> {
+  const given = values as Readonly<Record<string, string | undefined>>;
+  const written: Record<string, string> = {};
+  for (const [name, { omitsEmpty }] of Object.entries(tableOf(step))) {
+    const value = given[name];
+    if (value === undefined || (value === "" && omitsEmpty)) continue;
+    written[name] = value;
+  }
+  return written;
+}

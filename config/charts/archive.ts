@@ -4,9 +4,9 @@ import { FAILSAFE_SCHEMA } from "js-yaml";
 import { list } from "tar";
 
 import type { ChartSpec } from "../schema/chart";
-import { valueAt } from "../schema/fragments/tree";
 import { ociDigestOf } from "../sha256";
 import { readLocalBytes, whyUnreadable } from "../sources/readLocalFile";
+import { valueAt } from "../tree";
 import { loadYaml } from "../yaml";
 import { chartCache, writeToCache } from "./cache";
 import { download, type Logins } from "./download";

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { isTree } from "../schema/fragments/tree";
+import { isTree } from "../tree";
 import { withActions } from "./actions";
 import type { Archive } from "./archive";
 import type { ChartEntry } from "./chartsOf";

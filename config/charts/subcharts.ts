@@ -1,5 +1,5 @@
 // Finds a rendered template in its archive. Helm calls a subchart by its alias or its name, and not by its folder.
-import { valueAt } from "../schema/fragments/tree";
+import { valueAt } from "../tree";
 import { loadYaml } from "../yaml";
 import type { Archive } from "./archive";
 

@@ -2,8 +2,6 @@ import { coerce } from "semver";
 
 import { badEtcdRelease } from "../facts/etcdReleases";
 import { poolEntriesOf } from "../facts/pools";
-import { valueAt } from "../schema/fragments/tree";
-import type { HostSpec, Spec } from "../schema/spec";
 import {
   dedicatedLoadBalancersOf,
   etcdPlacementOf,
@@ -11,6 +9,8 @@ import {
   majorityOf,
   nodesOf,
 } from "../facts/topology";
+import type { HostSpec, Spec } from "../schema/spec";
+import { valueAt } from "../tree";
 
 /** From this number of nodes on, etcd needs machines of its own: docs/start/topologies.md, "How many machines, and how large". */
 const manyNodes = 100;

@@ -11,11 +11,11 @@ import {
 } from "../facts/apiServerFiles";
 import { specOfHost } from "../facts/ownSettings";
 import { ownArguments, withProfile } from "../profile/withProfile";
-import { asTree, isTree, listAt, type Tree } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
 import { sealedValue } from "../sources/stackFile";
 import { unknownTags, yaml12 } from "../sources/yamlSchemas";
+import { asTree, isTree, listAt, type Tree } from "../tree";
 import { loadYamlDocuments, publicReason } from "../yaml";
 import { nearestKey } from "./nearestKey";
 import type { Problem } from "./problem";

@@ -1,10 +1,10 @@
 import type { z } from "zod";
 
-import { isTree } from "../schema/fragments/tree";
-import type { Settings } from "./rules/rule";
+import type { HostEntry, Role } from "../facts/topology";
 import { controlPlane, host, worker } from "../schema/hosts";
 import { specSchema, type HostSpec } from "../schema/spec";
-import type { HostEntry, Role } from "../facts/topology";
+import { isTree } from "../tree";
+import type { Settings } from "./rules/rule";
 
 /** Takes the place of an invalid entry, so that its list keeps its length. */
 const placeholder = { name: "x", address: "192.0.2.1" };

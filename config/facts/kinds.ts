@@ -5,7 +5,7 @@ export interface GroupKind {
   readonly group: string;
 }
 
-/** Kubernetes' own API groups that end in `.k8s.io`, without that ending. `components/scripts/kubernetes/prune.sh` has the same list. */
+/** Kubernetes' own API groups that end in `.k8s.io`, without that ending. `components/scripts/addons/prune.sh` has the same list. */
 export const builtInGroups: readonly string[] = [
   ...["admissionregistration", "apiextensions", "apiregistration", "authentication"],
   ...["authorization", "certificates", "coordination", "discovery", "events"],

@@ -1,6 +1,6 @@
 import { gte, lte } from "semver";
 
-import { valueAt, type Tree } from "../schema/fragments/tree";
+import { valueAt, type Tree } from "../tree";
 import { knownMinorOf } from "./knownMinors";
 
 /** The tags that are built into a release of kubeadm, from this release on until the next row. */

@@ -111,3 +111,13 @@ function knownKeys(
   const keys = findHostKeys(text, [...(ssh.bastion ? [ssh.bastion] : []), ...servers]);
   return ({ host, port }) => keys.get(knownHostsName(host, port));
 }
+
+/** How one logs in to a host. */
+export function loginOf(
+  { logins }: { readonly logins: ReadonlyMap<string, SshLogin> },
+  hostName: string,
+): SshLogin {
+  const login = logins.get(hostName);
+  if (login === undefined) throw new Error(`no SSH login is known for ${hostName}`);
+  return login;
+}

@@ -1,6 +1,6 @@
 import { argumentsOf } from "../checks/rules/extraArgs";
-import { isTree, valueAt, withValue, type Tree } from "../schema/fragments/tree";
 import type { ControlPlaneSpec, HostAddress, PoolSpec, Spec } from "../schema/spec";
+import { isTree, valueAt, withValue, type Tree } from "../tree";
 
 /** The settings in a node's entry that differ from those of all nodes. */
 export type OwnSettings = Pick<

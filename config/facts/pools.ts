@@ -1,6 +1,6 @@
 // A pool's settings are merged into its workers' entries when the stack file is read, so the components see ordinary workers.
-import { isTree, type Tree } from "../schema/fragments/tree";
 import type { HostAddress, PoolSpec, Spec, WorkerSpec } from "../schema/spec";
+import { isTree, type Tree } from "../tree";
 import { hasEntries } from "./ownSettings";
 
 type Pools = Pick<Spec, "pools">;

@@ -1,7 +1,7 @@
 /** The port of the API server on every control plane. */
 export const apiServerPort = 6443;
 
-/** The port of nginx's health check on the loopback address of a load balancer host (components/loadBalancer/render/nginx.ts). */
+/** The port of nginx's health check on the loopback address of a load balancer host (components/render/loadBalancer/nginx.ts). */
 export const nginxHealthPort = 8405;
 
 /** The ports of an etcd member. Metrics are plain HTTP. */

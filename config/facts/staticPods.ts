@@ -1,7 +1,7 @@
 // The user's static pods as one control plane gets them.
-import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
 import type { ControlPlaneSpec, HostAddress, Spec } from "../schema/spec";
 import type { StaticPodSpec } from "../schema/staticPods";
+import { isTree, valueAt, type Tree } from "../tree";
 import { loadYaml } from "../yaml";
 
 /** Where the kubelet looks for static pods. */

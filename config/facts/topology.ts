@@ -232,3 +232,8 @@ export function nodesForPods({ controlPlanes, workers }: Spec): readonly NodeSpe
     ({ taints }) => taints.every(({ effect }) => effect === "PreferNoSchedule"),
   );
 }
+
+/** A host's digest in `adopt.hosts`; `undefined` for a host that is not to be taken over. */
+export function adoptionDigestOf({ adopt }: Spec, name: string): string | undefined {
+  return new Map(Object.entries(adopt?.hosts ?? {})).get(name);
+}

@@ -1,5 +1,5 @@
-import { isTree, listAt, valueAt } from "../schema/fragments/tree";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import { isTree, listAt, valueAt } from "../tree";
 import { loadYaml } from "../yaml";
 import { healthPaths } from "./files";
 

@@ -1,7 +1,7 @@
 import { minor as minorOf } from "semver";
 
 import type { Spec } from "../schema/spec";
-import type { Tree } from "../schema/fragments/tree";
+import type { Tree } from "../tree";
 
 /** The names of the profile's files on the control planes. */
 export const profileFiles = {

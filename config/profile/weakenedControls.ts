@@ -15,9 +15,9 @@ import {
   wantsServingCertificates,
 } from "../facts/servingCertificates";
 import { hostEntriesOf } from "../facts/topology";
-import { valueAt } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath, type ControlPlaneFiles } from "../sources/controlPlaneFiles";
+import { valueAt } from "../tree";
 import {
   argumentControls,
   kubeletControls,

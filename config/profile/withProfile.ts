@@ -3,9 +3,9 @@ import { minor as minorOf } from "semver";
 
 import { argumentsOf, argumentValues } from "../checks/rules/extraArgs";
 import { kubeadmApi } from "../facts/versions";
-import { isTree, valueAt, type Tree } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
 import { controlPlaneFilesPath } from "../sources/controlPlaneFiles";
+import { isTree, valueAt, type Tree } from "../tree";
 import { argumentControls, kubeletControls, type Component } from "./controls";
 import {
   auditFolder,

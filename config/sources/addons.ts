@@ -1,6 +1,6 @@
 import { clusterScopedKinds, isCustom, type GroupKind } from "../facts/kinds";
-import { isTree, valueAt } from "../schema/fragments/tree";
 import type { Spec } from "../schema/spec";
+import { isTree, valueAt } from "../tree";
 import { readManifest, type ManifestObject } from "./manifest";
 import { readLocalFile } from "./readLocalFile";
 

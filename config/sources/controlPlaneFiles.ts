@@ -7,7 +7,7 @@ import type { Problem } from "../checks/problem";
 /** The folder on control planes that has these files. Settings of Kubernetes' components name them with it. */
 export const controlPlaneFilesPath = "/etc/kubernetes/files";
 
-/** The name of the one with the generated key for Secrets (components/scripts/kubernetes/encryption.sh). */
+/** The name of the one with the generated key for Secrets (components/scripts/control-plane/encryption.sh). */
 export const encryptionFile = "kubeadm-ha-encryption.yaml";
 
 /** The contents of files on the control planes, by name. */

@@ -1,7 +1,7 @@
 import { YAMLException, type Schema } from "js-yaml";
 
 import { groupOf } from "../facts/kinds";
-import { isTree, type Tree } from "../schema/fragments/tree";
+import { isTree, type Tree } from "../tree";
 import {
   exceedsAliasLimit,
   ExcessiveAliases,

@@ -1,30 +1,29 @@
-import { apiServerFileProblems } from "../checks/apiServerFileProblems";
-import { backupCredentialsProblems } from "./backupCredentials";
 import { chartsOf } from "../charts/chartsOf";
-import { chartSecretsProblems } from "./chartSecrets";
-import { staticPodSecretProblems } from "../checks/rules/staticPods";
-import { controlPlaneFilesProblems, parseSecretFiles } from "./controlPlaneFiles";
-import { etcdAccessProblems } from "./etcdAccess";
-import { ownKeysProblems } from "./ownKeys";
-import { registryPasswordsProblems } from "./registryPasswords";
-import { secrecyProblems } from "../checks/secrecyProblems";
-import { localFileProblems } from "../checks/localFileProblems";
-import { loginsOf, type SshLogin } from "../facts/logins";
-import { separateLostHosts } from "../facts/lostHosts";
-import { dnsLabel } from "../schema/values";
-import type { NamedSpec } from "../schema/spec";
-import type { SecretKey, StackFile } from "./stackFile";
-import type { HostEntry } from "../facts/topology";
-import { validate } from "../checks/validate";
+import { apiServerFileProblems } from "../checks/apiServerFileProblems";
 import { withEmptySections } from "../checks/emptySections";
 import { withInvisibleNamed } from "../checks/invisibleProblems";
-import { madeVisible } from "./invisibleCharacters";
 import { layoutProblems } from "../checks/layoutProblems";
+import { localFileProblems } from "../checks/localFileProblems";
 import type { Problem } from "../checks/problem";
+import { staticPodSecretProblems } from "../checks/rules/staticPods";
 import { sizeProblems } from "../checks/sizeProblems";
 import { sortProblems } from "../checks/sortProblems";
 import { tagProblems } from "../checks/tagProblems";
+import { validate } from "../checks/validate";
 import { validPartOf } from "../checks/validPart";
+import { loginsOf, type SshLogin } from "../facts/logins";
+import { separateLostHosts } from "../facts/lostHosts";
+import type { HostEntry } from "../facts/topology";
+import { specSchema, type NamedSpec } from "../schema/spec";
+import { dnsLabel } from "../schema/values";
+import { backupCredentialsProblems } from "./backupCredentials";
+import { chartSecretsProblems } from "./chartSecrets";
+import { controlPlaneFilesProblems, parseSecretFiles } from "./controlPlaneFiles";
+import { etcdAccessProblems } from "./etcdAccess";
+import { madeVisible } from "./invisibleCharacters";
+import { ownKeysProblems } from "./ownKeys";
+import { registryPasswordsProblems } from "./registryPasswords";
+import { secretKeys, type SecretKey, type StackFile } from "./stackFile";
 
 /** The validated settings of a cluster. They do not need Pulumi's library, which takes a second to load. */
 export interface StackSettings {
@@ -132,4 +131,23 @@ export function problemsText(fileName: string, problems: readonly Problem[]): st
   );
   const count = problems.length === 1 ? "a problem" : `${problems.length} problems`;
   return `${fileName} has ${count}; nothing was changed:\n${lines.join("\n")}`;
+}
+
+/** Secrets are encrypted in the stack file. Settings are not: their values are also plain text in Pulumi's state. */
+function secrecyProblems(file: StackFile): Problem[] {
+  const { encryptedKeys, values } = file;
+  const settings = Object.keys(specSchema.shape)
+    .filter((key) => key in values && encryptedKeys.includes(key))
+    .map((path) => ({
+      path,
+      message:
+        "is encrypted, but would be plain text in Pulumi's state; set it without --secret (for secret files on control planes, use secretFiles; for a chart's values, chartSecrets)",
+    }));
+  const secrets = secretKeys
+    .filter((key) => file[key] !== undefined && !encryptedKeys.includes(key))
+    .map((path) => ({
+      path,
+      message: `must be encrypted: remove it with \`pulumi config rm ${path}\`, and set it again as kubeadm-ha/docs/reference/configuration.md describes`,
+    }));
+  return [...settings, ...secrets];
 }

@@ -1,6 +1,6 @@
 import { DEFAULT_SCHEMA } from "js-yaml";
 
-import { asTree } from "../schema/fragments/tree";
+import { asTree } from "../tree";
 import { loadYamlDocuments } from "../yaml";
 import { unknownTags } from "./yamlSchemas";
 

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { clusterType } from "../../components/urns";
 import { settle } from "../../components/engine/settle";
+import { clusterType } from "../../components/state/urns";
 import type { HighlyAvailableClusterArgs } from "../args";
 import { HighlyAvailableCluster } from "../cluster";
 import schema from "./schema.json";

@@ -1,7 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { clusterProblems, lastingProblems, runbookOf } from "../../cli/clusterProblems";
+import {
+  clusterProblems,
+  lastingProblems,
+  runbookOf,
+} from "../../cli/commands/status/clusterProblems";
 
 const root = join(__dirname, "..", "..");
 const [, ...sections] = readFileSync(join(root, "docs/runbooks.md"), "utf8").split(/^## /m);

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { completionScripts } from "../../cli/completion/scripts";
+import { completionScripts } from "../../cli/commands/completion/scripts";
 import { commandNames, createProgram } from "../../cli/program";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-completion-"));

@@ -1,22 +1,22 @@
 // The question of the commands that disturb a cluster. tests/cli/upgrade/upgrade.test.ts has that of `upgrade`.
-import { openCluster } from "../../cli/convert/cluster";
+import { openCluster } from "../../cli/commands/convert/cluster";
 import { createProgram } from "../../cli/program";
-import { readStack } from "../../cli/stack";
-import { StackHosts } from "../../cli/stackHosts";
+import { StackHosts } from "../../cli/shared/hosts/stackHosts";
+import { readStack } from "../../cli/shared/project/stack";
 import { specOf } from "../support/spec";
 import { stackFile } from "../support/stackFile";
 import { fakeTerminal } from "../support/terminal";
 
-jest.mock("../../cli/stack");
-jest.mock("../../cli/stackHosts", () => ({
-  ...jest.requireActual("../../cli/stackHosts"),
+jest.mock("../../cli/shared/project/stack");
+jest.mock("../../cli/shared/hosts/stackHosts", () => ({
+  ...jest.requireActual("../../cli/shared/hosts/stackHosts"),
   StackHosts: jest.fn(),
 }));
-jest.mock("../../cli/convert/cluster");
-jest.mock("../../cli/drill/client");
-jest.mock("../../cli/release/halfDoneChanges");
-jest.mock("../../cli/release/hosts");
-jest.mock("../../cli/release/release");
+jest.mock("../../cli/commands/convert/cluster");
+jest.mock("../../cli/commands/drill/client");
+jest.mock("../../cli/commands/release/halfDoneChanges");
+jest.mock("../../cli/commands/release/hosts");
+jest.mock("../../cli/commands/release/release");
 
 const begun = "the work has begun";
 const begin = () => Promise.reject(new Error(begun));

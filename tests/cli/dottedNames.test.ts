@@ -1,8 +1,8 @@
-import { readIdentities } from "../../cli/adopt/own/hostIdentity";
-import { ownerFindings } from "../../cli/adopt/own/owner";
-import { dashboard } from "../../cli/monitoring/dashboard";
-import { namePattern } from "../../cli/monitoring/rule";
-import { StackHosts } from "../../cli/stackHosts";
+import { readIdentities } from "../../cli/commands/adopt/own/hostIdentity";
+import { ownerFindings } from "../../cli/commands/adopt/own/owner";
+import { dashboard } from "../../cli/commands/monitoring/dashboard";
+import { namePattern } from "../../cli/commands/monitoring/rule";
+import { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import { loginsOf } from "../../config/facts/logins";
 import { separateLostHosts } from "../../config/facts/lostHosts";
 import { specOf } from "../support/spec";

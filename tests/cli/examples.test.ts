@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 
-import { commandsIn, createProgram, pathOf } from "../../cli/program";
+import { createProgram } from "../../cli/program";
+import { commandsIn, pathOf } from "../../cli/shared/terminal/commandLine";
 import { helpOf } from "../../tools/reference/commands";
 
 /** The arguments of an example's command, as a shell passes them. */

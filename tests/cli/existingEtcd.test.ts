@@ -1,10 +1,10 @@
-import { planFault } from "../../cli/drill/faults";
-import { maintainedHostsOf, outageOf } from "../../cli/maintenance/hosts";
-import { maintain } from "../../cli/maintenance/maintain";
-import { alertsOf } from "../../cli/monitoring/alerts";
-import { dashboard } from "../../cli/monitoring/dashboard";
-import { scrapeJobs } from "../../cli/monitoring/jobs";
-import { NodeTurns } from "../../cli/turns/nodeTurns";
+import { planFault } from "../../cli/commands/drill/faults";
+import { maintainedHostsOf, outageOf } from "../../cli/shared/hosts/maintainedHosts";
+import { maintain } from "../../cli/commands/maintenance/maintain";
+import { alertsOf } from "../../cli/commands/monitoring/alerts";
+import { dashboard } from "../../cli/commands/monitoring/dashboard";
+import { scrapeJobs } from "../../cli/commands/monitoring/jobs";
+import { NodeTurns } from "../../cli/shared/turns/nodeTurns";
 import { FakeHosts } from "../support/fakeHosts";
 import { ObservedCluster } from "../support/observedCluster";
 import { specOf } from "../support/spec";

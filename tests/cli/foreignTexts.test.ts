@@ -1,16 +1,16 @@
 // Texts from the cluster, from hosts and from hooks stay text in a terminal and in Markdown.
-import { note, print } from "../../cli/print";
-import { report } from "../../cli/status/report";
-import { waitForHealth } from "../../cli/status/waitForHealth";
-import { previewLines, withMayInterrupt } from "../../cli/turns/preview";
+import { note, print } from "../../cli/shared/terminal/print";
+import { report } from "../../cli/commands/status/report";
+import { waitForHealth } from "../../cli/commands/status/waitForHealth";
+import { previewLines, withMayInterrupt } from "../../cli/shared/turns/preview";
 import { markdownList, planMarkdown } from "../../components/plan/text";
 import { ObservedCluster } from "../support/observedCluster";
 import { stackFile } from "../support/stackFile";
 import { fakeTerminal } from "../support/terminal";
 
-jest.mock("../../cli/stack");
-jest.mock("../../cli/stackHosts");
-jest.mock("../../cli/status/waitForHealth");
+jest.mock("../../cli/shared/project/stack");
+jest.mock("../../cli/shared/hosts/stackHosts");
+jest.mock("../../cli/commands/status/waitForHealth");
 
 let printed: string;
 beforeEach(() => {

@@ -1,4 +1,4 @@
-import { withProgress } from "../../cli/progress";
+import { withProgress } from "../../cli/shared/terminal/progress";
 
 let written: string;
 beforeEach(() => {

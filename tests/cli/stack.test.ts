@@ -2,15 +2,15 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { runPulumi } from "../../cli/pulumi";
-import { readStack } from "../../cli/stack";
+import { runPulumi } from "../../cli/shared/project/pulumi";
+import { readStack } from "../../cli/shared/project/stack";
 import { absolutePath } from "../../config/sources/readLocalFile";
 import { recordOf } from "../../config/sources/settingsRecord";
 import { resolveSettings } from "../../config/sources/stackSettings";
 import { sshKey } from "../support/sshKey";
 import { agent, hostKey, stackFile } from "../support/stackFile";
 
-jest.mock("../../cli/pulumi");
+jest.mock("../../cli/shared/project/pulumi");
 delete process.env["SSH_AUTH_SOCK"];
 
 const [checkout, folder] = [process.cwd(), mkdtempSync(path.join(tmpdir(), "kubeadm-ha-stack-"))];

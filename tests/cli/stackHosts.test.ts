@@ -4,10 +4,10 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../cli/failure";
-import { groupsOf, StackHosts } from "../../cli/stackHosts";
-import type { Stack } from "../../cli/stack";
-import { formatGuard } from "../../components/steps/bundle";
+import { Failure } from "../../cli/shared/terminal/failure";
+import { groupsOf, StackHosts } from "../../cli/shared/hosts/stackHosts";
+import type { Stack } from "../../cli/shared/project/stack";
+import { formatGuard } from "../../components/programs/bundle";
 
 jest.mock("node:child_process", () => ({ spawn: jest.fn() }));
 const { spawn: start, execFileSync } =

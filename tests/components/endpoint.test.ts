@@ -1,4 +1,4 @@
-import { mentionPattern } from "../../components/endpoint/move";
+import { mentionPattern } from "../../components/state/endpointMove";
 import { beginRun, edited, stateAfter, type State } from "../support/plans";
 import { plan as register, standardInput } from "../support/product";
 import { agent, hosts, stackFile } from "../support/stackFile";

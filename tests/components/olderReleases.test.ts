@@ -1,13 +1,13 @@
 // What keeps an older release from harming a stack, and what a newer one does after such a release has run.
 import { readFileSync } from "node:fs";
 
-import { Failure } from "../../cli/failure";
-import { clusterIn } from "../../cli/state";
-import { formatType, storedFormat } from "../../components/format";
-import { keyChangeIn } from "../../components/pki/keyRecord";
-import type { KeyState } from "../../components/pki/keyState";
-import { stackState } from "../../components/plan/state";
-import { clusterType } from "../../components/urns";
+import { Failure } from "../../cli/shared/terminal/failure";
+import { clusterIn } from "../../cli/shared/project/state";
+import { formatType, storedFormat } from "../../components/state/format";
+import { keyChangeIn } from "../../components/resources/pki/keyRecord";
+import type { KeyState } from "../../components/state/keyState";
+import { stackState } from "../../components/state/state";
+import { clusterType } from "../../components/state/urns";
 import { recordOf, type SettingsRecord } from "../../config/sources/settingsRecord";
 import { formerState } from "../support/formerState";
 import { after, firstKeys } from "../support/keyStates";

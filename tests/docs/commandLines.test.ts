@@ -3,7 +3,8 @@ import { join } from "node:path";
 
 import { CommanderError } from "commander";
 
-import { commandNames, commandsIn, createProgram } from "../../cli/program";
+import { commandNames, createProgram } from "../../cli/program";
+import { commandsIn } from "../../cli/shared/terminal/commandLine";
 import { pages } from "../support/pages";
 import { root } from "../support/stackFiles";
 

@@ -25,6 +25,11 @@ it("the manual names the tarball that `npm pack` makes", () => {
 it("only --version, a bundle and the support archive read the version, so a release changes no resource", () => {
   const reads = String.raw`packageVersion|npm_package_version|(from |require\()"[./]*package\.json"`;
   expect(gitGrep("-lE", reads, "--", "index.ts", "cli", "components", "config", "library")).toEqual(
-    ["cli/bundle/create.ts", "cli/packageFolder.ts", "cli/program.ts", "cli/support/collect.ts"],
+    [
+      "cli/commands/bundle/create.ts",
+      "cli/shared/terminal/packageFolder.ts",
+      "cli/program.ts",
+      "cli/commands/support/collect.ts",
+    ],
   );
 });

@@ -79,7 +79,7 @@ describe("CI's choice", () => {
   });
 
   test("puts a narrow subject before a wide one", () => {
-    const files = ["components/hosts/host.ts", "config/charts/helm.ts"];
+    const files = ["components/resources/hosts/host.ts", "config/charts/helm.ts"];
     const first = candidatesOfCi({ files, turn: 0 }).find(({ group }) => group.part === undefined);
     expect(first?.reason).toBe("changed: config/charts/helm.ts");
   });

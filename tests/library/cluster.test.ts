@@ -90,7 +90,7 @@ describe.each([
   });
 });
 
-it("a preview need not know a node's IPv6 address, and shows no stand-in for it", async () => {
+it("a preview need not know a node's IPv6 address, and shows no placeholder for it", async () => {
   const file: any = dualStack(stackFile({ controlPlanes: 1, workers: 0 }, agent));
   const controlPlanes = () => [
     { ...file.controlPlanes[0], ipv6Address: late("v6", "2001:db8::1") },
@@ -130,7 +130,7 @@ it("a machine's id makes all its steps run again, but is not in its identity", a
   expect(withId.filter(differs)).toEqual(ofWorker);
 });
 
-it("stand-ins for addresses avoid the cluster's subnets", async () => {
+it("placeholders for addresses avoid the cluster's subnets", async () => {
   const file: any = stackFile(
     { workers: 0 },
     { ...agent, network: { podSubnet: "198.18.0.0/15" } },

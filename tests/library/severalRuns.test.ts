@@ -1,7 +1,7 @@
 // One process may serve several runs, as with inline programs of the Automation API, and one run may have several clusters.
 import * as pulumi from "@pulumi/pulumi";
 
-import { addressFor, hasStandIn } from "../../components/engine/standIns";
+import { addressFor, hasPlaceholder } from "../../components/engine/placeholders";
 import { readStackFile } from "../../config/readStackFile";
 import { HighlyAvailableCluster, type HighlyAvailableClusterArgs } from "../../library";
 import { formerState } from "../support/formerState";
@@ -41,9 +41,9 @@ it("what stands in for an unknown address in one preview is an ordinary address 
   const preview = async (program: () => boolean) =>
     (await registrations(program, outputsOf, { ...stack, preview: true })).result;
   let address = "";
-  const remember = () => hasStandIn((address = addressFor(pulumi.output("late"), "198.19")));
+  const remember = () => hasPlaceholder((address = addressFor(pulumi.output("late"), "198.19")));
   expect(await preview(remember)).toBe(true);
-  expect(await preview(() => hasStandIn(address))).toBe(false);
+  expect(await preview(() => hasPlaceholder(address))).toBe(false);
 });
 
 it("a key counts as encrypted without the environment that an inline program lacks", async () => {

@@ -1,12 +1,12 @@
 // Times are too noisy for a test, so these goldens count their causes: the programs that the steps of a creation and of `kubeadm-ha status`
 // start on a host where nothing goes wrong. After an intended change, run `npm run test:golden:update`.
-import { accessRbac, joinRbac } from "../../components/kubernetes/render/accessRbac";
-import { drainRbac } from "../../components/kubernetes/render/drainRbac";
-import { fixedSettings } from "../../components/kubernetes/render/fixedSettings";
+import { accessRbac, joinRbac } from "../../components/render/keys/accessRbac";
+import { drainRbac } from "../../components/render/kubernetes/addonParameters";
+import { fixedSettings } from "../../components/render/kubernetes/fixedSettings";
 import {
   initConfiguration,
   kubeProxyConfiguration,
-} from "../../components/kubernetes/render/kubeadm";
+} from "../../components/render/kubernetes/kubeadm";
 import { yamlDocument } from "../../components/text/yaml";
 import { FakeCluster } from "../support/fakeCluster";
 import { pkiFiles } from "../support/files";

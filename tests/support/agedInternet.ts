@@ -5,7 +5,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
 
-import { kubernetesPackages } from "../../components/hosts/packages";
+import { kubernetesPackages } from "../../components/render/hosts/packages";
 import { indexRepositories, type Repository } from "../../lab/build/aptIndex";
 import { architecture } from "../../lab/build/architecture";
 import { makeDeb } from "../../lab/build/debPackage";

@@ -6,8 +6,8 @@ import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-import { assignments } from "../../components/steps/assignments";
-import { installedScripts } from "../../components/steps/bundle";
+import { assignments } from "../../components/text/assignments";
+import { installedScripts } from "../../components/programs/bundle";
 import { attempt } from "../../lab/process";
 import { issue } from "./companyPki";
 import type { Outcome } from "./sandbox";

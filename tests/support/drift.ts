@@ -1,4 +1,4 @@
-import { answerIn, type HostAnswer } from "../../cli/drift/hostAnswer";
+import { answerIn, type HostAnswer } from "../../cli/commands/drift/hostAnswer";
 import type { Role } from "../../config/facts/topology";
 import type { Outcome, Sandbox } from "./sandbox";
 

@@ -1,5 +1,5 @@
 import type { StepParameters } from "../../components/steps/steps";
-import { etcdEnvironment, etcdUnit } from "../../components/etcd/render/member";
+import { etcdEnvironment, etcdUnit } from "../../components/render/etcd/member";
 
 /** The address of `etcd1`, `etcd2` … in the tests. */
 export function addressOf(name: string): string {

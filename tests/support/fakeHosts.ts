@@ -1,6 +1,10 @@
-import { Failure, Unreachable } from "../../cli/failure";
-import type { StackHosts } from "../../cli/stackHosts";
-import type { AffectedApplication, TurnPreview, TurnQuestion } from "../../cli/turns/preview";
+import { Failure, Unreachable } from "../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../cli/shared/hosts/stackHosts";
+import type {
+  AffectedApplication,
+  TurnPreview,
+  TurnQuestion,
+} from "../../cli/shared/turns/preview";
 
 /** A Deployment of the namespace `default`, with what a turn does to it. */
 export function affected(

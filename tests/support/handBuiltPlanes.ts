@@ -1,11 +1,11 @@
 import * as yaml from "js-yaml";
 
-import { describeControlPlanes } from "../../cli/adopt/controlPlanes/describe";
-import type { Description } from "../../cli/adopt/description";
-import type { FoundNode } from "../../cli/adopt/foundCluster";
-import { Failure } from "../../cli/failure";
-import { assignments } from "../../components/steps/assignments";
-import { inspectionProgram } from "../../components/steps/bundle";
+import { describeControlPlanes } from "../../cli/commands/adopt/controlPlanes/describe";
+import type { Description } from "../../cli/commands/adopt/description";
+import type { FoundNode } from "../../cli/commands/adopt/foundCluster";
+import { Failure } from "../../cli/shared/terminal/failure";
+import { programOf } from "../../components/programs/bundle";
+import { assignments } from "../../components/text/assignments";
 import { validate } from "../../config/checks/validate";
 import { kubeadmApi } from "../../config/facts/versions";
 import { controlPlaneFilesProblems } from "../../config/sources/controlPlaneFiles";
@@ -143,7 +143,7 @@ export class HandBuiltPlanes {
           ),
         ),
       inspect: async (step, parameters) => {
-        const program = assignments({ ...parameters, HOST_NAME: name }) + inspectionProgram(step);
+        const program = assignments({ ...parameters, HOST_NAME: name }) + programOf(step);
         // sudo may pass on the proxy of /etc/environment.
         const { code, stdout, stderr } = this.machine.run(
           ["env", "no_proxy=.example.com", "bash", "-s"],

@@ -1,7 +1,7 @@
 import type { StepParameters } from "../../components/steps/steps";
-import { kubernetesRepository } from "../../components/hosts/render/apt";
-import { configParameters, registryMirror } from "../../components/kubernetes/render/containerd";
-import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { kubernetesRepository } from "../../components/render/hosts/apt";
+import { configParameters, registryMirror } from "../../components/render/kubernetes/containerd";
+import { imagesConfiguration } from "../../components/render/kubernetes/kubeadm";
 import { FakeCluster } from "./fakeCluster";
 import { Sandbox, type Outcome } from "./sandbox";
 

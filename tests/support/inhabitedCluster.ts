@@ -1,9 +1,9 @@
-import type { TurnPreview, TurnQuestion } from "../../cli/turns/preview";
-import { assignments } from "../../components/steps/assignments";
-import { broughtProgram } from "../../components/steps/bundle";
+import type { TurnPreview, TurnQuestion } from "../../cli/shared/turns/preview";
+import { programOf } from "../../components/programs/bundle";
+import { rulesParameter, type TurnRules } from "../../components/render/turns/rules";
 import type { StepParameters } from "../../components/steps/steps";
-import type { TurnKind } from "../../components/steps/turnSteps";
-import { rulesParameter, type TurnRules } from "../../components/turns/rules";
+import type { TurnKind } from "../../components/steps/turn";
+import { assignments } from "../../components/text/assignments";
 import { FakeCluster } from "./fakeCluster";
 import { Sandbox, type Outcome } from "./sandbox";
 
@@ -58,7 +58,7 @@ export class InhabitedCluster extends Sandbox {
   /** Asks `preview-turns`, as a command does. */
   preview(question: TurnQuestion): TurnPreview {
     const parameters = assignments({ ...this.shared(), QUESTION: JSON.stringify(question) });
-    const program = broughtProgram("preview-turns", "control-plane");
+    const program = programOf("preview-turns");
     const { code, stdout, stderr } = this.run(["bash", "-s"], parameters + program);
     expect([code, stderr]).toEqual([0, ""]);
     return JSON.parse(stdout) as TurnPreview;

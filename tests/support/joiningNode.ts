@@ -1,5 +1,5 @@
 import type { StepParameters } from "../../components/steps/steps";
-import { joinConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { joinConfiguration } from "../../components/render/kubernetes/kubeadm";
 import { FakeCluster } from "./fakeCluster";
 import { FakeEtcd } from "./fakeEtcd";
 import { pkiFiles } from "./files";

@@ -1,5 +1,5 @@
-import { keyChangeOf, type KeyChange } from "../../components/pki/keyChange";
-import { certificateSuffix, type KeyState } from "../../components/pki/keyState";
+import { keyChangeOf, type KeyChange } from "../../components/plan/keys/keyChange";
+import { certificateSuffix, type KeyState } from "../../components/state/keyState";
 import { keys as schema } from "../../config/schema/keys";
 import { parseOwnKeys } from "../../config/sources/ownKeys";
 import { issue } from "./companyPki";

@@ -1,4 +1,4 @@
-import type { KubeadmCluster } from "../../components/kubernetes/render/kubeadmCluster";
+import type { KubeadmCluster } from "../../components/render/kubernetes/kubeadmCluster";
 import { kubeadmApi } from "../../config/facts/versions";
 
 /** A cluster as kubeadm's configuration describes it, without any fragment of the user's. */

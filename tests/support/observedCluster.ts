@@ -1,7 +1,7 @@
-import { Failure, TimedOut } from "../../cli/failure";
-import type { HostFacts, NodeFacts, PodFacts } from "../../cli/status/facts";
-import { picture } from "../../cli/status/picture";
-import { statusOf, type Known, type Status } from "../../cli/status/status";
+import { Failure, TimedOut } from "../../cli/shared/terminal/failure";
+import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/facts";
+import { picture } from "../../cli/commands/status/picture";
+import { statusOf, type Known, type Status } from "../../cli/commands/status/status";
 import type { Spec, SpecInput } from "../../config/schema/spec";
 import {
   etcdMembersOf,

@@ -1,6 +1,6 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 
-import { shellQuote } from "../../components/steps/assignments";
+import { shellQuote } from "../../components/text/assignments";
 import { issue, ofCa } from "./companyPki";
 
 /** What an ID token says. */

@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { encryptsSecrets } from "../../components/kubernetes/encryption";
-import { keyChangeIn } from "../../components/pki/keyRecord";
-import { announcePlan } from "../../components/plan/announce";
+import { encryptsSecrets } from "../../components/resources/kubernetes/encryption";
+import { keyChangeIn } from "../../components/resources/pki/keyRecord";
+import { announcePlan } from "../../components/resources/run/announce";
 import { planFileVariable, type Plan } from "../../components/plan/plan";
 import type { WrittenPlan } from "../../components/plan/rollout";
 import type { Rollout } from "../../components/plan/rollout";

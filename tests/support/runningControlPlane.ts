@@ -2,9 +2,9 @@ import type { StepParameters } from "../../components/steps/steps";
 import {
   apiServerNames,
   type KubeadmCluster,
-} from "../../components/kubernetes/render/kubeadmCluster";
-import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
-import type { Tree } from "../../config/schema/fragments/tree";
+} from "../../components/render/kubernetes/kubeadmCluster";
+import { initConfiguration } from "../../components/render/kubernetes/kubeadm";
+import type { Tree } from "../../config/tree";
 import { kubeadmCluster } from "./kubeadmCluster";
 import { addressOf, RunningNode } from "./runningNode";
 import type { Outcome } from "./sandbox";

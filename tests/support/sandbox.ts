@@ -6,8 +6,8 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
-  readFileSync,
   readdirSync,
+  readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -15,8 +15,6 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-import { packed } from "../../components/steps/packed";
-import { ownOutput } from "../../components/steps/ownOutput";
 import {
   claimProgram,
   installedScripts,
@@ -24,9 +22,11 @@ import {
   preparationProgram,
   scriptsPath,
   teardownProgram,
-} from "../../components/steps/bundle";
+} from "../../components/programs/bundle";
+import { packed } from "../../components/programs/compact";
+import { ownOutput } from "../../components/programs/ownOutput";
 import type { PrepareStep, Step, StepParameters } from "../../components/steps/steps";
-import { assignments } from "../../components/steps/assignments";
+import { assignments } from "../../components/text/assignments";
 import type { Role } from "../../config/facts/topology";
 
 /** The exit status and the output of a program in the sandbox. */

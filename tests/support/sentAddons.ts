@@ -1,6 +1,6 @@
 // Runs the steps of the add-ons as a run does: the manifests are sent, and then they are applied.
-import { deliveryOf } from "../../components/addons/render/delivery";
-import { summariesOf } from "../../components/addons/summaries";
+import { deliveryOf } from "../../components/render/addons/delivery";
+import { summariesOf } from "../../components/state/addonSummaries";
 import type { Addon } from "../../config/sources/addons";
 import type { ApiServer } from "./apiServer";
 import type { Outcome } from "./sandbox";

@@ -1,4 +1,4 @@
-import { podLines } from "../../components/kubernetes/render/staticPods";
+import { podLines } from "../../components/render/kubernetes/staticPods";
 import type { SpecInput } from "../../config/schema/spec";
 import type { Sandbox } from "./sandbox";
 import { specOf } from "./spec";

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-import ts from "typescript";
+import { stepNames, steps } from "../../components/steps/steps";
 
 const components = join(__dirname, "..", "..", "components");
 
@@ -43,28 +43,12 @@ export function scriptContract(name: string): { required: string[]; mayBeEmpty: 
   };
 }
 
-/** The parameters of each step as `StepParameters` of components/remote has them, by the TypeScript compiler. */
+/** The parameters that each step's definition says its script reads. */
 export function typedContracts(): ReadonlyMap<string, readonly string[]> {
-  const folder = join(components, "steps");
-  const file = join(folder, "steps.ts");
-  // The files with the parameters are named here: following imports would also read the schema of the stack file.
-  const files = readdirSync(folder).filter((name) => /steps\.ts$/i.test(name));
-  const program = ts.createProgram(
-    files.map((name) => join(folder, name)),
-    { noLib: true, noResolve: true, types: [] },
-  );
-  const source = program.getSourceFile(file);
-  const declaration = source?.statements.find(
-    (statement) => ts.isInterfaceDeclaration(statement) && statement.name.text === "StepParameters",
-  );
-  if (declaration === undefined) throw new Error(`${file} declares no StepParameters`);
-  const checker = program.getTypeChecker();
-  const properties = (type: ts.Type): ts.Symbol[] => checker.getPropertiesOfType(type);
-  const steps = properties(checker.getTypeAtLocation(declaration));
   return new Map(
-    steps.map((step) => [
-      step.name,
-      properties(checker.getTypeOfSymbolAtLocation(step, declaration)).map(({ name }) => name),
-    ]),
+    stepNames.map((step) => {
+      const hostName = step === "claim" ? [] : ["HOST_NAME"];
+      return [step, [...new Set([...hostName, ...Object.keys(steps[step].parameters)])]];
+    }),
   );
 }

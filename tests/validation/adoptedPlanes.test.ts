@@ -1,8 +1,8 @@
-import type { Description, Finding } from "../../cli/adopt/description";
+import type { Description, Finding } from "../../cli/commands/adopt/description";
 import {
   encryptionConfiguration,
   encryptionKeyOf,
-} from "../../components/kubernetes/render/encryption";
+} from "../../components/render/kubernetes/encryption";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { HandBuiltPlanes } from "../support/handBuiltPlanes";

@@ -6,10 +6,10 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { gatherImages, requireImages } from "../../cli/bundle/images/gather";
-import { nameInMirror } from "../../cli/bundle/images/names";
-import { pushImages } from "../../cli/bundle/images/push";
-import type { BundledImage } from "../../cli/bundle/manifest";
+import { gatherImages, requireImages } from "../../cli/commands/bundle/images/gather";
+import { nameInMirror } from "../../cli/commands/bundle/images/names";
+import { pushImages } from "../../cli/commands/bundle/images/push";
+import type { BundledImage } from "../../cli/commands/bundle/manifest";
 import type { Architecture } from "../../config/facts/etcdReleases";
 import { issue } from "../support/companyPki";
 import { loopbackRegistry, type LoopbackRegistry } from "../support/loopbackRegistry";

@@ -5,14 +5,14 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import type { BundledRepository } from "../../cli/bundle/manifest";
-import { withApt } from "../../cli/bundle/packages/apt";
-import { gatherPackages, type WantedPackages } from "../../cli/bundle/packages/gather";
-import { offeredReleases } from "../../cli/bundle/packages/kubernetes";
-import { run } from "../../cli/bundle/programs";
+import type { BundledRepository } from "../../cli/commands/bundle/manifest";
+import { withApt } from "../../cli/commands/bundle/packages/apt";
+import { gatherPackages, type WantedPackages } from "../../cli/commands/bundle/packages/gather";
+import { offeredReleases } from "../../cli/commands/bundle/packages/kubernetes";
+import { run } from "../../cli/commands/bundle/programs";
 import { sha256Of } from "../../config/sha256";
 
-jest.mock("../../components/hosts/render/apt", () => ({
+jest.mock("../../components/render/hosts/apt", () => ({
   kubernetesRepository: (version: string) => `${url}/v1.${version.split(".")[1]}/deb/`,
 }));
 jest.setTimeout(60_000);

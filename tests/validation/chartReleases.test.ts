@@ -1,7 +1,7 @@
 // How the scripts change, remove and take over objects, with a real API server and the real Helm.
 import { join } from "node:path";
 
-import { warningsIn } from "../../components/steps/warnings";
+import { warningsIn } from "../../components/programs/warnings";
 import { yamlDocuments } from "../../components/text/yaml";
 import type { Addon, HookEvent } from "../../config/sources/addons";
 import { etcd } from "../../lab/build/recipes/programs";

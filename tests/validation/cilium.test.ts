@@ -2,7 +2,7 @@ import { loadAll } from "js-yaml";
 
 import rendered from "../../components/network/ciliumChart.json";
 import { podNetworkOf } from "../../components/network/podNetwork";
-import type { Tree } from "../../config/schema/fragments/tree";
+import type { Tree } from "../../config/tree";
 import type { SpecInput } from "../../config/schema/spec";
 import { Chart } from "../../tools/cilium/chart";
 import { specOf } from "../support/spec";

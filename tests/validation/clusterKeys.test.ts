@@ -1,7 +1,7 @@
 // The objects that say which credentials and CAs are valid, before a real API server.
 import { join } from "node:path";
 
-import { accessRbac } from "../../components/kubernetes/render/accessRbac";
+import { accessRbac } from "../../components/render/keys/accessRbac";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, currentVersion } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";

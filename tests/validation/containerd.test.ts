@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { configParameters } from "../../components/kubernetes/render/containerd";
+import { configParameters } from "../../components/render/kubernetes/containerd";
 import { containerdPackage } from "../../lab/build/recipes/containerdPackages";
 import { buildFirst } from "../support/builtPrograms";
 import { HostToPrepare } from "../support/hostToPrepare";

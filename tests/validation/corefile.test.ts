@@ -1,6 +1,6 @@
 import { join } from "node:path";
 
-import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { initConfiguration } from "../../components/render/kubernetes/kubeadm";
 import { coredns, etcd } from "../../lab/build/recipes/programs";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { ApiServer } from "../support/apiServer";

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 
-import { membersIn, memberTable } from "../../cli/etcd/members";
-import { scriptsPath } from "../../components/steps/bundle";
-import { ownOutput } from "../../components/steps/ownOutput";
-import { hostLines } from "../../components/steps/records";
+import { membersIn, memberTable } from "../../cli/commands/etcd/members";
+import { scriptsPath } from "../../components/programs/bundle";
+import { ownOutput } from "../../components/programs/ownOutput";
+import { hostLines } from "../../components/text/records";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { etcd } from "../../lab/build/recipes/programs";
 import { buildFirst } from "../support/builtPrograms";

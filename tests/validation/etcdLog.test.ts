@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-import { scriptsPath } from "../../components/steps/bundle";
+import { scriptsPath } from "../../components/programs/bundle";
 import { intermediateBefore } from "../../config/facts/etcdReleases";
 import { etcdRelease } from "../../lab/build/recipes/etcdRelease";
 import { buildFirst } from "../support/builtPrograms";

@@ -1,4 +1,4 @@
-import { imagesConfiguration } from "../../components/kubernetes/render/kubeadm";
+import { imagesConfiguration } from "../../components/render/kubernetes/kubeadm";
 import { kubeadmImages } from "../../config/facts/kubeadmImages";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 
-import { accessIn, certificateIn } from "../../cli/kubeconfig/entries";
-import { issueParameters } from "../../cli/kubeconfig/person";
+import { accessIn, certificateIn } from "../../cli/commands/kubeconfig/entries";
+import { issueParameters } from "../../cli/commands/kubeconfig/person";
 import { endpointText } from "../../config/facts/topology";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";

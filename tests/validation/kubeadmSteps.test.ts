@@ -1,11 +1,11 @@
 import yaml from "js-yaml";
 import { minor } from "semver";
 
-import { scriptsPath } from "../../components/steps/bundle";
-import { drainRbac } from "../../components/kubernetes/render/drainRbac";
-import { initConfiguration } from "../../components/kubernetes/render/kubeadm";
-import { ownParameters } from "../../components/kubernetes/render/ownSettings";
-import { assignments } from "../../components/steps/assignments";
+import { scriptsPath } from "../../components/programs/bundle";
+import { drainRbac } from "../../components/render/kubernetes/addonParameters";
+import { initConfiguration } from "../../components/render/kubernetes/kubeadm";
+import { ownParameters } from "../../components/render/kubernetes/ownSettings";
+import { assignments } from "../../components/text/assignments";
 import { currentReleases, otherReleases } from "../../lab/build/versions";
 import { buildReleasesFirst } from "../support/builtPrograms";
 import { kubeadmCluster } from "../support/kubeadmCluster";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 
-import { loadBalancerCheckFile } from "../../components/loadBalancer/render/loadBalancerCheck";
-import { haproxyCaFile } from "../../components/loadBalancer/render/haproxy";
+import { loadBalancerCheckFile } from "../../components/render/loadBalancer/loadBalancerCheck";
+import { haproxyCaFile } from "../../components/render/loadBalancer/haproxy";
 import { golden, goldenNames } from "../support/golden";
 import { Sandbox, type Outcome } from "../support/sandbox";
 

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 
-import { manifestObjects, pruningOf } from "../../components/addons/objects";
-import { metricsServerManifest } from "../../components/addons/render/metricsServer";
-import { summariesOf } from "../../components/addons/summaries";
+import { manifestObjects, pruningOf } from "../../components/render/addons/objects";
+import { metricsServerManifest } from "../../components/render/addons/metricsServer";
+import { summariesOf } from "../../components/state/addonSummaries";
 import { podNetworkOf } from "../../components/network/podNetwork";
-import { warningsIn } from "../../components/steps/warnings";
+import { warningsIn } from "../../components/programs/warnings";
 import { merge } from "../../components/text/merge";
 import { yamlDocuments } from "../../components/text/yaml";
 import { clusterScopedKinds, isCustom } from "../../config/facts/kinds";

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { alertsOf } from "../../cli/monitoring/alerts";
-import { monitoringFiles } from "../../cli/monitoring/files";
-import { scrapeJobs } from "../../cli/monitoring/jobs";
+import { alertsOf } from "../../cli/commands/monitoring/alerts";
+import { monitoringFiles } from "../../cli/commands/monitoring/files";
+import { scrapeJobs } from "../../cli/commands/monitoring/jobs";
 import { specOf } from "../support/spec";
 import { stackFile, type Shape } from "../support/stackFile";
 

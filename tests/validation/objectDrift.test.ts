@@ -1,13 +1,13 @@
 // What `kubeadm-ha drift` finds of objects, with a real API server that the run's own scripts have filled.
 import { join } from "node:path";
 
-import { appliedManifests } from "../../cli/drift/appliedManifests";
-import { compareObjects, type CheckedObjects } from "../../cli/drift/objectDrift";
-import { Failure } from "../../cli/failure";
-import { metricsServerManifest } from "../../components/addons/render/metricsServer";
+import { appliedManifests } from "../../cli/commands/drift/appliedManifests";
+import { compareObjects, type CheckedObjects } from "../../cli/commands/drift/objectDrift";
+import { Failure } from "../../cli/shared/terminal/failure";
+import { metricsServerManifest } from "../../components/render/addons/metricsServer";
 import { podNetworkOf } from "../../components/network/podNetwork";
-import { stackState } from "../../components/plan/state";
-import { assignments } from "../../components/steps/assignments";
+import { stackState } from "../../components/state/state";
+import { assignments } from "../../components/text/assignments";
 import { addonsOf } from "../../config/sources/addons";
 import { etcd } from "../../lab/build/recipes/programs";
 import { currentReleases } from "../../lab/build/versions";

@@ -3,10 +3,10 @@ import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 
-import { gatherPackages } from "../../cli/bundle/packages/gather";
-import { run } from "../../cli/bundle/programs";
-import { kubernetesRepository } from "../../components/hosts/render/apt";
-import { installedScripts, scriptsPath } from "../../components/steps/bundle";
+import { gatherPackages } from "../../cli/commands/bundle/packages/gather";
+import { run } from "../../cli/commands/bundle/programs";
+import { kubernetesRepository } from "../../components/render/hosts/apt";
+import { installedScripts, scriptsPath } from "../../components/programs/bundle";
 import { architecture } from "../../lab/build/architecture";
 import { authority, debianKey } from "../../lab/build/recipes/keys";
 import { kubernetesKey } from "../../lab/build/recipes/kubernetesProject";

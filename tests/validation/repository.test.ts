@@ -1,4 +1,4 @@
-import { assignments } from "../../components/steps/assignments";
+import { assignments } from "../../components/text/assignments";
 import { ensureSystemPackages } from "../../lab/build/systemPackages";
 import { lines } from "../../lab/output";
 import { Sandbox, stubBody, type Outcome } from "../support/sandbox";

@@ -6,7 +6,7 @@ import path from "node:path";
 import { merge } from "../../components/text/merge";
 import { ciliumVersion } from "../../config/facts/cilium";
 import { supportedMinors } from "../../config/facts/versions";
-import type { Tree } from "../../config/schema/fragments/tree";
+import type { Tree } from "../../config/tree";
 import { loadYamlDocuments } from "../../config/yaml";
 
 const goModule = `github.com/cilium/cilium@v${ciliumVersion}`;

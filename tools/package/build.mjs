@@ -31,7 +31,7 @@ function build() {
     stdio: ["ignore", process.stderr, process.stderr],
   });
   if (status !== 0) fail("the package could not be compiled");
-  for (const scripts of ["components/scripts", "cli/bundle/serve/serve.sh"]) {
+  for (const scripts of ["components/scripts", "cli/commands/bundle/serve/serve.sh"]) {
     cpSync(path.join(root, scripts), path.join(dist, scripts), {
       recursive: true,
       filter: (file) => !path.basename(file).startsWith("."),

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 
-import { commandsIn, createProgram, pathOf } from "../../cli/program";
+import { createProgram } from "../../cli/program";
+import { commandsIn, pathOf } from "../../cli/shared/terminal/commandLine";
 
 /** What `--help` prints for a command, with its examples, in a terminal that is as wide as a page. */
 export function helpOf(command: Command): string {

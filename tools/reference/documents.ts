@@ -3,11 +3,13 @@ import { argumentInterfaces } from "./interfaces";
 import { stackFileJsonSchema } from "./jsonSchema";
 import { configurationMarkdown } from "./markdown";
 import { packageSchema } from "./packageSchema";
+import { securityMarkdown } from "./sudoRule";
 import { testedMarkdown } from "./tested";
 
 /** The generated documents: their texts by path below the project's folder. */
 export function documents(): ReadonlyMap<string, string> {
   return new Map([
+    ["SECURITY.md", securityMarkdown()],
     ["docs/reference/commands.md", commandsMarkdown()],
     ["docs/reference/configuration.md", configurationMarkdown()],
     ["docs/reference/tested.md", testedMarkdown()],

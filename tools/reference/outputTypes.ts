@@ -4,7 +4,7 @@ import type {
   Inventory,
   InventoryHost,
   NodeAddress,
-} from "../../components/outputs";
+} from "../../components/state/outputs";
 import type { ObjectType, Property, ValueType } from "./argumentTypes";
 
 /** The type and the description of each key of `T`. The type checker notices a missing key, and one that is wrongly optional. */

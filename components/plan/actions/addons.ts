@@ -1,11 +1,11 @@
 // The lines of a plan about the objects of the add-ons and of metrics-server.
-import { dueAddons } from "../../addons/due";
-import { manifestObjects, pruningOf, type AppliedObject } from "../../addons/objects";
-import { manifestParameters, metricsServerWithoutKeys } from "../../addons/render/parameters";
-import { appliedAddons, summariesOf, type AddonSummary } from "../../addons/summaries";
+import { dueAddons } from "../../render/addons/due";
+import { manifestObjects, pruningOf, type AppliedObject } from "../../render/addons/objects";
+import { manifestParameters, metricsServerWithoutKeys } from "../../render/addons/parameters";
+import { appliedAddons, summariesOf, type AddonSummary } from "../../state/addonSummaries";
 import { action, type Action, type Effects } from "../plan";
 import type { Situation } from "../situation";
-import { listed } from "../words";
+import { formatList } from "../words";
 
 /** Which add-ons the step `apply-manifests` applies, and which objects it deletes, keeps, creates and changes. */
 export function addonActions(situation: Situation): Action[] {
@@ -31,8 +31,8 @@ function applyingActions({ state, wanted }: Situation, all: readonly AddonSummar
   if (again.length === 0) return [];
   const what =
     allBecause === undefined
-      ? `the whole add-on${again.length > 1 ? "s" : ""} ${listed(again)} again`
-      : `all add-ons again ${reasonsForAll[allBecause]} (${listed(again)})`;
+      ? `the whole add-on${again.length > 1 ? "s" : ""} ${formatList(again)} again`
+      : `all add-ons again ${reasonsForAll[allBecause]} (${formatList(again)})`;
   return [action("change", `apply ${what}; fields that others have changed are set back`, [])];
 }
 
@@ -96,7 +96,7 @@ function objectActions(
     text: (list: string) => string,
     effects?: Effects,
   ): Action[] =>
-    objects.length === 0 ? [] : [action(kind, text(listed(objects, 3)), [], effects)];
+    objects.length === 0 ? [] : [action(kind, text(formatList(objects, 3)), [], effects)];
   return [
     ...line("delete", withData, (list) => `DELETE WITH ALL DATA: ${list}`, { erases: true }),
     ...line("delete", deleted, (list) => `delete ${list}`, { erases: true }),

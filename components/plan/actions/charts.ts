@@ -1,12 +1,13 @@
 // What a plan says of charts beside their objects: their hooks, and where Helm could give another result.
 import type { KnownChart } from "../../../config/charts/renderCharts";
+import type { Objection } from "../../../config/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
 import { uninstallEvents, type Addon } from "../../../config/sources/addons";
-import { removedReleases } from "../../addons/due";
-import { appliedAddons, summariesOf } from "../../addons/summaries";
-import { action, type Action, type Objection } from "../plan";
+import { removedReleases } from "../../render/addons/due";
+import { appliedAddons, summariesOf } from "../../state/addonSummaries";
+import { action, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { listed } from "../words";
+import { formatList } from "../words";
 
 /**
  * The hooks of new, changed and removed charts. The step goes by the release's record in the cluster, which is older than the state after
@@ -54,7 +55,7 @@ interface ChangedChart {
 }
 
 function changedCharts({ state, wanted: { addons, charts } }: Situation): ChangedChart[] {
-  const network = JSON.parse(state.applied("addons")?.["CNI_CHART"] ?? "{}") as Partial<Addon>;
+  const network = JSON.parse(state.applied("addons")?.CNI_CHART ?? "{}") as Partial<Addon>;
   const applied = [network, ...appliedAddons(state).summaries];
   const all = [charts?.network ?? [], [...(charts?.addons.values() ?? [])]].flat();
   return all.flatMap((chart): ChangedChart[] => {
@@ -92,5 +93,5 @@ function titlesOf(hooks: readonly ListedObject[]): string {
   const titles = (running.length > 0 ? running : hooks).map(
     ([, kind, , name]) => `${kind}/${name}`,
   );
-  return listed([...new Set(titles)], 3);
+  return formatList([...new Set(titles)], 3);
 }

@@ -2,13 +2,12 @@
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
 import { loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { memberParameters } from "../../etcd/render/parameters";
-import { balancerOf, balancerParameters } from "../../loadBalancer/render/parameters";
+import { memberParameters } from "../../render/etcd/parameters";
+import { balancerOf, balancerParameters } from "../../render/loadBalancer/parameters";
 import { groupBy } from "../groupBy";
-import { balancerEffects, etcdMemberEffects, reasonsFor } from "../parameterEffects";
-import { action, onHosts, type Action } from "../plan";
+import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { because, differences, listed, ofHosts, type Flat } from "../words";
+import { differences, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
 
 /** Reloads and restarts of the load balancers, and restarts of etcd's members. */
 export function foundationActions(situation: Situation): Action[] {
@@ -31,8 +30,8 @@ function loadBalancers({ state, wanted, kept, isAlone }: Situation, spec: Spec):
     // A change of keys has its own line.
     const keys = { caCertificate: "", hasOwnCa: wanted.hasOwnCa, droppedKeys: {} };
     const after = balancerParameters(balancer, spec, host, keys);
-    if (before["KIND"] !== after.KIND) replaced.push(host.name);
-    else if (reasonsFor("load-balancer", balancerEffects, before, after).length > 0)
+    if (before.KIND !== after.KIND) replaced.push(host.name);
+    else if (reasonsFor("load-balancer", "configure-load-balancer", before, after).length > 0)
       reloaded.push(host.name);
   }
   return [
@@ -47,7 +46,7 @@ function loadBalancers({ state, wanted, kept, isAlone }: Situation, spec: Spec):
     ),
     action(
       "change",
-      `reload the load balancer on ${listed(reloaded)}; connections stay open`,
+      `reload the load balancer on ${formatList(reloaded)}; connections stay open`,
       reloaded,
     ),
   ].filter(({ hosts }) => hosts.length > 0);
@@ -58,15 +57,15 @@ function etcdMembers({ state, wanted: { spec }, kept, isAlone }: Situation): Act
   if (etcd.topology !== "external") return [];
   const changeOf = ({ host }: (typeof kept)[number]): string => {
     const before = state.applied(`${host.name}-join`) ?? {};
-    const after = memberParameters(spec, etcd, host, before["CLUSTER_ID"]);
-    const was = before["ETCD_VERSION"];
+    const after = memberParameters(spec, etcd, host, before.CLUSTER_ID);
+    const was = before.ETCD_VERSION;
     if (was !== after.ETCD_VERSION) return `etcd ${was} → ${after.ETCD_VERSION}`;
-    return because([
+    return summarizeChanges([
       ...differences(
-        variablesIn(before["ETCD_ENVIRONMENT"] ?? ""),
+        variablesIn(before.ETCD_ENVIRONMENT ?? ""),
         variablesIn(after.ETCD_ENVIRONMENT),
       ),
-      ...reasonsFor("etcd", etcdMemberEffects, before, after),
+      ...reasonsFor("etcd", "join-etcd", before, after),
     ]);
   };
   const members = kept.filter(({ role }) => role === "etcd");

@@ -8,17 +8,11 @@ import {
   type Role,
 } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import type { Service } from "../../steps/definition";
 import { namesOf } from "../members";
-import {
-  action,
-  controlPlaneServices,
-  onHosts,
-  type Action,
-  type Restart,
-  type Service,
-} from "../plan";
+import { action, controlPlaneServices, onHosts, type Action, type Restart } from "../plan";
 import type { Situation } from "../situation";
-import { inTurn, listed } from "../words";
+import { formatList, inTurn } from "../words";
 
 const nouns: Readonly<Record<Role, string>> = {
   "control-plane": "control plane",
@@ -62,10 +56,10 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
   const hadWorkers = [...erased, ...lost].some((host) => isNode(host) && host.role === "worker");
   const left =
     hadWorkers && nodesForPods(spec).length === 0 ? "; no node is left for your pods" : "";
-  const give = `give up ${listed(gone)} as lost, and remove what the cluster has of ${gone.length > 1 ? "them" : "it"}`;
+  const give = `give up ${formatList(gone)} as lost, and remove what the cluster has of ${gone.length > 1 ? "them" : "it"}`;
   return [
-    action("erase", `drain and erase ${listed(nodes)}${left}`, nodes, { interrupts: true }),
-    action("erase", `erase ${listed(others)}`, others),
+    action("erase", `drain and erase ${formatList(nodes)}${left}`, nodes, { interrupts: true }),
+    action("erase", `erase ${formatList(others)}`, others),
     action("forget", give + (nodes.length === 0 ? left : ""), gone),
   ].filter(({ hosts }) => hosts.length > 0);
 }
@@ -73,7 +67,7 @@ function removals({ erased, lost, wanted: { spec } }: Situation): Action[] {
 function replacements({ replaced, kept, wanted: { spec } }: Situation): Action[] {
   const names = replaced.map(({ host }) => host.name);
   if (names.length === 0) return [];
-  const text = `set up ${listed(names)} from scratch, if the machine${names.length > 1 ? "s are" : " is"} new or reinstalled`;
+  const text = `set up ${formatList(names)} from scratch, if the machine${names.length > 1 ? "s are" : " is"} new or reinstalled`;
   const isLast = (role: Role): boolean =>
     namesOf(replaced, role).length > 0 && namesOf(kept, role).length === 0;
   const apiAway = isLast("load-balancer") || isLast("control-plane") || isLast("etcd");
@@ -85,7 +79,7 @@ function creations({ added, exists, state, wanted: { spec } }: Situation): Actio
   if (names.length === 0) return [];
   const hosts = Object.entries(nouns).flatMap(([role, noun]) => {
     const own = namesOf(added, role as Role);
-    return own.length === 0 ? [] : [`the ${noun}${own.length > 1 ? "s" : ""} ${listed(own)}`];
+    return own.length === 0 ? [] : [`the ${noun}${own.length > 1 ? "s" : ""} ${formatList(own)}`];
   });
   if (spec.adopt !== undefined && state.applied("verify") === undefined) {
     const turns = inTurn(hostEntriesOf(spec).map(({ host }) => host.name));

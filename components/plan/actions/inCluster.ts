@@ -2,17 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { firstControlPlaneOf, nodesForPods, nodesOf } from "../../../config/facts/topology";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { valueAt } from "../../../config/tree";
 import { loadYaml } from "../../../config/yaml";
-import { addonParameters } from "../../kubernetes/render/addonParameters";
-import { metadataParameter, schedulingParameter } from "../../kubernetes/render/nodeMetadata";
+import { addonParameters } from "../../render/kubernetes/addonParameters";
+import { metadataParameter, schedulingParameter } from "../../render/kubernetes/nodeMetadata";
+import type { Applied } from "../../state/state";
 import { namesOf } from "../members";
 import { kubeadmSettings } from "../nodeSettings";
-import { addonEffects, reasonsFor } from "../parameterEffects";
-import { action, onHosts, type Action } from "../plan";
+import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
-import type { Parameters } from "../state";
-import { because, differences, flattened, listed, ofHosts, type Flat } from "../words";
+import { differences, flattened, formatList, ofHosts, summarizeChanges, type Flat } from "../words";
 
 /** Changes of the cluster's own objects. */
 export function inClusterActions(situation: Situation): Action[] {
@@ -30,8 +29,8 @@ function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
   const hasProxy = has("proxy") && !(cni.plugin === "cilium" && cni.replaceKubeProxy);
   const [proxy, dns] = [differences(was.proxy, is.proxy), differences(was.dns, is.dns)];
   const hasNewNetwork =
-    after.CNI_MANIFEST !== "" && reasonsFor("pod-network", addonEffects, before, after).length > 0;
-  const restart = `restart kube-proxy on one node after the other: ${because(proxy)}`;
+    after.CNI_MANIFEST !== "" && reasonsFor("pod-network", "addons", before, after).length > 0;
+  const restart = `restart kube-proxy on one node after the other: ${summarizeChanges(proxy)}`;
   const update = "update the pod network, whose own pods may restart on one node after the other";
   return [
     ...(hasProxy && proxy.length > 0
@@ -39,7 +38,7 @@ function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
       : []),
     ...(has("dns") && dns.length > 0
       ? [
-          action("restart", `replace the pods of CoreDNS: ${because(dns)}`, [], {
+          action("restart", `replace the pods of CoreDNS: ${summarizeChanges(dns)}`, [], {
             interrupts: true,
           }),
         ]
@@ -51,12 +50,12 @@ function networkDaemons({ state, wanted, nodes }: Situation): Action[] {
 }
 
 /** What restarts kube-proxy and CoreDNS, besides an upgrade. */
-function daemonSettings(parameters: Parameters): Record<"proxy" | "dns", Flat> {
+function daemonSettings(parameters: Applied<"addons">): Record<"proxy" | "dns", Flat> {
   const cluster = kubeadmSettings(parameters);
   const { imageRepository } = cluster;
   return {
     proxy: flattened({
-      ...(loadYaml(parameters["KUBE_PROXY_CONFIG"] ?? "") as object),
+      ...(loadYaml(parameters.KUBE_PROXY_CONFIG ?? "") as object),
       imageRepository,
     }),
     dns: flattened({
@@ -92,11 +91,11 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
   return [
     action(
       "delete",
-      `evict the pods of ${listed(evicting)} that do not tolerate the new taint${left}`,
+      `evict the pods of ${formatList(evicting)} that do not tolerate the new taint${left}`,
       evicting,
       { interrupts: true },
     ),
-    action("change", `change the labels or taints of ${listed(changed)}${left}`, changed),
+    action("change", `change the labels or taints of ${formatList(changed)}${left}`, changed),
   ].filter(({ hosts }) => hosts.length > 0);
 }
 
@@ -104,7 +103,10 @@ function nodeMetadata({ state, wanted: { spec }, nodes }: Situation): Action[] {
 function metadataIn({
   NODES = "",
   CONTROL_PLANES = "",
-}: Parameters): Map<string, { labels: string; taints: string[]; isSchedulable: boolean }> {
+}: Applied<"reconcile-members">): Map<
+  string,
+  { labels: string; taints: string[]; isSchedulable: boolean }
+> {
   const schedulable = new Set(CONTROL_PLANES.split("\n"));
   return new Map(
     NODES.split("\n").map((line) => {

@@ -1,5 +1,5 @@
 // The line of a plan about the release that etcd needs before its next minor version.
-import { intermediateEtcd, wantedEtcdRelease } from "../intermediateEtcd";
+import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtcd";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
 import { ofHosts } from "../words";

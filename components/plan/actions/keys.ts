@@ -1,12 +1,13 @@
 // The lines of a plan about credentials and keys.
 import { keysInWords, type ReplaceableKey } from "../../../config/facts/keys";
 import { authorityNames } from "../../../config/sources/ownKeys";
-import type { Replacement } from "../../pki/keyState";
-import { tokenParameters } from "../../pki/parameters";
+import { tokenParameters } from "../../render/keys/parameters";
+import type { Replacement } from "../../state/keyState";
+import type { Service } from "../../steps/definition";
 import { namesOf } from "../members";
-import { action, controlPlaneServices, onHosts, type Action, type Service } from "../plan";
+import { action, controlPlaneServices, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { inTurn, listed } from "../words";
+import { formatList, inTurn } from "../words";
 import { servicesOf } from "./hosts";
 
 /** A revocation, an extension of CAs, or a phase of a replacement. */
@@ -49,10 +50,10 @@ function missedChange({ state, wanted, kept }: Situation): Action[] {
   if (next.stage !== former.stage || !hasEnded) return [];
   const behind = kept.filter(({ host }) => {
     const before = state.applied(`${host.name}-update`);
-    return before !== undefined && Number(before["KEYS_STAGE"] ?? 0) < next.stage;
+    return before !== undefined && Number(before.KEYS_STAGE ?? 0) < next.stage;
   });
   const hosts = behind.map(({ host }) => host.name);
-  const text = `let ${listed(hosts)} follow a change of keys, and restart what reads them`;
+  const text = `let ${formatList(hosts)} follow a change of keys, and restart what reads them`;
   return hosts.length === 0
     ? []
     : [action("restart", text, hosts, { mayRestart: servicesOf(behind, wanted.spec) })];

@@ -4,22 +4,22 @@ import { minor } from "semver";
 import { limitingPoolsOf } from "../../../config/facts/pools";
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
+import type { NodeUpdate } from "../../state/state";
+import type { NodeService } from "../../steps/node";
 import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
 import { kubeadmSettings, nodeSettings, otherSettings } from "../nodeSettings";
-import { nodeUpdateEffects, reasonsFor, type NodeService } from "../parameterEffects";
-import { action, controlPlaneServices, onHosts, type Action } from "../plan";
+import { action, controlPlaneServices, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
-import type { Parameters } from "../state";
 import { kubeletNeedsDrain } from "../updateEffects";
 import { wantedUpdate } from "../wanted";
-import { because, differences, inTurn, listed, ofHosts, type Flat } from "../words";
+import { differences, formatList, inTurn, ofHosts, summarizeChanges, type Flat } from "../words";
 
 /** A node's last update, and the one that it will get. */
 interface Update {
   readonly host: string;
-  readonly before: Parameters;
-  readonly after: Parameters;
+  readonly before: NodeUpdate;
+  readonly after: NodeUpdate;
 }
 
 /** What the updates of the nodes do. */
@@ -72,7 +72,7 @@ function orderOfWorkers(spec: Spec, workers: readonly string[]): string {
   if (first === undefined) return inTurn(workers, workersAtOnce);
   if (first.count === workers.length) return inTurn(workers, first.limit);
   const limits = pools.map(({ name, limit }) => `${limit} of the pool ${name}`);
-  return `${listed(workers)}, at most ${workersAtOnce} at a time, and only ${listed(limits)}`;
+  return `${formatList(workers)}, at most ${workersAtOnce} at a time, and only ${formatList(limits)}`;
 }
 
 const drained = "; each node is drained, and there is no way back";
@@ -81,7 +81,7 @@ function upgrades(situation: Situation, updates: readonly Update[]): Action[] {
   const { kept, wanted, isAlone } = situation;
   const { version } = wanted.spec.kubernetes;
   const former = ({ before }: Update): string | undefined =>
-    before["KUBERNETES_VERSION"] === version ? undefined : before["KUBERNETES_VERSION"];
+    before.KUBERNETES_VERSION === version ? undefined : before.KUBERNETES_VERSION;
   return grouped(updates, former).map(([from, hosts]) => {
     const planes = namesOf(kept, "control-plane").filter((name) => hosts.includes(name));
     const drains = minor(from) === minor(version) ? "" : drained;
@@ -108,7 +108,7 @@ function isHeld({ before, after }: Update): boolean {
 
 /** The kubelet of such a worker follows its pool, and everything else follows the cluster. */
 function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[] {
-  const changes = (versionIn: (parameters: Parameters) => string | undefined) =>
+  const changes = (versionIn: (parameters: NodeUpdate) => string | undefined) =>
     grouped(updates, ({ before, after }) => {
       const [from, to] = [versionIn(before), versionIn(after)];
       return from === undefined || from === to ? undefined : `${from} ${to}`;
@@ -116,15 +116,15 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
       const [from = "", to = ""] = versions.split(" ");
       return { span: `from ${from} to ${to}`, hosts, isMinor: minor(from) !== minor(to) };
     });
-  const kubelets = changes((one) => one["KUBERNETES_VERSION"]);
+  const kubelets = changes((one) => one.KUBERNETES_VERSION);
   const upgraded = new Set(kubelets.flatMap(({ hosts }) => hosts));
-  const others = changes((one) => one["CLUSTER_VERSION"] ?? one["KUBERNETES_VERSION"]);
+  const others = changes((one) => one.CLUSTER_VERSION ?? one.KUBERNETES_VERSION);
   return [
     ...others.map(({ span, hosts, isMinor }) => {
       // kubeadm converts the kubelet's files, as 1.34 does for containerd's socket. Later releases rely on that, so it cannot wait.
       const converted = isMinor ? hosts.filter((host) => !upgraded.has(host)) : [];
       const note = "; that drains no node, but restarts a kubelet if kubeadm changes its files";
-      const text = `take kubeadm, kubectl and kube-proxy ${span} on ${listed(hosts)}${converted.length > 0 ? note : ""}`;
+      const text = `take kubeadm, kubectl and kube-proxy ${span} on ${formatList(hosts)}${converted.length > 0 ? note : ""}`;
       return action("upgrade", text, hosts, {
         restarts: onHosts(hosts, ["kube-proxy"]),
         mayRestart: onHosts(converted, ["kubelet"]),
@@ -145,7 +145,7 @@ function heldUpgrades(situation: Situation, updates: readonly Update[]): Action[
 function containerdChanges(situation: Situation, updates: readonly Update[]): Action[] {
   const both = (hosts: readonly string[]) => onHosts(hosts, ["containerd", "kubelet"]);
   const packages = grouped(updates, ({ before, after }) => {
-    const [was, is] = [before["CONTAINERD_PACKAGE"], after["CONTAINERD_PACKAGE"]];
+    const [was, is] = [before.CONTAINERD_PACKAGE, after.CONTAINERD_PACKAGE];
     return was === undefined || was === is ? undefined : `${was} → ${is}`;
   });
   const unknown = updates.filter(({ before }) => !("OPEN_FILES" in before)).map(({ host }) => host);
@@ -174,7 +174,7 @@ const services: readonly (readonly [NodeService, string, NodeService?])[] = [
 function restarts(situation: Situation, updates: readonly Update[]): Action[] {
   const compared = updates.map((one) => ({ ...one, changes: changesOf(one) }));
   return services.flatMap(([service, noun, companion]) =>
-    grouped(compared, ({ changes }) => because(changes(service))).map(([why, hosts]) => {
+    grouped(compared, ({ changes }) => summarizeChanges(changes(service))).map(([why, hosts]) => {
       const isStaticPod = service !== "kubelet" && service !== "containerd";
       const what = isStaticPod ? ofHosts(noun, hosts) : `${noun} on ${order(situation, hosts)}`;
       const also = service === "etcd" ? "; its API server restarts with each member" : "";
@@ -195,19 +195,20 @@ function restarts(situation: Situation, updates: readonly Update[]): Action[] {
 
 function changesOf({ before, after }: Update): (service: NodeService) => string[] {
   const [was, is] = [nodeSettings(before), nodeSettings(after)];
-  const [from, to] = [before["PROFILE"] ?? "default", after["PROFILE"] ?? "default"];
+  const [from, to] = [before.PROFILE ?? "default", after.PROFILE ?? "default"];
+  const step = "KUBEADM_CONFIG" in after ? "update-control-plane" : "update-worker";
   const limit = (openFiles: string | undefined): Flat =>
-    before["OPEN_FILES"] === undefined || openFiles === undefined ? {} : { openFiles };
+    before.OPEN_FILES === undefined || openFiles === undefined ? {} : { openFiles };
   return (service) => {
     const changes = [
       ...differences(was[service], is[service]),
-      ...reasonsFor(service, nodeUpdateEffects, before, after),
+      ...reasonsFor(service, step, before, after),
       ...(service === "containerd"
-        ? differences(limit(before["OPEN_FILES"]), limit(after["OPEN_FILES"]))
+        ? differences(limit(before.OPEN_FILES), limit(after.OPEN_FILES))
         : []),
     ];
     // The node compares the arguments as a text.
-    const isReordered = (before["KUBELET_ARGUMENTS"] ?? "") !== after["KUBELET_ARGUMENTS"];
+    const isReordered = (before.KUBELET_ARGUMENTS ?? "") !== after.KUBELET_ARGUMENTS;
     if (service === "kubelet" && changes.length === 0 && isReordered)
       return ["the order of its arguments"];
     return from === to || changes.length === 0
@@ -220,7 +221,7 @@ function changesOf({ before, after }: Update): (service: NodeService) => string[
 function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Update[]): Action[] {
   const isStacked = wanted.spec.etcd.topology === "stacked";
   const reasonsOf = ({ before, after }: Update): string =>
-    because([
+    summarizeChanges([
       ...differences(otherSettings(kubeadmSettings(before)), otherSettings(kubeadmSettings(after))),
       ...(wanted.secretFiles === undefined ? ["secretFiles (not known yet)"] : []),
       ...("ETCD_CAS" in after && wanted.etcdCas === undefined
@@ -242,16 +243,16 @@ function possibleRestarts({ wanted, isAlone }: Situation, updates: readonly Upda
 
 /** Only these two read their certificates when they start, and so did API servers before 1.36. */
 function renewals({ wanted }: Situation, updates: readonly Update[]): Action[] {
-  const validityIn = (one: Parameters): unknown =>
+  const validityIn = (one: NodeUpdate): unknown =>
     kubeadmSettings(one)["certificateValidityPeriod"];
   // Another validity replaces the certificate from which CERTIFICATES_UNTIL comes.
   const isDue = ({ before, after }: Update): boolean =>
     "CERTIFICATES_UNTIL" in before &&
-    (Date.parse(before["CERTIFICATES_UNTIL"] ?? "") <= wanted.now.getTime() ||
+    (Date.parse(before.CERTIFICATES_UNTIL ?? "") <= wanted.now.getTime() ||
       validityIn(before) !== validityIn(after));
   const hosts = updates.filter(isDue).map(({ host }) => host);
   if (hosts.length === 0) return [];
-  const text = `renew the certificates of ${listed(hosts)} that are due, and restart the components that need it`;
+  const text = `renew the certificates of ${formatList(hosts)} that are due, and restart the components that need it`;
   return [
     action("restart", text, hosts, {
       mayRestart: onHosts(hosts, [...controlPlaneServices, "kubelet"]),

@@ -1,9 +1,9 @@
 // The lines of a plan about the user's static pods.
-import { podLines, readPodLines, type PodLine } from "../../kubernetes/render/staticPods";
+import { podLines, readPodLines, type PodLine } from "../../render/kubernetes/staticPods";
 import { groupBy } from "../groupBy";
 import { action, onHosts, type Action } from "../plan";
 import type { Situation } from "../situation";
-import { because, inTurn, listed } from "../words";
+import { formatList, inTurn, summarizeChanges } from "../words";
 
 /** What happens to one pod on one host. The text has `%` in place of the hosts. */
 interface Change {
@@ -17,7 +17,7 @@ export function staticPodActions(situation: Situation): Action[] {
   const { state, wanted, kept, erased, isAlone } = situation;
   const { spec, secretFiles } = wanted;
   const appliedTo = (host: string): PodLine[] =>
-    readPodLines(state.applied(`${host}-static-pods`)?.["PODS"]);
+    readPodLines(state.applied(`${host}-static-pods`)?.PODS);
   const addressesOf = (host: string): string[] =>
     appliedTo(host).flatMap(({ kind, value }) => (kind === "address" ? value : []));
 
@@ -28,8 +28,8 @@ export function staticPodActions(situation: Situation): Action[] {
       return changesOf(host.name, appliedTo(host.name), after, secretFiles !== undefined);
     });
   const holders = erased.map(({ name }) => name).filter((name) => addressesOf(name).length > 0);
-  const addresses = listed([...new Set(holders.flatMap(addressesOf))]);
-  const leaving = `let ${listed(holders)} give up the virtual IP ${addresses} before the removal`;
+  const addresses = formatList([...new Set(holders.flatMap(addressesOf))]);
+  const leaving = `let ${formatList(holders)} give up the virtual IP ${addresses} before the removal`;
   return [
     ...(holders.length > 0 ? [action("change", leaving, holders)] : []),
     ...groupBy(changes, ({ text }) => text).map(([text, all]) => {
@@ -70,7 +70,7 @@ function changesOf(
     const paths = [...new Set([...is.keys(), ...was.keys()])].filter(
       (path) => was.get(path) !== is.get(path),
     );
-    const text = `restart ${pod} on %: ${because(paths)}`;
+    const text = `restart ${pod} on %: ${summarizeChanges(paths)}`;
     return paths.length === 0 ? [] : [{ host, kind: "restart", text }];
   });
 }

@@ -1,16 +1,16 @@
 // Refuses changes of the settings that a running cluster cannot change.
 import { minor } from "semver";
 
-import { fixedSettings } from "../../kubernetes/render/fixedSettings";
-import { networkCheckParameters } from "../../kubernetes/render/networkCheck";
-import type { Objection } from "../plan";
+import type { Objection } from "../../../config/failure";
+import { fixedSettings } from "../../render/kubernetes/fixedSettings";
+import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
 import type { Situation } from "../situation";
 
 /** The last `check-members` that passed has compared its settings with the cluster's record. */
 export function fixedSettingRefusals(situation: Situation): Objection[] {
   const { state, wanted } = situation;
   const checked = state.applied("check-members") ?? state.applied("init") ?? {};
-  const was = settingsIn(checked["SETTINGS"]);
+  const was = settingsIn(checked.SETTINGS);
   const is = settingsIn(fixedSettings(wanted.kubeadm, wanted.spec.etcd.topology));
   // `endpointRefusals` judges it.
   is.delete("endpoint");
@@ -81,7 +81,7 @@ function settingsIn(lines = ""): Map<string, string> {
 function installedNetwork({ state }: Situation): { plugin?: string; cilium?: string } {
   const { NETWORK_PLUGIN: plugin = "", CILIUM_SETTINGS: cilium = "" } =
     state.applied("check-members") ?? {};
-  const manifest = state.applied("addons")?.["CNI_MANIFEST"] ?? "";
+  const manifest = state.applied("addons")?.CNI_MANIFEST ?? "";
   return isOurs(plugin) && manifest.includes(plugin) ? { plugin, cilium } : {};
 }
 

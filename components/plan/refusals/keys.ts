@@ -1,9 +1,9 @@
 // Refuses what does not go together with a replacement of keys.
 import { hostsOf } from "../../../config/facts/topology";
-import { isUnderWay } from "../../pki/keyState";
-import type { Objection } from "../plan";
+import type { Objection } from "../../../config/failure";
+import { isUnderWay } from "../../state/keyState";
 import type { Situation } from "../situation";
-import { listed } from "../words";
+import { formatList } from "../words";
 
 /** Each phase must reach all hosts, and an upgrade's kubeadm would take the second CA out of the kubeconfigs. */
 export function keyRefusals({ state, wanted, restores }: Situation): Objection[] {
@@ -16,11 +16,11 @@ export function keyRefusals({ state, wanted, restores }: Situation): Objection[]
   const away = hostsOf(spec).flatMap(({ name, maintenance }) => (maintenance ? name : []));
   if (isInPhase && away.length > 0) {
     refusals.push({
-      problem: `a phase of a replacement of keys must reach all hosts, but ${listed(away)} would miss it in maintenance, and be locked out`,
+      problem: `a phase of a replacement of keys must reach all hosts, but ${formatList(away)} would miss it in maintenance, and be locked out`,
       fix: "bring each of them back and remove `maintenance: true`, or switch it off for good and set `gone: true`",
     });
   }
-  const running = state.applied("verify")?.["KUBERNETES_VERSION"] ?? spec.kubernetes.version;
+  const running = state.applied("verify")?.KUBERNETES_VERSION ?? spec.kubernetes.version;
   if ((isInPhase || isUnderWay(next.replacement)) && running !== spec.kubernetes.version) {
     refusals.push({
       problem: "Kubernetes cannot be upgraded during a replacement of keys",

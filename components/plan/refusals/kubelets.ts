@@ -3,11 +3,11 @@ import { minor } from "semver";
 
 import { specOfHost } from "../../../config/facts/ownSettings";
 import { kubeletSkew } from "../../../config/facts/versions";
+import type { Objection } from "../../../config/failure";
 import { groupBy } from "../groupBy";
 import { namesOf } from "../members";
-import type { Objection } from "../plan";
 import type { Situation } from "../situation";
-import { listed } from "../words";
+import { formatList } from "../words";
 
 /** Workers that have the same version, and are in the same pool or in none. */
 interface Group {
@@ -30,12 +30,12 @@ function groupsOf({ state, kept, wanted: { spec } }: Situation): Group[] {
   const names = new Set(namesOf(kept, "worker"));
   const workers = spec.workers.flatMap((worker) => {
     const { name, pool } = worker;
-    const running = state.applied(`${name}-update`)?.["KUBERNETES_VERSION"];
+    const running = state.applied(`${name}-update`)?.KUBERNETES_VERSION;
     if (running === undefined || !names.has(name)) return [];
     return [{ name, pool, running, wanted: specOfHost(spec, worker).kubernetes.version }];
   });
   return groupBy(workers, ({ pool, running }) => `${running} ${pool ?? ""}`).flatMap(([, all]) =>
-    all.slice(0, 1).map((one) => ({ ...one, hosts: listed(all.map(({ name }) => name)) })),
+    all.slice(0, 1).map((one) => ({ ...one, hosts: formatList(all.map(({ name }) => name)) })),
   );
 }
 
@@ -59,7 +59,7 @@ function skew({ state, wanted: { spec } }: Situation, { hosts, running }: Group)
   const { version } = spec.kubernetes;
   const oldest = minor(version) - kubeletSkew;
   const present = spec.controlPlanes.flatMap(
-    ({ name }) => state.applied(`${name}-update`)?.["KUBERNETES_VERSION"] ?? [],
+    ({ name }) => state.applied(`${name}-update`)?.KUBERNETES_VERSION ?? [],
   );
   const isNext = Math.max(...present.map((one) => minor(one))) === minor(version) - 1;
   if (!isNext || minor(running) >= oldest) return [];

@@ -1,9 +1,9 @@
 // Refuses changes of the lists of hosts that would take the cluster down, or that nobody can have meant.
 import { hasEtcd, hostEntriesOf, majorityOf } from "../../../config/facts/topology";
-import type { Objection } from "../plan";
+import type { Objection } from "../../../config/failure";
+import type { StackHost } from "../../state/state";
 import type { Situation } from "../situation";
-import type { StackHost } from "../state";
-import { listed } from "../words";
+import { formatList } from "../words";
 
 const restoreInstead =
   "If the old machines are lost, set `gone: true` in their entries, and add a `restore` (kubeadm-ha/docs/repair/disaster-recovery.md)";
@@ -22,12 +22,11 @@ function running(
   { state, wanted }: Situation,
   isWanted: (host: StackHost) => boolean,
 ): { staying: string[]; leaving: string[] } {
-  const namesIn = (step: string, list: string): string[] =>
-    state.applied(step)?.[list]?.match(/^\S+/gm) ?? [];
-  const verified = namesIn("verify", "NODES");
+  const namesIn = (lines: string | undefined): string[] => lines?.match(/^\S+/gm) ?? [];
+  const verified = namesIn(state.applied("verify")?.NODES);
   const established = [
-    ...namesIn("reconcile-members", "NODES").filter((name) => verified.includes(name)),
-    ...namesIn("etcd-reconcile-members", "MEMBERS"),
+    ...namesIn(state.applied("reconcile-members")?.NODES).filter((name) => verified.includes(name)),
+    ...namesIn(state.applied("etcd-reconcile-members")?.MEMBERS),
   ];
   const listedNow = new Set(hostEntriesOf(wanted.spec).map(({ host }) => host.name));
   const names = state.hosts
@@ -59,7 +58,7 @@ function noControlPlaneStays(situation: Situation): Objection[] {
   const isExisting = situation.wanted.spec.etcd.topology === "existing";
   return [
     {
-      problem: `the stack file keeps none of the control planes that the cluster has (${listed(leaving)}), so the API would be away, and the new ones would have nothing to join`,
+      problem: `the stack file keeps none of the control planes that the cluster has (${formatList(leaving)}), so the API would be away, and the new ones would have nothing to join`,
       fix: `put their entries back, and ${runs}${isExisting ? "" : `. ${restoreInstead}`}`,
     },
   ];
@@ -73,7 +72,7 @@ function etcdLosesMajority(situation: Situation): Objection[] {
   if (leaving.length === 0 || staying.length >= majorityOf(members)) return [];
   return [
     {
-      problem: `etcd has ${members} members and needs ${majorityOf(members)}; without ${listed(leaving)} it has no majority`,
+      problem: `etcd has ${members} members and needs ${majorityOf(members)}; without ${formatList(leaving)} it has no majority`,
       fix: `put their entries back, and ${gently(members)}. ${restoreInstead}`,
     },
   ];
@@ -84,7 +83,7 @@ function missingWorkers({ wanted, erased }: Situation): Objection[] {
   if (wanted.listsWorkers || workers.length === 0) return [];
   return [
     {
-      problem: `the cluster has the workers ${listed(workers.map(({ name }) => name))}, but \`workers\` is missing or has no value`,
+      problem: `the cluster has the workers ${formatList(workers.map(({ name }) => name))}, but \`workers\` is missing or has no value`,
       fix: "put their entries back; to drain and erase all workers, write `workers: []`",
     },
   ];

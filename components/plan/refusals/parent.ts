@@ -1,5 +1,5 @@
-import { clusterType } from "../../urns";
-import type { Objection } from "../plan";
+import type { Objection } from "../../../config/failure";
+import { clusterType } from "../../state/urns";
 import type { Situation } from "../situation";
 
 /** Refuses a component with another parent and no alias. To Pulumi it is a new cluster, and the former one is to be erased. */

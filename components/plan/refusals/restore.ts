@@ -2,13 +2,12 @@
 import { minor } from "semver";
 
 import { etcdMembersOf, etcdVersionOf, hasEtcd, majorityOf } from "../../../config/facts/topology";
-import { restoreId } from "../../etcd/restoreId";
-import { acceptedSource } from "../../etcd/restoreProgress";
+import type { Objection } from "../../../config/failure";
+import { acceptedSource, restoreId } from "../../state/restoreProgress";
 import { restoredMember } from "../actions/restore";
 import { namesOf } from "../members";
-import type { Objection } from "../plan";
-import type { Situation } from "../situation";
-import { listed } from "../words";
+import { runningVersions, type Situation } from "../situation";
+import { formatList } from "../words";
 
 /** Other edits follow a restore in the same run. These few cannot. */
 export function restoreRefusals(situation: Situation): Objection[] {
@@ -22,8 +21,8 @@ export function restoreRefusals(situation: Situation): Objection[] {
 function abandoned(situation: Situation): Objection[] {
   const { state, kept } = situation;
   const { RESTORE: id } = acceptedSource(state);
-  const isBack = (name: string): boolean => state.applied(`${name}-join`)?.["RESTORED"] === id;
-  const isVerified = state.applied("verify")?.["RESTORED"] === id;
+  const isBack = (name: string): boolean => state.applied(`${name}-join`)?.RESTORED === id;
+  const isVerified = state.applied("verify")?.RESTORED === id;
   if (id === undefined || isVerified || namesOf(kept, "control-plane").every(isBack)) return [];
   return [
     {
@@ -49,14 +48,8 @@ function otherSource(situation: Situation): Objection[] {
 }
 
 /** A restore is accepted in the middle of an upgrade, which cannot be set back. */
-function upgrade({ state, kept, wanted: { spec } }: Situation): Objection[] {
-  const check = (
-    setting: string,
-    version: string,
-    steps: string[],
-    parameter: string,
-  ): Objection[] => {
-    const running = steps.flatMap((step) => state.applied(step)?.[parameter] ?? []);
+function upgrade(situation: Situation): Objection[] {
+  const check = (setting: string, version: string, running: readonly string[]): Objection[] => {
     if (running.length === 0 || running.some((one) => minor(one) >= minor(version))) return [];
     return [
       {
@@ -65,12 +58,12 @@ function upgrade({ state, kept, wanted: { spec } }: Situation): Objection[] {
       },
     ];
   };
-  const updates = namesOf(kept, "control-plane").map((name) => `${name}-update`);
-  const joins = namesOf(kept, "etcd").map((name) => `${name}-join`);
+  const { spec } = situation.wanted;
+  const { kubernetes, etcd } = runningVersions(situation);
   return [
-    ...check("kubernetes.version", spec.kubernetes.version, updates, "KUBERNETES_VERSION"),
+    ...check("kubernetes.version", spec.kubernetes.version, kubernetes),
     ...(spec.etcd.topology === "external"
-      ? check("etcd.version", etcdVersionOf(spec, spec.etcd), joins, "ETCD_VERSION")
+      ? check("etcd.version", etcdVersionOf(spec, spec.etcd), etcd)
       : []),
   ];
 }
@@ -82,7 +75,7 @@ function runningMajority({ state, erased, wanted: { spec } }: Situation): Object
   if (removed.length === 0 || removed.length < majorityOf(members.length)) return [];
   return [
     {
-      problem: `the restore would not stop ${listed(removed)}, which have left the stack file, and which would go on as a second etcd with the old data`,
+      problem: `the restore would not stop ${formatList(removed)}, which have left the stack file, and which would go on as a second etcd with the old data`,
       fix: "put their entries back, and remove them after the restore; or switch these machines off, and keep their entries with `gone: true`",
     },
   ];
@@ -100,7 +93,7 @@ function movedEtcd({ state, kept, wanted }: Situation): Objection[] {
   if (former.length === 0 || stays || namesOf(kept, "control-plane").length === 0) return [];
   return [
     {
-      problem: `no etcd host keeps one of the addresses that the API servers know (${listed(former)})`,
+      problem: `no etcd host keeps one of the addresses that the API servers know (${formatList(former)})`,
       fix: "give at least one of them a former address for the restore, and replace it afterwards",
     },
   ];
@@ -116,7 +109,7 @@ function newEncryption({ state, kept, wanted }: Situation): Objection[] {
     return [];
   return [
     {
-      problem: `the restore on the new machine ${first} would encrypt Secrets, which ${listed(survivors)} cannot read yet`,
+      problem: `the restore on the new machine ${first} would encrypt Secrets, which ${formatList(survivors)} cannot read yet`,
       fix: "take two runs: restore without `profile: hardened`, and set the profile afterwards",
     },
   ];

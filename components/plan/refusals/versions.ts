@@ -4,11 +4,10 @@ import { compare, lt, minor } from "semver";
 
 import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
 import { etcdVersionOf } from "../../../config/facts/topology";
+import type { Objection } from "../../../config/failure";
 import { shellPath } from "../../../config/sources/shellPath";
-import { pendingIntermediate } from "../intermediateEtcd";
-import { namesOf } from "../members";
-import type { Objection } from "../plan";
-import type { Situation } from "../situation";
+import { pendingIntermediate } from "../../state/intermediateEtcd";
+import { runningVersions, type Situation } from "../situation";
 
 /** A restore may come with reinstalled machines, whose versions only their preflights know. */
 export function versionRefusals(situation: Situation): Objection[] {
@@ -17,16 +16,11 @@ export function versionRefusals(situation: Situation): Objection[] {
     : [...kubernetes(situation), ...externalEtcd(situation), ...checksums(situation)];
 }
 
-/** The lowest and the highest value of a parameter in these steps. */
-function range({ state }: Situation, steps: readonly string[], parameter: string): string[] {
-  const all = steps.flatMap((step) => state.applied(step)?.[parameter] ?? []).sort(compare);
-  return [...all.slice(0, 1), ...all.slice(-1)];
-}
-
 function kubernetes(situation: Situation): Objection[] {
   const { version } = situation.wanted.spec.kubernetes;
-  const updates = namesOf(situation.kept, "control-plane").map((name) => `${name}-update`);
-  const [lowest, highest] = range(situation, updates, "KUBERNETES_VERSION");
+  const running = runningVersions(situation).kubernetes.sort(compare);
+  const lowest = running[0];
+  const highest = running.at(-1);
   if (lowest === undefined || highest === undefined) return [];
   if (minor(version) < minor(highest)) {
     return [
@@ -53,8 +47,9 @@ function externalEtcd(situation: Situation): Objection[] {
   const { spec } = situation.wanted;
   if (spec.etcd.topology !== "external") return [];
   const version = etcdVersionOf(spec, spec.etcd);
-  const joins = namesOf(situation.kept, "etcd").map((name) => `${name}-join`);
-  const [lowest, highest] = range(situation, joins, "ETCD_VERSION");
+  const running = runningVersions(situation).etcd.sort(compare);
+  const lowest = running[0];
+  const highest = running.at(-1);
   if (lowest === undefined || highest === undefined) return [];
   if (lt(version, highest)) {
     return [

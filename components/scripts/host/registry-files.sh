@@ -1,4 +1,4 @@
-# The files of the setting `registries` on a node (components/hosts/render/registries.ts).
+# The files of the setting `registries` on a node (components/render/hosts/registries.ts).
 
 CERTS_D=/etc/containerd/certs.d
 KUBELET_LOGINS=/.docker/config.json

@@ -6,7 +6,7 @@ export LC_ALL=C SYSTEMD_PAGER='' SYSTEMD_COLORS=0
 # The cluster cannot be reached through an HTTP proxy.
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 
-# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/support/sections.ts). Each has
+# section NAME COMMAND...: prints the output of these lines of shell as one file of the archive (cli/shared/hosts/sections.ts). Each has
 # 15 seconds, and keeps its last two MiB. After 90 seconds no more are started, so that a slow host still answers.
 section() {
   local line

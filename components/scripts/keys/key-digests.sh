@@ -1,4 +1,4 @@
-# Recognizes keys by their digests, which are those of components/pki/keyDigests.ts.
+# Recognizes keys by their digests, which are those of components/plan/keys/keyDigests.ts.
 
 # This file has the digests of the keys that replacements have dropped, a line each.
 DROPPED_KEYS_FILE=$STATE/dropped-keys

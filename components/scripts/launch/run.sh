@@ -2,7 +2,7 @@
 # Runs one of the installed steps of kubeadm-ha on this host. Its parameters come on standard input, as shell assignments.
 # usage: run STEP < PARAMETERS
 set -euo pipefail
-# This blank line separates the step's output from what the login shell has printed (components/steps/ownOutput.ts).
+# This blank line separates the step's output from what the login shell has printed (components/programs/ownOutput.ts).
 printf ' \t \t\t \t\n'
 scripts=$(dirname -- "$(readlink -f -- "$0")")
 # In other locales, bash is slow with long texts, such as the state of a large stack.

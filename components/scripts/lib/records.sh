@@ -3,7 +3,7 @@
 
 # A last column whose name ends in three dots takes the rest of its line.
 declare -gA LAYOUTS=(
-  # components/steps/records.ts writes these and explains their columns. Each `member` line is also a `host` line.
+  # components/text/records.ts writes these and explains their columns. Each `member` line is also a `host` line.
   ['host']='name address'
   ['member']='name address identity role ipv6'
   ['joined-etcd']='name address id mode'

@@ -1,6 +1,6 @@
 # The one way to disturb a node that runs pods (docs/develop/design.md#turns): begin_turn, then the work on the node, then end_turn. Both run on a
 # control plane, because a kubelet sees no pods of other nodes. CALLER is the command whose turn it is, and RULES is `TurnRules` of
-# components/turns/rules.ts in JSON.
+# components/render/turns/rules.ts in JSON.
 # shellcheck disable=SC2016 # These variables are jq's.
 
 # Turns that begin at the same time are judged one after the other.

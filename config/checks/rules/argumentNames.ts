@@ -1,6 +1,6 @@
 import { readKubernetes } from "../../schema/fragments/fragments";
 import { nameProblem, type NameList } from "../../schema/fragments/knownNames";
-import { asTree, valueAt } from "../../schema/fragments/tree";
+import { asTree, valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import { argumentsOf } from "./extraArgs";
 import type { Settings } from "./rule";

@@ -1,9 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 
-import { isPlaceholder } from "../../schema/fragments/fragments";
-import { secondsOf } from "../../schema/fragments/scalars";
-import { isTree, valueAt } from "../../schema/fragments/tree";
-import { canonicalList } from "../../schema/ipv6";
 import { subnetList } from "../../facts/dualStack";
 import { apiServerPort } from "../../facts/ports";
 import {
@@ -12,6 +8,10 @@ import {
   externalEtcdFiles,
   loadBalancerHostsOf,
 } from "../../facts/topology";
+import { isPlaceholder } from "../../schema/fragments/fragments";
+import { secondsOf } from "../../schema/fragments/scalars";
+import { canonicalList } from "../../schema/ipv6";
+import { isTree, valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

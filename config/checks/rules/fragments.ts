@@ -1,5 +1,5 @@
 import { readContainerd, readKubernetes } from "../../schema/fragments/fragments";
-import { asTree, isTree, valueAt } from "../../schema/fragments/tree";
+import { asTree, isTree, valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

@@ -1,6 +1,6 @@
-import { valueAt } from "../../schema/fragments/tree";
-import type { Problem } from "../problem";
 import { kubeadmApi, kubeadmValidityHours } from "../../facts/versions";
+import { valueAt } from "../../tree";
+import type { Problem } from "../problem";
 import { argumentsOf } from "./extraArgs";
 import type { Settings } from "./rule";
 

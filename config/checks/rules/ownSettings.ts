@@ -11,7 +11,7 @@ import {
 } from "../../facts/ownSettings";
 import { poolEntriesOf, poolNameOf, poolOf } from "../../facts/pools";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { isTree, type Tree } from "../../schema/fragments/tree";
+import { isTree, type Tree } from "../../tree";
 import type { Problem } from "../problem";
 import { anonymousAccessProblems } from "./access";
 import { argumentNameProblems } from "./argumentNames";

@@ -1,5 +1,5 @@
 import { staticPods } from "../../facts/ownSettings";
-import { isTree, valueAt, type Tree } from "../../schema/fragments/tree";
+import { isTree, valueAt, type Tree } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

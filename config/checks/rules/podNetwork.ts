@@ -1,6 +1,6 @@
 import { kubeadmApi } from "../../facts/versions";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { valueAt } from "../../schema/fragments/tree";
+import { valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import { nodeMaskOf } from "./network";
 import type { Settings } from "./rule";

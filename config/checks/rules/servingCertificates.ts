@@ -1,8 +1,8 @@
 import { ipv6AddressOf } from "../../facts/dualStack";
 import { requestsServingCertificates } from "../../facts/servingCertificates";
 import { readKubernetes } from "../../schema/fragments/fragments";
-import { valueAt } from "../../schema/fragments/tree";
 import { canonicalAddress } from "../../schema/ipv6";
+import { valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

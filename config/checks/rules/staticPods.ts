@@ -15,8 +15,8 @@ import {
   type PodHost,
 } from "../../facts/staticPods";
 import { loadBalancerOnControlPlanes, managedLoadBalancerOf } from "../../facts/topology";
-import { valueAt } from "../../schema/fragments/tree";
 import type { StaticPodSpec } from "../../schema/staticPods";
+import { valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

@@ -2,7 +2,7 @@ import { minor as minorOf } from "semver";
 
 import { ipvsEnd, usesIpvs } from "../../facts/ipvs";
 import { supportedMinors, unknownMinor } from "../../facts/versions";
-import { valueAt } from "../../schema/fragments/tree";
+import { valueAt } from "../../tree";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
 

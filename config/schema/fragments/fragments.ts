@@ -1,11 +1,11 @@
-import type { Spec } from "../spec";
 import type { Problem } from "../../checks/problem";
 import type { OwnSettings } from "../../facts/ownSettings";
 import { kubeadmApi } from "../../facts/versions";
+import { valueAt, without, type Tree } from "../../tree";
+import type { Spec } from "../spec";
 import type { Fragment } from "./keyTable";
 import { readFragment, withoutIndexes } from "./readFragment";
 import { secondsOf } from "./scalars";
-import { valueAt, without, type Tree } from "./tree";
 
 /** Settings as their programs read them, and what they would not understand. */
 interface Read<T> {

@@ -1,6 +1,6 @@
 import type { KubeadmApi } from "../../facts/versions";
+import { isTree } from "../../tree";
 import { commaAdvice, readText, wrong } from "./scalars";
-import { isTree } from "./tree";
 
 /** Takes note of a problem at a path of the stack file. */
 export type Report = (path: string, message: string) => void;

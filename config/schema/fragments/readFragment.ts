@@ -1,11 +1,11 @@
 import { nearestKey } from "../../checks/nearestKey";
 import { kubeadmApi } from "../../facts/versions";
+import { isTree, type Tree } from "../../tree";
 import { choices, durations, limitedMaps, requiredKeys, runcOptions } from "./choices";
 import { keyTable, placesOf, type Fragment, type Key } from "./keyTable";
 import { versionProblem } from "./knownNames";
 import { readArguments, type Report } from "./readArguments";
 import { commaAdvice, readScalar, readText, wrong, type Reading } from "./scalars";
-import { isTree, type Tree } from "./tree";
 
 /** What the reading of a fragment depends on, and where its problems go. */
 export interface Context {

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import type { TurnPreview, TurnQuestion } from "../../../cli/turns/preview";
-import { assignments } from "../../../components/steps/assignments";
-import { broughtProgram } from "../../../components/steps/bundle";
+import type { TurnPreview, TurnQuestion } from "../../../cli/shared/turns/preview";
+import { programOf } from "../../../components/programs/bundle";
+import { assignments } from "../../../components/text/assignments";
 import { Failure } from "../../failure";
 import { duration, type Progress } from "../../output";
 import { capture } from "../../process";
@@ -47,7 +47,7 @@ function trials(): Trial[] {
     turns: nodeNames.map((name) => ({ nodes: [name], kind: "drain" })),
   };
   const parameters = assignments({ HOST_NAME: "cp1", QUESTION: JSON.stringify(question) });
-  const preview = `LC_ALL=C\n${parameters}${broughtProgram("preview-turns", "control-plane")}`;
+  const preview = `LC_ALL=C\n${parameters}${programOf("preview-turns")}`;
   // `begin-turn` would take a lock and write a log on this machine, so its judgement runs in the frame of the preview.
   const ofOneNode = `main() { judge_turn "$(describe_turn drain w0)"; echo "$VERDICT"; }\n`;
   return [

@@ -2,11 +2,11 @@ import { rmSync } from "node:fs";
 
 import { load } from "js-yaml";
 
-import { createCommand } from "../../../cli/adopt/command";
-import { describeEtcd } from "../../../cli/adopt/etcd/describe";
-import { describeNodes } from "../../../cli/adopt/nodes/describe";
-import { adoptOwnCluster } from "../../../cli/adopt/own/adoptOwnCluster";
-import { Failure } from "../../../cli/failure";
+import { createCommand } from "../../../cli/commands/adopt/command";
+import { describeEtcd } from "../../../cli/commands/adopt/etcd/describe";
+import { describeNodes } from "../../../cli/commands/adopt/nodes/describe";
+import { adoptOwnCluster } from "../../../cli/commands/adopt/own/adoptOwnCluster";
+import { Failure } from "../../../cli/shared/terminal/failure";
 import { unknownMinor } from "../../../config/facts/versions";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { hostKey, World } from "../init/world";
@@ -14,8 +14,8 @@ import { adminBinding, pki, publicHalf, RunningCluster } from "./runningCluster"
 
 jest.mock("node:child_process", () => jest.requireActual("../init/processMocks").childProcess());
 jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());
-jest.mock("../../../cli/sshClient", () => {
-  const real = jest.requireActual("../../../cli/sshClient");
+jest.mock("../../../cli/shared/hosts/sshClient", () => {
+  const real = jest.requireActual("../../../cli/shared/hosts/sshClient");
   const runSsh = (args: string[], input: string, ...rest: unknown[]) =>
     input.includes("kubeadm-ha:root")
       ? cluster.answer(args.at(-2)!, input)
@@ -24,12 +24,14 @@ jest.mock("../../../cli/sshClient", () => {
 });
 // These have tests of their own.
 const nothing = async () => ({ settings: {}, findings: [] });
-jest.mock("../../../cli/adopt/controlPlanes/describe", () => ({
+jest.mock("../../../cli/commands/adopt/controlPlanes/describe", () => ({
   describeControlPlanes: () => nothing(),
 }));
-jest.mock("../../../cli/adopt/nodes/describe", () => ({ describeNodes: jest.fn() }));
-jest.mock("../../../cli/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
-jest.mock("../../../cli/adopt/own/adoptOwnCluster", () => ({ adoptOwnCluster: jest.fn() }));
+jest.mock("../../../cli/commands/adopt/nodes/describe", () => ({ describeNodes: jest.fn() }));
+jest.mock("../../../cli/commands/adopt/etcd/describe", () => ({ describeEtcd: jest.fn() }));
+jest.mock("../../../cli/commands/adopt/own/adoptOwnCluster", () => ({
+  adoptOwnCluster: jest.fn(),
+}));
 
 // Each run starts about thirty processes, which a busy machine delays.
 jest.setTimeout(60_000);

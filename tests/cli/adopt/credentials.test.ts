@@ -1,5 +1,5 @@
-import { describeCredentials } from "../../../cli/adopt/credentials";
-import { Failure } from "../../../cli/failure";
+import { describeCredentials } from "../../../cli/commands/adopt/credentials";
+import { Failure } from "../../../cli/shared/terminal/failure";
 import { issue } from "../../support/companyPki";
 
 async function found(user: string, get = async () => ({})) {

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { setKubeletArgument } from "../../../cli/adopt/fixes";
+import { setKubeletArgument } from "../../../cli/commands/adopt/fixes";
 import { root } from "../../support/stackFiles";
 
 it("the page about conversions has each section that a fix names", () => {
-  const folder = join(root, "cli/adopt");
+  const folder = join(root, "cli/commands/adopt");
   const calls = readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts"))
     .flatMap(

@@ -1,4 +1,4 @@
-import { calicoEndpoint, describeLocalClients } from "../../../cli/adopt/localClients";
+import { calicoEndpoint, describeLocalClients } from "../../../cli/commands/adopt/localClients";
 
 const name = "KUBERNETES_SERVICE_HOST";
 const map = "kubernetes-services-endpoint";

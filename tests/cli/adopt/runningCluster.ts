@@ -3,8 +3,8 @@ import { createPublicKey } from "node:crypto";
 
 import { stringify } from "yaml";
 
-import { createCommand } from "../../../cli/adopt/command";
-import type { SshResult } from "../../../cli/sshClient";
+import { createCommand } from "../../../cli/commands/adopt/command";
+import type { SshResult } from "../../../cli/shared/hosts/sshClient";
 import { entriesOf, issue, rsaKey } from "../../support/companyPki";
 import type { World } from "../init/world";
 

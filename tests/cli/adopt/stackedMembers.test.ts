@@ -1,5 +1,5 @@
-import { describeStackedMembers } from "../../../cli/adopt/stackedMembers";
-import { Failure } from "../../../cli/failure";
+import { describeStackedMembers } from "../../../cli/commands/adopt/stackedMembers";
+import { Failure } from "../../../cli/shared/terminal/failure";
 
 const member = (n: number, more = {}) => ({
   ID: `1366803315117190170${n}`,

@@ -1,4 +1,4 @@
-import { describeStaticPods } from "../../../cli/adopt/staticPods/describe";
+import { describeStaticPods } from "../../../cli/commands/adopt/staticPods/describe";
 import { podsOf, withSecrets } from "../../../config/facts/staticPods";
 import { specOf } from "../../support/spec";
 import { settingsFile, virtualIp, withPods } from "../../support/staticPods";

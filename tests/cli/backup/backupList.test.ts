@@ -1,4 +1,4 @@
-import { backupsIn, backupTable } from "../../../cli/backup/backupList";
+import { backupsIn, backupTable } from "../../../cli/commands/backup/backupList";
 
 const printed = [
   "cp1 20270301T100000Z-cp1-r47755.db 9857024\n",

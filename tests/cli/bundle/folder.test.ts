@@ -5,15 +5,19 @@ import path from "node:path";
 
 import { list } from "tar";
 
-import { check } from "../../../cli/bundle/check";
-import { create } from "../../../cli/bundle/create";
-import { listFiles, prune, sumsOf } from "../../../cli/bundle/files";
-import { readManifest, type Manifest } from "../../../cli/bundle/manifest";
-import { needsOf } from "../../../cli/bundle/needs";
-import { packagePrograms } from "../../../cli/bundle/packages/gather";
-import { gatherForPulumi, installPlugins, platform } from "../../../cli/bundle/pulumiMachine";
-import { readSource } from "../../../cli/bundle/source";
-import { packagesOf } from "../../../components/hosts/packages";
+import { check } from "../../../cli/commands/bundle/check";
+import { create } from "../../../cli/commands/bundle/create";
+import { listFiles, prune, sumsOf } from "../../../cli/commands/bundle/files";
+import { readManifest, type Manifest } from "../../../cli/commands/bundle/manifest";
+import { needsOf } from "../../../cli/commands/bundle/needs";
+import { packagePrograms } from "../../../cli/commands/bundle/packages/gather";
+import {
+  gatherForPulumi,
+  installPlugins,
+  platform,
+} from "../../../cli/commands/bundle/pulumiMachine";
+import { readSource } from "../../../cli/commands/bundle/source";
+import { packagesOf } from "../../../components/render/hosts/packages";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { sha256Of } from "../../../config/sha256";
 import { resolvePathsFrom } from "../../../config/sources/readLocalFile";

@@ -1,7 +1,11 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import { sourcesOf, systems, type WantedPackages } from "../../../cli/bundle/packages/systems";
+import {
+  sourcesOf,
+  systems,
+  type WantedPackages,
+} from "../../../cli/commands/bundle/packages/systems";
 
 const wanted: WantedPackages = {
   system: "ubuntu-24.04",

@@ -1,14 +1,14 @@
 import yaml from "js-yaml";
 
-import type { FoundHost } from "../../../cli/adopt/foundCluster";
-import { calicoEndpoint } from "../../../cli/adopt/localClients";
-import { inventoryOf } from "../../../cli/adopt/nodes/inventory";
-import { readKubeletArguments } from "../../../cli/adopt/nodes/kubeletArguments";
-import { describePackages } from "../../../cli/adopt/nodes/packages";
-import { apiOf } from "../../../cli/adopt/readCluster";
-import { readRecord, recordPath } from "../../../cli/adopt/record";
-import { viewAfter } from "../../../cli/convert/afterwards";
-import type { Plan } from "../../../cli/convert/plan";
+import type { FoundHost } from "../../../cli/commands/adopt/foundCluster";
+import { calicoEndpoint } from "../../../cli/commands/adopt/localClients";
+import { inventoryOf } from "../../../cli/commands/adopt/nodes/inventory";
+import { readKubeletArguments } from "../../../cli/commands/adopt/nodes/kubeletArguments";
+import { describePackages } from "../../../cli/commands/adopt/nodes/packages";
+import { apiOf } from "../../../cli/commands/adopt/readCluster";
+import { readRecord, recordPath } from "../../../cli/commands/adopt/record";
+import { viewAfter } from "../../../cli/commands/convert/afterwards";
+import type { Plan } from "../../../cli/commands/convert/plan";
 
 const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const kubeProxy = "/api/v1/namespaces/kube-system/configmaps/kube-proxy";

@@ -1,13 +1,13 @@
-import type { Finding } from "../../../cli/adopt/description";
-import type { NodeFacts } from "../../../cli/adopt/nodeObjects";
-import type { Cluster, RunStep } from "../../../cli/convert/cluster";
-import { convert } from "../../../cli/convert/convert";
+import type { Finding } from "../../../cli/commands/adopt/description";
+import type { NodeFacts } from "../../../cli/commands/adopt/nodeObjects";
+import type { Cluster, RunStep } from "../../../cli/commands/convert/cluster";
+import { convert } from "../../../cli/commands/convert/convert";
 import {
   parseDrainSeconds,
   parseEndpoint,
   type ConvertOptions,
-} from "../../../cli/convert/options";
-import { Failure } from "../../../cli/failure";
+} from "../../../cli/commands/convert/options";
+import { Failure } from "../../../cli/shared/terminal/failure";
 
 let nodes: NodeFacts[];
 let layouts: Record<string, string>;

@@ -1,6 +1,6 @@
-import { appliedManifests } from "../../../cli/drift/appliedManifests";
-import { stackState } from "../../../components/plan/state";
-import { assignments } from "../../../components/steps/assignments";
+import { appliedManifests } from "../../../cli/commands/drift/appliedManifests";
+import { stackState } from "../../../components/state/state";
+import { assignments } from "../../../components/text/assignments";
 
 it.each([
   [{}, undefined],

@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 
-import { findDrift, type Drift } from "../../../cli/drift/findDrift";
-import { repairCommand } from "../../../cli/drift/repair";
-import { report } from "../../../cli/drift/report";
-import { Failure, Unreachable } from "../../../cli/failure";
-import type { StateResource } from "../../../cli/state";
+import { findDrift, type Drift } from "../../../cli/commands/drift/findDrift";
+import { repairCommand } from "../../../cli/commands/drift/repair";
+import { report } from "../../../cli/commands/drift/report";
+import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import type { StateResource } from "../../../cli/shared/project/state";
 import type { SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";

@@ -1,4 +1,4 @@
-import { withoutSecrets } from "../../../cli/drift/withoutSecrets";
+import { withoutSecrets } from "../../../cli/commands/drift/hostAnswer";
 
 it.each([
   "+  stats auth admin:hunter2",

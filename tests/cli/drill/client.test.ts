@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { accessOf, Client } from "../../../cli/drill/client";
+import { accessOf, Client } from "../../../cli/commands/drill/client";
 
 /**
  * An API that accepts connections with its own certificate only, and records requests and their connections. Like the real one it refuses

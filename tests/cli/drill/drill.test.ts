@@ -1,6 +1,11 @@
-import { Failure } from "../../../cli/failure";
-import { faults, planFault, type Fault, type PlannedFault } from "../../../cli/drill/faults";
-import { runDrill, type DrillContext } from "../../../cli/drill/runDrill";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import {
+  faults,
+  planFault,
+  type Fault,
+  type PlannedFault,
+} from "../../../cli/commands/drill/faults";
+import { runDrill, type DrillContext } from "../../../cli/commands/drill/runDrill";
 import type { SpecInput } from "../../../config/schema/spec";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

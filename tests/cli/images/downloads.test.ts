@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { downloadsOf } from "../../../cli/images/downloads";
-import { imagesIn } from "../../../cli/images/imagesIn";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
 import { areImagesKnown, kubeadmImages } from "../../../config/facts/kubeadmImages";
 import { supportedMinors } from "../../../config/facts/versions";
 import { allReleases } from "../../../lab/build/versions";

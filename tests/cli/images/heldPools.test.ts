@@ -1,4 +1,4 @@
-import { downloadsOf } from "../../../cli/images/downloads";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
 import { specOf } from "../../support/spec";
 import { withPools } from "../../support/stackFile";
 

@@ -1,9 +1,9 @@
-import { knownProposal, upstreamProposal } from "../../../cli/init/version";
-import { say } from "../../../cli/print";
-import { newestUpstreamRelease } from "../../../cli/upstreamReleases";
+import { knownProposal, upstreamProposal } from "../../../cli/commands/init/version";
+import { say } from "../../../cli/shared/terminal/print";
+import { newestUpstreamRelease } from "../../../cli/shared/project/upstreamReleases";
 import { ReleaseServer } from "../../support/releaseServer";
 
-jest.mock("../../../cli/print");
+jest.mock("../../../cli/shared/terminal/print");
 
 const server = new ReleaseServer();
 const newYear = new Date("2027-01-01");

@@ -8,7 +8,7 @@ import path from "node:path";
 import type { Command } from "commander";
 import { load } from "js-yaml";
 
-import { createCommand } from "../../../cli/init/command";
+import { createCommand } from "../../../cli/commands/init/command";
 import { ReleaseServer } from "../../support/releaseServer";
 import { sshKey } from "../../support/sshKey";
 

@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { createCommand } from "../../../cli/kubeconfig/command";
+import { createCommand } from "../../../cli/commands/kubeconfig/command";
 
 const mockKubeconfig = "clusters: [{ name: a, cluster: {} }]\nusers: [{ name: b, user: {} }]\n";
-jest.mock("../../../cli/stack", () => ({
+jest.mock("../../../cli/shared/project/stack", () => ({
   readStack: async () => ({ kubeconfig: async () => mockKubeconfig }),
 }));
 

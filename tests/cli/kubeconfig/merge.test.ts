@@ -15,8 +15,8 @@ import path from "node:path";
 
 import { load } from "js-yaml";
 
-import { kubeconfigPaths, merge } from "../../../cli/kubeconfig/merge";
-import { kubeconfig } from "../../../components/pki/render/kubeconfig";
+import { kubeconfigPaths, merge } from "../../../cli/commands/kubeconfig/merge";
+import { kubeconfig } from "../../../components/render/keys/kubeconfig";
 import { keyPair } from "../../support/keyPair";
 
 const [ca, otherCa] = [keyPair("kubernetes"), keyPair("kubernetes")];

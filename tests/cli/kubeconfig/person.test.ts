@@ -1,4 +1,4 @@
-import { adviceFor, personOf } from "../../../cli/kubeconfig/person";
+import { adviceFor, personOf } from "../../../cli/commands/kubeconfig/person";
 
 it("without options it is the administrator, and a person gets a day", () => {
   expect(personOf({})).toBeUndefined();

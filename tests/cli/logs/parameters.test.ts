@@ -1,5 +1,5 @@
-import { logParameters, type LogOptions } from "../../../cli/logs/parameters";
-import { namedHost } from "../../../cli/namedHost";
+import { logParameters, type LogOptions } from "../../../cli/commands/logs/command";
+import { namedHost } from "../../../cli/shared/hosts/namedHost";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 

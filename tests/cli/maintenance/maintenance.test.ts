@@ -1,11 +1,11 @@
-import { maintain, type MaintenanceOptions } from "../../../cli/maintenance/maintain";
+import { maintain, type MaintenanceOptions } from "../../../cli/commands/maintenance/maintain";
 import {
   chosenHosts,
   outageOf,
   parametersOf,
   maintainedHostsOf,
-} from "../../../cli/maintenance/hosts";
-import { NodeTurns } from "../../../cli/turns/nodeTurns";
+} from "../../../cli/shared/hosts/maintainedHosts";
+import { NodeTurns } from "../../../cli/shared/turns/nodeTurns";
 import type { Spec } from "../../../config/schema/spec";
 import { FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";

@@ -1,4 +1,4 @@
-import { hostJobs, scrapeJobs } from "../../../cli/monitoring/jobs";
+import { hostJobs, scrapeJobs } from "../../../cli/commands/monitoring/jobs";
 import { specOf } from "../../support/spec";
 import { stackFile, type Shape } from "../../support/stackFile";
 

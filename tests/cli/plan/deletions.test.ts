@@ -1,16 +1,16 @@
 // `kubeadm-ha plan` against what the engine's preview would delete. The deleted resources are those that the product registers.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../cli/failure";
-import { plansOf } from "../../../cli/plan/command";
-import type { PreviewStep } from "../../../cli/plan/preview";
-import { runPulumi } from "../../../cli/pulumi";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import { plansOf } from "../../../cli/commands/plan/command";
+import type { PreviewStep } from "../../../cli/commands/plan/preview";
+import { runPulumi } from "../../../cli/shared/project/pulumi";
 import { action, planFileVariable, withActions, type Action } from "../../../components/plan/plan";
 import { planText } from "../../../components/plan/text";
 import { plan as register } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";
 
-jest.mock("../../../cli/pulumi", () => ({ runPulumi: jest.fn() }));
+jest.mock("../../../cli/shared/project/pulumi", () => ({ runPulumi: jest.fn() }));
 
 let all: PreviewStep[];
 beforeAll(async () => {

@@ -1,17 +1,17 @@
-import { Failure } from "../../../cli/failure";
-import { findGaps, type Site } from "../../../cli/gaps/gaps";
-import { gapLines, gapsOf } from "../../../cli/gaps/ofPlan";
-import { imagesIn } from "../../../cli/images/imagesIn";
-import { readStack } from "../../../cli/stack";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import { findGaps, type Site } from "../../../cli/shared/gaps/gaps";
+import { gapLines, gapsOf } from "../../../cli/shared/gaps/ofPlan";
+import { imagesIn } from "../../../cli/shared/downloads/imagesIn";
+import { readStack } from "../../../cli/shared/project/stack";
 import { loginsOf } from "../../../config/facts/logins";
 import { recordOf } from "../../../config/sources/settingsRecord";
 import { specOf } from "../../support/spec";
 import { agent, stackFile } from "../../support/stackFile";
 
-jest.mock("../../../cli/stack", () => ({ readStack: jest.fn() }));
-jest.mock("../../../cli/stackHosts", () => ({ StackHosts: jest.fn() }));
-jest.mock("../../../cli/gaps/gaps", () => ({
-  ...jest.requireActual("../../../cli/gaps/gaps"),
+jest.mock("../../../cli/shared/project/stack", () => ({ readStack: jest.fn() }));
+jest.mock("../../../cli/shared/hosts/stackHosts", () => ({ StackHosts: jest.fn() }));
+jest.mock("../../../cli/shared/gaps/gaps", () => ({
+  ...jest.requireActual("../../../cli/shared/gaps/gaps"),
   findGaps: jest.fn(async () => []),
 }));
 beforeEach(() => jest.clearAllMocks());

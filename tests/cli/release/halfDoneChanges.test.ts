@@ -1,6 +1,6 @@
 // The states are those that the program leaves, with the steps of a failed run taken from the run before.
-import { refuseHalfDoneChange } from "../../../cli/release/halfDoneChanges";
-import type { KeyState } from "../../../components/pki/keyState";
+import { refuseHalfDoneChange } from "../../../cli/commands/release/halfDoneChanges";
+import type { KeyState } from "../../../components/state/keyState";
 import { fullName } from "../../../lab/resourceNames";
 import { after, firstKeys } from "../../support/keyStates";
 import { stateAfter, type State } from "../../support/plans";

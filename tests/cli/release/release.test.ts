@@ -1,9 +1,9 @@
-import { Failure, Unreachable } from "../../../cli/failure";
-import { hostsToRelease, refuseRunUnderWay } from "../../../cli/release/hosts";
-import { Release } from "../../../cli/release/release";
-import { releasePlan, stackAdvice } from "../../../cli/release/texts";
-import type { ClusterState } from "../../../cli/state";
-import { assignments } from "../../../components/steps/assignments";
+import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { hostsToRelease, refuseRunUnderWay } from "../../../cli/commands/release/hosts";
+import { Release } from "../../../cli/commands/release/release";
+import { releasePlan, stackAdvice } from "../../../cli/commands/release/texts";
+import type { ClusterState } from "../../../cli/shared/project/state";
+import { assignments } from "../../../components/text/assignments";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";

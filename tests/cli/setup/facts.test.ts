@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-import { factsScript, parseFacts } from "../../../cli/setup/facts";
+import { factsScript, parseFacts } from "../../../cli/shared/setup/facts";
 
 /** The host has no route to the virtual IP, so the script sends nothing. */
 const ip = `ip() {

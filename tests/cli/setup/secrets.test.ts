@@ -1,4 +1,4 @@
-import { withSecrets } from "../../../cli/setup/secrets";
+import { withSecrets } from "../../../cli/shared/setup/secrets";
 import { World } from "../init/world";
 
 jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());

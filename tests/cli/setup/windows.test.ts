@@ -1,10 +1,10 @@
-import { loginKeys } from "../../../cli/setup/loginKeys";
-import type { Overrides } from "../../../cli/setup/overrides";
-import { resolveTarget } from "../../../cli/setup/sshConfig";
-import { runSsh } from "../../../cli/sshClient";
+import { loginKeys } from "../../../cli/shared/setup/loginKeys";
+import type { Overrides } from "../../../cli/shared/setup/overrides";
+import { resolveTarget } from "../../../cli/shared/setup/sshConfig";
+import { runSsh } from "../../../cli/shared/hosts/sshClient";
 import { mayHaveSshAgent } from "../../../config/sources/sshAgent";
 
-jest.mock("../../../cli/sshClient");
+jest.mock("../../../cli/shared/hosts/sshClient");
 afterEach(() => jest.restoreAllMocks());
 
 it("reads what `ssh -G` prints on Windows", async () => {

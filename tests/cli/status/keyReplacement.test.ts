@@ -1,4 +1,4 @@
-import { keyReplacementLines, keyReplacementOf } from "../../../cli/status/keyReplacement";
+import { keyReplacementLines, keyReplacementOf } from "../../../cli/commands/status/keyReplacement";
 
 const lines = (phase: string, ended: string, keys: string[], pods: string[] = []) =>
   keyReplacementLines(

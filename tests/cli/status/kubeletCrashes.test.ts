@@ -1,6 +1,6 @@
-import { Failure } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
-import { waitForHealth } from "../../../cli/status/waitForHealth";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

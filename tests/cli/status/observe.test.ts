@@ -1,6 +1,6 @@
-import { Failure } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
-import { newerPatchOf, observe } from "../../../cli/status/observe";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { newerPatchOf, observe } from "../../../cli/commands/status/observe";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";

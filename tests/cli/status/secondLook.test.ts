@@ -1,7 +1,7 @@
-import { Failure, TimedOut } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
-import type { HostFacts } from "../../../cli/status/facts";
-import { waitForHealth } from "../../../cli/status/waitForHealth";
+import { Failure, TimedOut } from "../../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import type { HostFacts } from "../../../cli/commands/status/facts";
+import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";

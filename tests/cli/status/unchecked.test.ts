@@ -1,4 +1,4 @@
-import type { HostFacts } from "../../../cli/status/facts";
+import type { HostFacts } from "../../../cli/commands/status/facts";
 import { ObservedCluster } from "../../support/observedCluster";
 import { stackFile } from "../../support/stackFile";
 

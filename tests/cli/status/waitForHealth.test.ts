@@ -1,10 +1,10 @@
-import { Failure, Unreachable } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
-import { metricsOf } from "../../../cli/status/metrics";
-import { picture } from "../../../cli/status/picture";
-import { requireProof } from "../../../cli/status/probe";
-import type { Status } from "../../../cli/status/status";
-import { waitForHealth, type Demands } from "../../../cli/status/waitForHealth";
+import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { metricsOf } from "../../../cli/commands/status/metrics";
+import { picture } from "../../../cli/commands/status/picture";
+import { requireProof } from "../../../cli/commands/status/probe";
+import type { Status } from "../../../cli/commands/status/status";
+import { waitForHealth, type Demands } from "../../../cli/commands/status/waitForHealth";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";

@@ -1,10 +1,10 @@
-import { Failure } from "../../../cli/failure";
-import type { StackHosts } from "../../../cli/stackHosts";
-import type { HostFacts, WaitingFacts } from "../../../cli/status/facts";
-import { metricsOf } from "../../../cli/status/metrics";
-import { picture } from "../../../cli/status/picture";
-import { statusOf, type Status } from "../../../cli/status/status";
-import { waitingIn } from "../../../cli/status/waiting";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import type { HostFacts, WaitingFacts } from "../../../cli/commands/status/facts";
+import { metricsOf } from "../../../cli/commands/status/metrics";
+import { picture } from "../../../cli/commands/status/picture";
+import { statusOf, type Status } from "../../../cli/commands/status/status";
+import { waitingIn } from "../../../cli/commands/status/waiting";
 import { ObservedCluster } from "../../support/observedCluster";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

@@ -3,18 +3,20 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:f
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure, Unreachable } from "../../../cli/failure";
-import { collect } from "../../../cli/support/collect";
-import { sectionsIn } from "../../../cli/support/sections";
-import { backupSettings } from "../../../components/etcd/render/backup";
-import { assignments } from "../../../components/steps/assignments";
+import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { collect } from "../../../cli/commands/support/collect";
+import { sectionsIn } from "../../../cli/shared/hosts/sections";
+import { backupSettings } from "../../../components/render/etcd/backup";
+import { assignments } from "../../../components/text/assignments";
 import { hostEntriesOf } from "../../../config/facts/topology";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 
-jest.mock("../../../cli/pulumi", () => ({ runPulumi: async () => "v3.270.0\n" }));
-jest.mock("../../../cli/progress", () => ({ withProgress: (_: string, work: unknown) => work }));
-jest.mock("../../../cli/status/waitForHealth", () => ({
+jest.mock("../../../cli/shared/project/pulumi", () => ({ runPulumi: async () => "v3.270.0\n" }));
+jest.mock("../../../cli/shared/terminal/progress", () => ({
+  withProgress: (_: string, work: unknown) => work,
+}));
+jest.mock("../../../cli/commands/status/waitForHealth", () => ({
   waitForHealth: async () => ({ state: "degraded" }),
 }));
 

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from "node:crypto";
 
-import { redactor } from "../../../cli/support/redact";
+import { redactor } from "../../../cli/shared/secrets/redact";
 import { Secrets, secretsIn } from "../../e2e/support/secrets/secretScan";
 
 const redact = redactor([]);

@@ -1,28 +1,28 @@
 // The commands that give nodes turns, or preview them, from their command lines to the hosts' steps.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../cli/failure";
-import { gapsOf } from "../../../cli/gaps/ofPlan";
-import { createCommand as maintenance } from "../../../cli/maintenance/command";
-import { createCommand as plan } from "../../../cli/plan/command";
-import { runPulumi } from "../../../cli/pulumi";
-import { createCommand as restartPods } from "../../../cli/restart-pods/command";
-import { readStack } from "../../../cli/stack";
-import { StackHosts } from "../../../cli/stackHosts";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import { gapsOf } from "../../../cli/shared/gaps/ofPlan";
+import { createCommand as maintenance } from "../../../cli/commands/maintenance/command";
+import { createCommand as plan } from "../../../cli/commands/plan/command";
+import { runPulumi } from "../../../cli/shared/project/pulumi";
+import { createCommand as restartPods } from "../../../cli/commands/restart-pods/command";
+import { readStack } from "../../../cli/shared/project/stack";
+import { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { planFileVariable } from "../../../components/plan/plan";
 import { affected, FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
 
-jest.mock("../../../cli/gaps/ofPlan", () => {
-  const actual = jest.requireActual("../../../cli/gaps/ofPlan");
+jest.mock("../../../cli/shared/gaps/ofPlan", () => {
+  const actual = jest.requireActual("../../../cli/shared/gaps/ofPlan");
   return { ...actual, gapsOf: jest.fn(actual.gapsOf) };
 });
-jest.mock("../../../cli/pulumi", () => ({ runPulumi: jest.fn() }));
-jest.mock("../../../cli/stack", () => ({ readStack: jest.fn() }));
-jest.mock("../../../cli/stackHosts", () => ({
-  ...jest.requireActual("../../../cli/stackHosts"),
+jest.mock("../../../cli/shared/project/pulumi", () => ({ runPulumi: jest.fn() }));
+jest.mock("../../../cli/shared/project/stack", () => ({ readStack: jest.fn() }));
+jest.mock("../../../cli/shared/hosts/stackHosts", () => ({
+  ...jest.requireActual("../../../cli/shared/hosts/stackHosts"),
   StackHosts: jest.fn(),
 }));
 

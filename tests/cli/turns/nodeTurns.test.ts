@@ -1,5 +1,5 @@
-import { NodeTurns, previewTurns } from "../../../cli/turns/nodeTurns";
-import { isBlocked, previewLines, withMayInterrupt } from "../../../cli/turns/preview";
+import { NodeTurns, previewTurns } from "../../../cli/shared/turns/nodeTurns";
+import { isBlocked, previewLines, withMayInterrupt } from "../../../cli/shared/turns/preview";
 import { affected, FakeHosts } from "../../support/fakeHosts";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";

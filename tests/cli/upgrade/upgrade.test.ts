@@ -4,11 +4,11 @@ import path from "node:path";
 
 import { load } from "js-yaml";
 
-import { plansOf } from "../../../cli/plan/command";
+import { plansOf } from "../../../cli/commands/plan/command";
 import { createProgram } from "../../../cli/program";
-import { runPulumi } from "../../../cli/pulumi";
-import { pulumiUp } from "../../../cli/upgrade/runs";
-import { assignments } from "../../../components/steps/assignments";
+import { runPulumi } from "../../../cli/shared/project/pulumi";
+import { pulumiUp } from "../../../cli/commands/upgrade/runs";
+import { assignments } from "../../../components/text/assignments";
 import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
 import { agent, stackFile } from "../../support/stackFile";
 import { fakeTerminal } from "../../support/terminal";
@@ -17,14 +17,14 @@ import { fakeTerminal } from "../../support/terminal";
 const answers: Record<string, (items: string[]) => string[]> = {};
 const asked = new Set<string>();
 
-jest.mock("../../../cli/pulumi");
-jest.mock("../../../cli/plan/command");
-jest.mock("../../../cli/upgrade/runs", () => ({
-  ...jest.requireActual("../../../cli/upgrade/runs"),
+jest.mock("../../../cli/shared/project/pulumi");
+jest.mock("../../../cli/commands/plan/command");
+jest.mock("../../../cli/commands/upgrade/runs", () => ({
+  ...jest.requireActual("../../../cli/commands/upgrade/runs"),
   pulumiUp: jest.fn(),
 }));
-jest.mock("../../../cli/stackHosts", () => ({
-  ...jest.requireActual("../../../cli/stackHosts"),
+jest.mock("../../../cli/shared/hosts/stackHosts", () => ({
+  ...jest.requireActual("../../../cli/shared/hosts/stackHosts"),
   StackHosts: class {
     lock = async (operation: string) => ({
       holder: `${operation} by ada`,

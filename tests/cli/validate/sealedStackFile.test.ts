@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { projectAt } from "../../../cli/project";
-import { sealedStackFile } from "../../../cli/validate/sealedStackFile";
+import { projectAt } from "../../../cli/shared/project/project";
+import { sealedStackFile } from "../../../cli/shared/project/sealedStackFile";
 
 const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-sealed-"));
 afterAll(() => rmSync(folder, { recursive: true }));

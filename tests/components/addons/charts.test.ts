@@ -1,11 +1,11 @@
 // What the program and the commands make of charts. tests/validation/charts.test.ts has their rendering.
 import * as pulumi from "@pulumi/pulumi";
 
-import { appliedManifests } from "../../../cli/drift/appliedManifests";
-import { downloadsOf } from "../../../cli/images/downloads";
-import { appliedIn, type ClusterState } from "../../../cli/state";
-import { ownNetworkOf } from "../../../cli/status/networkDaemons";
-import { knownSecretsIn } from "../../../cli/support/knownSecrets";
+import { appliedManifests } from "../../../cli/commands/drift/appliedManifests";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { appliedIn, type ClusterState } from "../../../cli/shared/project/state";
+import { ownNetworkOf } from "../../../cli/commands/status/networkDaemons";
+import { knownSecretsIn } from "../../../cli/shared/secrets/knownSecrets";
 import { renderCharts } from "../../../config/charts/renderCharts";
 import { Charts, keepsChart, shopChart } from "../../support/charts";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";

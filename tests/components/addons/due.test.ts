@@ -1,5 +1,5 @@
 // Which add-ons a run applies, as its plan says.
-import { readAssignments, assignments } from "../../../components/steps/assignments";
+import { readAssignments, assignments } from "../../../components/text/assignments";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { agent, stackFile } from "../../support/stackFile";
 

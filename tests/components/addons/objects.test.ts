@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import { manifestObjects, pruningOf } from "../../../components/addons/objects";
-import { metricsServerManifest } from "../../../components/addons/render/metricsServer";
-import { metricsServerWithoutKeys } from "../../../components/addons/render/parameters";
-import { summariesOf } from "../../../components/addons/summaries";
+import { manifestObjects, pruningOf } from "../../../components/render/addons/objects";
+import { metricsServerManifest } from "../../../components/render/addons/metricsServer";
+import { metricsServerWithoutKeys } from "../../../components/render/addons/parameters";
+import { summariesOf } from "../../../components/state/addonSummaries";
 import { builtInGroups } from "../../../config/facts/kinds";
 import { addonsOf } from "../../../config/sources/addons";
 
@@ -97,7 +97,7 @@ it.each([
 });
 
 it("knows the same groups as the script", () => {
-  const script = path.join(__dirname, "../../../components/scripts/kubernetes/prune.sh");
+  const script = path.join(__dirname, "../../../components/scripts/addons/prune.sh");
   const lines = readFileSync(script, "utf8").matchAll(/^BUILT_IN_GROUPS\+?=' ?(.*)'$/gm);
   expect([...lines].flatMap(([, words = ""]) => words.split(" "))).toEqual(builtInGroups);
 });

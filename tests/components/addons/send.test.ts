@@ -1,5 +1,5 @@
 // A run on a machine whose `ssh` does not work.
-import { requireSshForAddons } from "../../../components/addons/send";
+import { requireSshForAddons } from "../../../components/resources/addons/send";
 import { sshClientFault } from "../../../components/ssh/clientFault";
 import { fullName } from "../../../lab/resourceNames";
 import { formerState } from "../../support/formerState";

@@ -1,5 +1,5 @@
 import { backup as schema } from "../../../config/schema/backup";
-import { backupCalendar, backupSettings } from "../../../components/etcd/render/backup";
+import { backupCalendar, backupSettings } from "../../../components/render/etcd/backup";
 
 it.each([
   [6, 0, "*-*-* 00,06,12,18:00:00"],

@@ -1,5 +1,5 @@
-import { existingEtcdParameters } from "../../../components/etcd/existingEtcd";
-import { refuseOtherEtcdOwner } from "../../../components/pki/etcdOwner";
+import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
+import { refuseOtherEtcdOwner } from "../../../components/resources/pki/identity";
 import type { EtcdTopology, SpecInput } from "../../../config/schema/spec";
 import { entriesOf, issue } from "../../support/companyPki";
 import { formerState } from "../../support/formerState";

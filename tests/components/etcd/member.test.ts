@@ -4,7 +4,7 @@ import {
   etcdStartFile,
   etcdUnit,
   type EtcdMember,
-} from "../../../components/etcd/render/member";
+} from "../../../components/render/etcd/member";
 import { testGoldens } from "../../support/golden";
 
 const member: EtcdMember = {

@@ -1,4 +1,4 @@
-import { kubernetesRepository, mirrorSource } from "../../../components/hosts/render/apt";
+import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
 import { testGoldens } from "../../support/golden";
 
 const flat = { url: "http://198.18.255.2/apt", suite: "./", components: [], keyFile: "apt.asc" };

@@ -2,7 +2,7 @@ import {
   machineId,
   suspectedConflicts,
   type CheckedHost,
-} from "../../../components/hosts/conflicts";
+} from "../../../components/resources/hosts/conflicts";
 import type { Role } from "../../../config/facts/topology";
 
 const host = (

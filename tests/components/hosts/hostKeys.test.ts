@@ -1,7 +1,7 @@
 import { ComponentResource } from "@pulumi/pulumi";
 
 import { readState } from "../../../components/engine/readState";
-import { withTrustedKeys } from "../../../components/hosts/hostKeys";
+import { withTrustedKeys } from "../../../components/resources/hosts/hostKeys";
 import type { SettingsRecord } from "../../../config/sources/settingsRecord";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { onNewMachines, runProgram } from "../../support/program";

@@ -7,7 +7,7 @@ import {
   metricsRulesFile,
   metricsTable,
   ownMetricsFolder,
-} from "../../../components/hosts/render/hostMetrics";
+} from "../../../components/render/hosts/hostMetrics";
 import { testGoldens } from "../../support/golden";
 
 const readers = ["10.244.0.0/16", "192.168.1.21", "192.168.1.22", "192.168.1.0/24"];

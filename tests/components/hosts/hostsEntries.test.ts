@@ -1,4 +1,4 @@
-import { hostsEntries } from "../../../components/hosts/render/hostsEntries";
+import { hostsEntries } from "../../../components/render/hosts/preparation";
 import { testGoldens } from "../../support/golden";
 
 testGoldens("hostsEntries", {

@@ -1,10 +1,10 @@
 import { parse } from "smol-toml";
 
-import { downloadsOf } from "../../../cli/images/downloads";
-import { knownSecretsIn } from "../../../cli/support/knownSecrets";
-import type { ClusterState } from "../../../cli/state";
-import { registryFiles, type Registries } from "../../../components/hosts/render/registries";
-import { registryMirror } from "../../../components/kubernetes/render/containerd";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { knownSecretsIn } from "../../../cli/shared/secrets/knownSecrets";
+import type { ClusterState } from "../../../cli/shared/project/state";
+import { registryFiles, type Registries } from "../../../components/render/hosts/registries";
+import { registryMirror } from "../../../components/render/kubernetes/containerd";
 import type { SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput, type Plan } from "../../support/product";
 import { specOf } from "../../support/spec";

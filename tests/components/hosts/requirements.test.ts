@@ -1,4 +1,4 @@
-import { preflightParameters } from "../../../components/hosts/requirements";
+import { preflightParameters } from "../../../components/render/hosts/requirements";
 import type { SpecInput } from "../../../config/schema/spec";
 import type { Role } from "../../../config/facts/topology";
 import { specOf } from "../../support/spec";

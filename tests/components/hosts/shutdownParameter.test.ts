@@ -1,4 +1,4 @@
-import { shutdownParameter } from "../../../components/hosts/shutdownParameter";
+import { shutdownParameter } from "../../../components/render/hosts/preparation";
 
 const byPriority = (...seconds: number[]) => ({
   shutdownGracePeriodByPodPriority: seconds.map((shutdownGracePeriodSeconds, priority) => ({

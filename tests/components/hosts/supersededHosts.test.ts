@@ -1,5 +1,5 @@
-import { assignments } from "../../../components/steps/assignments";
-import { withSudo } from "../../../components/steps/stepCommand";
+import { assignments } from "../../../components/text/assignments";
+import { withSudo } from "../../../components/programs/stepCommand";
 import { plan, type Plan } from "../../support/product";
 import { agent, hosts, stackFile } from "../../support/stackFile";
 

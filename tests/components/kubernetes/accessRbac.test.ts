@@ -1,6 +1,6 @@
 import { loadAll } from "js-yaml";
 
-import { accessRbac, joinGroup, joinRbac } from "../../../components/kubernetes/render/accessRbac";
+import { accessRbac, joinGroup, joinRbac } from "../../../components/render/keys/accessRbac";
 import { testGoldens } from "../../support/golden";
 
 testGoldens("accessRbac", { "rbac.yaml": joinRbac });

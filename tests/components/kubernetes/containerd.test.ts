@@ -6,7 +6,7 @@ import {
   registryConfigPath,
   registryMirror,
   sandboxImagePlaceholder,
-} from "../../../components/kubernetes/render/containerd";
+} from "../../../components/render/kubernetes/containerd";
 import { golden, testGoldens } from "../../support/golden";
 
 testGoldens("containerd", {

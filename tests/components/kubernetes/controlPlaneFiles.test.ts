@@ -1,7 +1,7 @@
 import {
   shownFiles,
   withFilesFolder,
-} from "../../../components/kubernetes/render/controlPlaneFiles";
+} from "../../../components/render/kubernetes/controlPlaneFiles";
 
 describe("what a preview shows of the control planes' files", () => {
   it("is the text, but of a secret file only a fingerprint", () => {

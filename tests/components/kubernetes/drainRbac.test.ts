@@ -1,4 +1,4 @@
-import { drainRbac } from "../../../components/kubernetes/render/drainRbac";
+import { drainRbac } from "../../../components/render/kubernetes/addonParameters";
 import { testGoldens } from "../../support/golden";
 
 testGoldens("drainRbac", { "rbac.yaml": drainRbac });

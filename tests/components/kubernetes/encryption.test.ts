@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
-import { encryptsSecrets } from "../../../components/kubernetes/encryption";
-import { stackState } from "../../../components/plan/state";
+import { encryptsSecrets } from "../../../components/resources/kubernetes/encryption";
+import { stackState } from "../../../components/state/state";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput, type Plan } from "../../support/product";
 import { agent, stackFile } from "../../support/stackFile";

@@ -1,4 +1,4 @@
-import { fixedSettings } from "../../../components/kubernetes/render/fixedSettings";
+import { fixedSettings } from "../../../components/render/kubernetes/fixedSettings";
 import { testGoldens } from "../../support/golden";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 

@@ -3,12 +3,12 @@ import { loadAll } from "js-yaml";
 import {
   apiServerNames,
   type KubeadmCluster,
-} from "../../../components/kubernetes/render/kubeadmCluster";
+} from "../../../components/render/kubernetes/kubeadmCluster";
 import {
   imagesConfiguration,
   initConfiguration,
   joinConfiguration,
-} from "../../../components/kubernetes/render/kubeadm";
+} from "../../../components/render/kubernetes/kubeadm";
 import { testGoldens } from "../../support/golden";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 

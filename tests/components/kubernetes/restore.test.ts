@@ -1,4 +1,4 @@
-import { restoreId } from "../../../components/etcd/restoreId";
+import { restoreId } from "../../../components/state/restoreProgress";
 import { stateAfter, type State } from "../../support/plans";
 import { standardInput } from "../../support/product";
 import { runProgram } from "../../support/program";

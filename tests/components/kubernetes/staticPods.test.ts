@@ -1,5 +1,5 @@
-import { downloadsOf } from "../../../cli/images/downloads";
-import { readPodLines } from "../../../components/kubernetes/render/staticPods";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { readPodLines } from "../../../components/render/kubernetes/staticPods";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { plan, standardInput } from "../../support/product";
 import { specOf } from "../../support/spec";

@@ -3,7 +3,7 @@ import {
   haproxyConfig,
   haproxySocket,
   type HaproxySettings,
-} from "../../../components/loadBalancer/render/haproxy";
+} from "../../../components/render/loadBalancer/haproxy";
 import { testGoldens } from "../../support/golden";
 import { hosts } from "../../support/stackFile";
 

@@ -1,7 +1,7 @@
 import {
   keepalivedConfig,
   type KeepalivedSettings,
-} from "../../../components/loadBalancer/render/keepalived";
+} from "../../../components/render/loadBalancer/keepalived";
 import { testGoldens } from "../../support/golden";
 import { hosts } from "../../support/stackFile";
 

@@ -1,4 +1,4 @@
-import { nginxConfig } from "../../../components/loadBalancer/render/nginx";
+import { nginxConfig } from "../../../components/render/loadBalancer/nginx";
 import { testGoldens } from "../../support/golden";
 import { hosts } from "../../support/stackFile";
 

@@ -1,9 +1,9 @@
 import { loadAll } from "js-yaml";
 
-import { downloadsOf } from "../../../cli/images/downloads";
-import { preflightParameters } from "../../../components/hosts/requirements";
-import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
-import { kubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
+import { downloadsOf } from "../../../cli/shared/downloads/downloads";
+import { preflightParameters } from "../../../components/render/hosts/requirements";
+import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
+import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
 import { podNetworkOf } from "../../../components/network/podNetwork";
 import { ciliumVersion } from "../../../config/facts/cilium";
 import type { Spec, SpecInput } from "../../../config/schema/spec";

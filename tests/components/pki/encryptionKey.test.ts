@@ -1,4 +1,4 @@
-import { refuseOtherEncryptionKey } from "../../../components/pki/identity";
+import { refuseOtherEncryptionKey } from "../../../components/resources/pki/identity";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { formerState } from "../../support/formerState";
 import { standardInput } from "../../support/product";

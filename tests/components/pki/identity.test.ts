@@ -1,7 +1,7 @@
 import { join } from "node:path";
 
-import { haproxyTrustedCaFile } from "../../../components/loadBalancer/render/haproxy";
-import { ownIdentity } from "../../../components/pki/identity";
+import { haproxyTrustedCaFile } from "../../../components/render/loadBalancer/haproxy";
+import { ownIdentity } from "../../../components/resources/pki/identity";
 import { configOfArgs } from "../../../library/configOfArgs";
 import { ecdsaKey, entriesOf, issue, openssl } from "../../support/companyPki";
 import { formerState } from "../../support/formerState";

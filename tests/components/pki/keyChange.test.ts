@@ -1,6 +1,6 @@
 import fc from "fast-check";
 
-import { keysInUse, type KeyState } from "../../../components/pki/keyState";
+import { keysInUse, type KeyState } from "../../../components/state/keyState";
 import { entriesOf, issue } from "../../support/companyPki";
 import { after, changeOf, firstKeys } from "../../support/keyStates";
 

@@ -1,5 +1,5 @@
 // What the program registers, and what its plan says, for the section `keys`.
-import type { KeyState } from "../../../components/pki/keyState";
+import type { KeyState } from "../../../components/state/keyState";
 import { after, firstKeys } from "../../support/keyStates";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { plan, standardInput, type Plan } from "../../support/product";

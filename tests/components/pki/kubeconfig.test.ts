@@ -1,6 +1,6 @@
 import { load } from "js-yaml";
 
-import { kubeconfig } from "../../../components/pki/render/kubeconfig";
+import { kubeconfig } from "../../../components/render/keys/kubeconfig";
 import { golden, testGoldens } from "../../support/golden";
 
 testGoldens("kubeconfig", {

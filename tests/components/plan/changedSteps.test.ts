@@ -1,7 +1,8 @@
 // Holds the plan against the steps whose input an edit really changes.
-import * as effects from "../../../components/plan/parameterEffects";
-import type { Plan, Service } from "../../../components/plan/plan";
-import { readAssignments } from "../../../components/steps/assignments";
+import type { Plan } from "../../../components/plan/plan";
+import type { Effect, Service } from "../../../components/steps/definition";
+import { tableOf, type Step } from "../../../components/steps/steps";
+import { readAssignments } from "../../../components/text/assignments";
 import { entriesOf, issue } from "../../support/companyPki";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";
 import { agent, hosts, stackFile } from "../../support/stackFile";
@@ -14,14 +15,16 @@ interface Stack {
 /** What it does, how it changes the stack, and `quiet` if a parameter that the plan reads changes, and nothing restarts. */
 type Edit = [name: string, edit: (file: any, secrets: Stack["secrets"]) => unknown, "quiet"?];
 
-const tables: [RegExp, Readonly<Record<string, effects.ParameterEffect>>][] = [
-  [/^(cp|w)\d-update$/, effects.nodeUpdateEffects],
-  [/^(cp|w)\d-prepare$/, effects.preparationEffects],
-  [/^\w+-configure$/, effects.balancerEffects],
-  [/^etcd\d-join$/, { ...effects.etcdMemberEffects, CERTIFICATES: "harmless" }],
-  [/^addons$/, effects.addonEffects],
-  [/^apply-manifests$/, { ...effects.manifestEffects, KUBERNETES_VERSION: "harmless" }],
-  [/-static-pods$/, effects.staticPodEffects],
+/** The steps that can restart something, by the names of their Commands. */
+const restarting: [RegExp, Step][] = [
+  [/^cp\d-update$/, "update-control-plane"],
+  [/^w\d-update$/, "update-worker"],
+  [/^(cp|w)\d-prepare$/, "prepare-node"],
+  [/^\w+-configure$/, "configure-load-balancer"],
+  [/^etcd\d-join$/, "join-etcd"],
+  [/^addons$/, "addons"],
+  [/^apply-manifests$/, "apply-manifests"],
+  [/-static-pods$/, "update-static-pods"],
 ];
 
 /** These check, record or copy files, or do nothing on a member. */
@@ -144,11 +147,11 @@ function changesOf(before: State, after: State): Map<string, string[]> {
 /** The changes that may restart something, and of which the plan says nothing. */
 function unplanned(changes: Map<string, string[]>, { actions }: Plan): string[] {
   return [...changes].flatMap(([step, names]) => {
-    const [, table] = tables.find(([pattern]) => pattern.test(step)) ?? [];
-    if (table === undefined) return stepsWithoutRestarts.test(step) ? [] : [step];
+    const [, defined] = restarting.find(([pattern]) => pattern.test(step)) ?? [];
+    if (defined === undefined) return stepsWithoutRestarts.test(step) ? [] : [step];
     const host = /^[a-z]+\d/.exec(step)?.[0];
     const lines = actions.filter((one) => host === undefined || one.hosts.includes(host));
-    const isPlanned = (effect: effects.ParameterEffect | undefined): boolean => {
+    const isPlanned = (effect: Effect | undefined): boolean => {
       if (effect === undefined || effect === "harmless") return effect === "harmless";
       // A control plane's configuration also has the settings of CoreDNS, whose line names no host.
       if (effect === "read") return lines.length > 0 || actions.some((one) => !one.hosts.length);
@@ -157,7 +160,9 @@ function unplanned(changes: Map<string, string[]>, { actions }: Plan): string[] 
         [...restarts, ...mayRestart].some(({ service }) => service === effect.service),
       );
     };
-    return names.filter((name) => !isPlanned(table[name])).map((name) => `${step} ${name}`);
+    return names
+      .filter((name) => !isPlanned(tableOf(defined)[name]?.effect))
+      .map((name) => `${step} ${name}`);
   });
 }
 

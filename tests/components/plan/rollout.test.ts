@@ -1,5 +1,5 @@
 // Which turns the plan has for each kind of edit.
-import type { KeyState } from "../../../components/pki/keyState";
+import type { KeyState } from "../../../components/state/keyState";
 import { entriesOf, ecdsaKey, issue } from "../../support/companyPki";
 import { after, firstKeys } from "../../support/keyStates";
 import { beginRun, edited, stateAfter, type State } from "../../support/plans";

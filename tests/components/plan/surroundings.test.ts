@@ -1,12 +1,12 @@
 // What a cluster's plan says of the rest of its stack: another parent of its component, and providers of @pulumi/kubernetes.
 import * as pulumi from "@pulumi/pulumi";
 
-import type { KeyState } from "../../../components/pki/keyState";
+import type { KeyState } from "../../../components/state/keyState";
 import type { Plan } from "../../../components/plan/plan";
-import { clusterType } from "../../../components/urns";
+import { clusterType } from "../../../components/state/urns";
 import { readState } from "../../../components/engine/readState";
-import { announcePlan } from "../../../components/plan/announce";
-import { keyChangeIn } from "../../../components/pki/keyRecord";
+import { announcePlan } from "../../../components/resources/run/announce";
+import { keyChangeIn } from "../../../components/resources/pki/keyRecord";
 import { after, firstKeys } from "../../support/keyStates";
 import { loadConfig } from "../../support/loadConfig";
 import { planWritten, stateAfter, type State } from "../../support/plans";

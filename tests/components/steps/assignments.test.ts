@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 
 import fc from "fast-check";
 
-import { assignments, shellQuote } from "../../../components/steps/assignments";
+import { assignments, shellQuote } from "../../../components/text/assignments";
 import { testGoldens } from "../../support/golden";
 
 testGoldens("shell", {

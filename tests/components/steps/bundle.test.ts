@@ -4,7 +4,7 @@ import {
   installedScripts,
   preflightProgram,
   preparationProgram,
-} from "../../../components/steps/bundle";
+} from "../../../components/programs/bundle";
 import type { PrepareStep } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
 

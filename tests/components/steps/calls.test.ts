@@ -1,12 +1,7 @@
 import { execFileSync } from "node:child_process";
 
-import {
-  broughtProgram,
-  conversionProgram,
-  preflightProgram,
-  registryProgram,
-} from "../../../components/steps/bundle";
-import { scriptsOf } from "../../../components/steps/roleScripts";
+import { preflightProgram, programOf } from "../../../components/programs/bundle";
+import { scriptsOf } from "../../../components/programs/sharedScripts";
 import type { Role } from "../../../config/facts/topology";
 import { scriptNames, scriptText } from "../../support/stepContracts";
 
@@ -129,23 +124,23 @@ it.each([
     ],
   ],
 ] as const)("%s brings every function that it calls", (step, unused) => {
-  const { defines, calls } = parse(registryProgram(step));
+  const { defines, calls } = parse(programOf(step));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
 });
 
 it("a release brings a control plane every function that it calls", () => {
-  const { defines, calls } = parse(broughtProgram("hand-over", "control-plane"));
+  const { defines, calls } = parse(programOf("hand-over"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
 });
 
 it("the questions about downloads bring every function that they call, once", () => {
-  const { defines, calls } = parse(broughtProgram("read-route", "control-plane"));
+  const { defines, calls } = parse(programOf("read-route"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });
 
 it("the comparison of objects brings every function that it calls, once", () => {
-  const { defines, calls } = parse(broughtProgram("compare-objects", "control-plane"));
+  const { defines, calls } = parse(programOf("compare-objects"));
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual([]);
   expect(twice(defines)).toEqual([]);
 });
@@ -153,7 +148,7 @@ it("the comparison of objects brings every function that it calls, once", () => 
 it.each(["begin-turn", "end-turn", "preview-turns"] as const)(
   "a command brings %s every function that it calls",
   (step) => {
-    const program = broughtProgram(step, "control-plane");
+    const program = programOf(step);
     const brought = names.filter((name) => program.includes(scriptText(name)));
     expect(brought).toContain(step);
     expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);
@@ -169,7 +164,7 @@ it.each([
   "convert-endpoint",
   "convert-records",
 ] as const)("%s brings every function that it calls", (step) => {
-  const program = conversionProgram(step);
+  const program = programOf(step);
   const brought = names.filter((name) => program.includes(scriptText(name)));
   expect(brought).toContain(step);
   expect(brought.flatMap((file) => undefinedCalls(file, brought))).toEqual([]);

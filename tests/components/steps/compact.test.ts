@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 
-import { compact, withoutComments } from "../../../components/steps/compact";
-import { preflightText } from "../../../components/steps/preflightText";
+import { compact, withoutComments } from "../../../components/programs/compact";
+import { preflightText } from "../../../components/programs/preflightText";
 import { scriptText } from "../../support/stepContracts";
 
 /** The program as bash has understood it. The indentation in awk's programs does not matter. */

@@ -1,4 +1,5 @@
-import { installedScripts } from "../../../components/steps/bundle";
+import { installedScripts } from "../../../components/programs/bundle";
+import { stepNames, steps } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
 import {
   scriptContract,
@@ -84,7 +85,7 @@ function contractOf(step: string): { required: string[]; mayBeEmpty: string[] } 
   };
 }
 
-it("reads the types as they are, intersections too", () => {
+it("reads the definitions as they are, with their shared groups", () => {
   expect(typed.get("addons")).toEqual([
     "HOST_NAME",
     "CNI_MANIFEST",
@@ -111,43 +112,21 @@ it("every step has a script, and every script is installed on the hosts of some 
     ),
   );
   const missing = scriptNames("steps", "shared").filter((name) => !installed.has(`${name}.sh`));
-  const ofInspections = ["describe-cluster", "describe-host", "log-files", "sections", "show-logs"];
-  expect(missing.sort()).toEqual(
-    [
-      ...ofInspections,
-      ...["digest-settings", "list-files", "read-files", "read-identity", "read-object"],
-      ...["read-certificates", "read-node", "render-manifests", "try-drop-ins"],
-      ...["ask-etcd", "list-stacked-members", "read-etcd-service", "resolve-names"],
-      ...[
-        "conversion",
-        "layout",
-        "services",
-        "read-layout",
-        "stage-conversion",
-        "begin-conversion-turn",
-      ],
-      ...["convert-node", "end-conversion-turn", "convert-endpoint", "convert-records"],
-      "try-test-pods",
-      "check-registries",
-      "compare-objects",
-      "configure-registries",
-      "debian-trial",
-      "former-installer",
+  const brought = stepNames.filter((step) => steps[step].roles === undefined && step !== "claim");
+  const ofTheirPrograms = [
+    ...["log-files", "sections", "services", "conversion", "layout"],
+    ...["debian-trial", "hand-over-files", "hand-over-records", "former-installer"],
+    ...[
       "former-network",
-      "hand-over",
-      "hand-over-files",
-      "hand-over-records",
-      "lock-cluster",
       "peers",
-      "preflight",
       "preflight-ipv6",
       "preflight-servers",
       "preflight-warnings",
-      "preview-turns",
-      "read-route",
       "sftp",
-    ].sort(),
-  );
+    ],
+  ];
+  expect(missing.sort()).toEqual([...brought, ...ofTheirPrograms].sort());
+  expect(brought.filter((step) => steps[step].program === undefined)).toEqual(["preflight"]);
 });
 
 describe.each([...typed.keys()])("%s", (step) => {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-import { ownOutput } from "../../../components/steps/ownOutput";
+import { ownOutput } from "../../../components/programs/ownOutput";
 import { root } from "../../support/stackFiles";
 
 // The parameters end it before it loads a step.

@@ -1,4 +1,4 @@
-import { preflightText } from "../../../components/steps/preflightText";
+import { preflightText } from "../../../components/programs/preflightText";
 
 const preflight = `: "\${ROLE:?}" "\${NEEDS?}" "\${OPTIONAL:=}"
 trap on_exit EXIT

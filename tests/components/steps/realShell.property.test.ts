@@ -7,8 +7,8 @@ import fc from "fast-check";
 import { loadAll } from "js-yaml";
 import { parse } from "smol-toml";
 
-import { ownOutput } from "../../../components/steps/ownOutput";
-import { assignments } from "../../../components/steps/assignments";
+import { ownOutput } from "../../../components/programs/ownOutput";
+import { assignments } from "../../../components/text/assignments";
 import type { SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput } from "../../support/product";
 import type { Registration } from "../../support/registrations";

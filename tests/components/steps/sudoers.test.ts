@@ -1,4 +1,4 @@
-import { installedStep } from "../../../components/steps/stepCommand";
+import { installedStep } from "../../../components/programs/stepCommand";
 import { ecdsaKey, entriesOf, issue } from "../../support/companyPki";
 import { changeOf, firstKeys } from "../../support/keyStates";
 import { plan, type Plan } from "../../support/product";
@@ -22,11 +22,11 @@ const pki = {
   ...{ ...entriesOf("ca", issue("/CN=ca")), ...entriesOf("front-proxy-ca", issue("/CN=proxy")) },
   "sa.key": ecdsaKey(),
 };
-/** What the commands in commands/ run, beside steps that Pulumi runs, too. */
+/** What the commands in cli/ run, beside steps that Pulumi runs, too. */
 const ofCommands = [
   ...(["backup", "list-backups", "keep-stack", "rehearse-restore"] as const),
   ...(["plan-maintenance", "begin-maintenance", "verify-host", "end-maintenance"] as const),
-  ...(["observe", "drift", "begin-drill", "guard-existing-etcd"] as const),
+  ...(["observe", "probe", "drift", "begin-drill", "guard-existing-etcd"] as const),
   ...(["issue-kubeconfig", "list-etcd-members", "defragment-etcd"] as const),
 ] as const;
 

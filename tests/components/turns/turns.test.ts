@@ -1,5 +1,5 @@
 // What runs of the turns' steps, from one run to the next.
-import { rolloutOrder } from "../../../components/turns/order";
+import { rolloutOrder } from "../../../components/render/turns/order";
 import { edited, type State } from "../../support/plans";
 import { standardInput } from "../../support/product";
 import { up, type Run } from "../../support/runs";

@@ -6,9 +6,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { dump } from "js-yaml";
 import { z } from "zod";
 
-import { Failure } from "../../../cli/failure";
-import type { Project } from "../../../cli/project";
-import { validateFile } from "../../../cli/validate/validateFile";
+import { Failure } from "../../../cli/shared/terminal/failure";
+import type { Project } from "../../../cli/shared/project/project";
+import { validateFile } from "../../../cli/commands/validate/validateFile";
 import { specSchema } from "../../../config/schema/spec";
 import { secretKeys } from "../../../config/sources/stackFile";
 import { loadConfig } from "../../support/loadConfig";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_SCHEMA, load } from "js-yaml";
 
-import { readStack } from "../../../cli/stack";
+import { readStack } from "../../../cli/shared/project/stack";
 import { unknownTags } from "../../../config/sources/yamlSchemas";
 import { loadConfig } from "../../support/loadConfig";
 import { projectName, setConfig, stackName } from "../../support/pulumiConfig";

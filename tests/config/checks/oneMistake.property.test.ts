@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 
 import { fragmentPaths, keyTable, type Fragment } from "../../../config/schema/fragments/keyTable";
-import { isTree } from "../../../config/schema/fragments/tree";
+import { isTree } from "../../../config/tree";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
 import { stackFileOf } from "../../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { z } from "zod";
 
-import { etcdUnit } from "../../../components/etcd/render/member";
+import { etcdUnit } from "../../../components/render/etcd/member";
 import { specSchema, type SpecInput } from "../../../config/schema/spec";
 import { validate } from "../../../config/checks/validate";
 import { dualStack, hosts, stackFile } from "../../support/stackFile";

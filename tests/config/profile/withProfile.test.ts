@@ -3,7 +3,7 @@ import yaml from "js-yaml";
 import { argumentValues } from "../../../config/checks/rules/extraArgs";
 import { validate } from "../../../config/checks/validate";
 import { podSecurityExemptions, withProfile } from "../../../config/profile/withProfile";
-import { valueAt } from "../../../config/schema/fragments/tree";
+import { valueAt } from "../../../config/tree";
 import type { Spec, SpecInput } from "../../../config/schema/spec";
 import { controlPlaneFilesProblems } from "../../../config/sources/controlPlaneFiles";
 import { specOf } from "../../support/spec";

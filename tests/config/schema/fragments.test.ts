@@ -3,9 +3,9 @@ import { join } from "node:path";
 
 import { load, loadAll } from "js-yaml";
 
-import { containerdConfig } from "../../../components/kubernetes/render/containerd";
-import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
-import { kubeadmCluster } from "../../../components/kubernetes/render/kubeadmCluster";
+import { containerdConfig } from "../../../components/render/kubernetes/containerd";
+import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
+import { kubeadmCluster } from "../../../components/render/kubernetes/kubeadmCluster";
 import { adviceOf } from "../../../config/checks/advice";
 import { keyTable } from "../../../config/schema/fragments/keyTable";
 import type { Spec, SpecInput } from "../../../config/schema/spec";

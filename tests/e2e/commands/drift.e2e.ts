@@ -1,4 +1,4 @@
-import type { Drift } from "../../../cli/drift/findDrift";
+import type { Drift } from "../../../cli/commands/drift/findDrift";
 import { clusterStatus } from "../../../lab/pulumi";
 import { reboot } from "../support/faults/machines";
 import { drift, driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";

@@ -3,7 +3,7 @@ import path from "node:path";
 
 import { attempt, run, type Result, type RunOptions } from "../../../lab/process";
 import { passphrase, productCommand } from "../../../lab/pulumi";
-import { shellQuote } from "../../../components/steps/assignments";
+import { shellQuote } from "../../../components/text/assignments";
 import { documentedSudoersRule } from "../../support/sudoersRule";
 import { eventually } from "../support/eventually";
 import { canaries, canaryWord, plantFile } from "../support/secrets/canary";

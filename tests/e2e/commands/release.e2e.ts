@@ -1,5 +1,5 @@
-import { assignments } from "../../../components/steps/assignments";
-import { claimProgram, broughtProgram, teardownProgram } from "../../../components/steps/bundle";
+import { claimProgram, programOf, teardownProgram } from "../../../components/programs/bundle";
+import { assignments } from "../../../components/text/assignments";
 import { attempt, type Result } from "../../../lab/process";
 import { passphrase, productCommand } from "../../../lab/pulumi";
 import { readStack } from "../../../lab/stack";
@@ -105,7 +105,7 @@ describe("a release that was interrupted before it has marked the hosts", () => 
         ...{ HOST_NAME: host, ADDRESS: pair.addressOf(host), ROLE: role, CLUSTER_ID: id },
         ...{ ACTION: "hold", APT_SOURCE: "", KUBERNETES_REPOSITORY: "" },
       });
-      await pair.outputOf(host, "bash -s", parameters + broughtProgram("hand-over", role));
+      await pair.outputOf(host, "bash -s", parameters + programOf("hand-over", role));
     }
     expect(await pair.failingDestroy()).toContain("/var/lib/kubeadm-ha/claim");
     await expectNoRestart();

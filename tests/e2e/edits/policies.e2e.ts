@@ -1,4 +1,4 @@
-import type { Health } from "../../../components/outputs";
+import type { Health } from "../../../components/state/outputs";
 import { yamlDocuments } from "../../../components/text/yaml";
 import { admissionPolicy, demandsLimits } from "../../support/admissionPolicy";
 import { eventually } from "../support/eventually";

@@ -1,6 +1,6 @@
 import yaml from "js-yaml";
 
-import type { Status } from "../../../cli/status/status";
+import type { Status } from "../../../cli/commands/status/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import {
   certificateNames,

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-import type { Status } from "../../../cli/status/status";
+import type { Status } from "../../../cli/commands/status/status";
 import { clusterStatus } from "../../../lab/pulumi";
 import { eventually } from "../support/eventually";
 import { stackedCluster } from "../support/suite/stackedCluster";

@@ -1,4 +1,4 @@
-import { storedFormat } from "../../../components/format";
+import { storedFormat } from "../../../components/state/format";
 import type { Site } from "../support/site";
 
 /** The cases of a state that another release has written, and of a component that has moved. */

@@ -1,4 +1,4 @@
-import { readAssignments } from "../../../components/steps/assignments";
+import { readAssignments } from "../../../components/text/assignments";
 import { startSshServer, type Answer, type Ssh2, type SshServer } from "./sshServer";
 
 const names = ["lb", "cp1", "w1", "w2", "w3"] as const;

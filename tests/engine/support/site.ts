@@ -3,7 +3,7 @@ import path from "node:path";
 
 import yaml from "js-yaml";
 
-import { isInCluster } from "../../../components/urns";
+import { isInCluster } from "../../../components/state/urns";
 import { encryptionSalt } from "../../../lab/pulumi";
 import type { Project } from "../../e2e/support/suite/project";
 import { sshKey } from "../../support/sshKey";

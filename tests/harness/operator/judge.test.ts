@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 
-import type { Action, Service } from "../../../components/plan/plan";
+import type { Action } from "../../../components/plan/plan";
+import type { Service } from "../../../components/steps/definition";
 import {
   judgeGap,
   judgeOutages,

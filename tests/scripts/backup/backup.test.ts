@@ -1,4 +1,4 @@
-import { backupSettings } from "../../../components/etcd/render/backup";
+import { backupSettings } from "../../../components/render/etcd/backup";
 import { backup as schema } from "../../../config/schema/backup";
 import { FakeEtcd } from "../../support/fakeEtcd";
 import { Sandbox, stubBody, type Outcome } from "../../support/sandbox";

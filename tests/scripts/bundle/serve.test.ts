@@ -3,8 +3,8 @@ import { createHash, X509Certificate } from "node:crypto";
 import { load } from "js-yaml";
 import { z } from "zod";
 
-import type { BundledImage, Manifest } from "../../../cli/bundle/manifest";
-import { serveFiles } from "../../../cli/bundle/serve/files";
+import type { BundledImage, Manifest } from "../../../cli/commands/bundle/manifest";
+import { serveFiles } from "../../../cli/commands/bundle/serve/files";
 import { mirror } from "../../../config/schema/mirror";
 import { registries } from "../../../config/schema/registries";
 import { Sandbox, type Outcome } from "../../support/sandbox";

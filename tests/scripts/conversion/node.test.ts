@@ -1,6 +1,6 @@
-import { assignments } from "../../../components/steps/assignments";
-import { conversionProgram } from "../../../components/steps/bundle";
+import { programOf } from "../../../components/programs/bundle";
 import type { ConversionStep } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import { Sandbox, succeeded } from "../../support/sandbox";
 
 const units = "/etc/systemd/system";
@@ -66,7 +66,7 @@ function step(name: ConversionStep) {
     },
   });
   // The sandbox has no processes of services.
-  const program = conversionProgram(name).replace(
+  const program = programOf(name).replace(
     /^run_step [\w-]+$/m,
     (run) => `command_of() { cat "/command/$1"; }\n${run}`,
   );

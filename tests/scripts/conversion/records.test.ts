@@ -1,5 +1,5 @@
-import { assignments } from "../../../components/steps/assignments";
-import { conversionProgram } from "../../../components/steps/bundle";
+import { programOf } from "../../../components/programs/bundle";
+import { assignments } from "../../../components/text/assignments";
 import { Sandbox, succeeded } from "../../support/sandbox";
 
 const name = "kubernetes-services-endpoint";
@@ -37,7 +37,7 @@ afterEach(() => host.remove());
 
 function step(MOVES_CALICO: string) {
   const parameters = { HOST_NAME: "cp1", KEYS_FOLDER: "", ENDPOINT: "api.test:443", MOVES_CALICO };
-  return host.run(["bash", "-s"], assignments(parameters) + conversionProgram("convert-records"));
+  return host.run(["bash", "-s"], assignments(parameters) + programOf("convert-records"));
 }
 
 const changes = () => host.read("/changes")?.replaceAll("-n kube-system ", "").trim().split("\n");

@@ -1,4 +1,4 @@
-import { initConfiguration } from "../../../components/kubernetes/render/kubeadm";
+import { initConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { kubeadmCluster } from "../../support/kubeadmCluster";
 import { RunningControlPlane } from "../../support/runningControlPlane";
 import { addressOf } from "../../support/runningNode";

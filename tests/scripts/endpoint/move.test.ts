@@ -1,4 +1,4 @@
-import { mentionPattern } from "../../../components/endpoint/move";
+import { mentionPattern } from "../../../components/state/endpointMove";
 import { Sandbox, stubBody, succeeded } from "../../support/sandbox";
 
 const [former, ENDPOINT, ADDRESS] = ["192.168.1.11:6443", "192.168.1.9:8443", "192.168.1.21"];

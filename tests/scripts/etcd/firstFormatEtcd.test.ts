@@ -1,4 +1,4 @@
-import { idAfterFirstFormat } from "../../../cli/adopt/own/firstFormat";
+import { idAfterFirstFormat } from "../../../cli/commands/adopt/own/firstFormat";
 import { memberParameters } from "../../support/etcdHost";
 import { joined, JoiningEtcd, names } from "../../support/joiningEtcd";
 import { succeeded, type Outcome } from "../../support/sandbox";

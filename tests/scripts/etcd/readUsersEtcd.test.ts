@@ -1,8 +1,8 @@
-import { serviceIn } from "../../../cli/adopt/etcd/service";
-import { sectionsIn } from "../../../cli/support/sections";
-import { assignments } from "../../../components/steps/assignments";
-import { inspectionProgram } from "../../../components/steps/bundle";
+import { serviceIn } from "../../../cli/commands/adopt/etcd/service";
+import { sectionsIn } from "../../../cli/shared/hosts/sections";
+import { programOf } from "../../../components/programs/bundle";
 import type { InspectionStep } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import { UsersEtcd } from "../../support/usersEtcd";
 
 let host: UsersEtcd;
@@ -13,10 +13,8 @@ beforeEach(() => {
 afterEach(() => host.remove());
 
 const inspect = (step: InspectionStep, parameters = {}): string =>
-  host.run(
-    ["bash", "-s"],
-    assignments({ HOST_NAME: "etcd2", ...parameters }) + inspectionProgram(step),
-  ).stdout;
+  host.run(["bash", "-s"], assignments({ HOST_NAME: "etcd2", ...parameters }) + programOf(step))
+    .stdout;
 const service = () => serviceIn(inspect("read-etcd-service"));
 const digest = (): string => inspect("digest-settings").trim();
 

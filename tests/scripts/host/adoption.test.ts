@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-import { assignments } from "../../../components/steps/assignments";
-import { claimProgram, broughtProgram, teardownProgram } from "../../../components/steps/bundle";
+import { claimProgram, programOf, teardownProgram } from "../../../components/programs/bundle";
+import { assignments } from "../../../components/text/assignments";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { around, flannel, ownNetwork } from "../../support/nodeNetworks";
 import { PreflightHost } from "../../support/preflightHost";
@@ -118,7 +118,7 @@ describe("the preparation", () => {
     expect(host.prepare({ ADOPT, ADDRESS, CLUSTER_ID: "c0" })).toEqual(succeeded);
     for (const ACTION of ["hold", "mark", "clean-host"]) {
       const release = { ...former, ADDRESS, ACTION, APT_SOURCE: "", KUBERNETES_REPOSITORY: "" };
-      expect(bash(release, broughtProgram("hand-over", "worker"))).toEqual(succeeded);
+      expect(bash(release, programOf("hand-over", "worker"))).toEqual(succeeded);
     }
     const now = { ADOPT: digestOf(host), ADDRESS };
     expect(host.prepare({ ...now, CLUSTER_ID: "c0" }).stderr).toContain("was released");

@@ -6,9 +6,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { serverLines } from "../../../components/hosts/render/registries";
-import { assignments } from "../../../components/steps/assignments";
-import { registryProgram } from "../../../components/steps/bundle";
+import { programOf } from "../../../components/programs/bundle";
+import { serverLines } from "../../../components/render/hosts/registries";
+import { assignments } from "../../../components/text/assignments";
 import type { RegistrySpec } from "../../../config/schema/registries";
 import { makeRegistryCertificates } from "../../../lab/mirror/privateRegistry";
 import { attempt } from "../../../lab/process";
@@ -52,7 +52,7 @@ async function check(registries: RegistrySpec[], given = password, containerd = 
   });
   const parameters = { HOST_NAME: "w1", SERVERS, PROXY_EXCEPTIONS: "127.0.0.1,127.0.0.2" };
   const { code, stdout, stderr } = await attempt("bash", ["-s"], {
-    input: assignments(parameters) + registryProgram("check-registries"),
+    input: assignments(parameters) + programOf("check-registries"),
     env: { PATH: `${folder}:${process.env["PATH"]}` },
   });
   return { code, said: stdout + stderr };

@@ -1,6 +1,6 @@
-import { fileLines, registryFiles } from "../../../components/hosts/render/registries";
-import { assignments } from "../../../components/steps/assignments";
-import { registryProgram, teardownProgram } from "../../../components/steps/bundle";
+import { programOf, teardownProgram } from "../../../components/programs/bundle";
+import { fileLines, registryFiles } from "../../../components/render/hosts/registries";
+import { assignments } from "../../../components/text/assignments";
 import type { RegistrySpec } from "../../../config/schema/registries";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded, type Outcome } from "../../support/sandbox";
@@ -22,10 +22,7 @@ function configure(registries: RegistrySpec[], images?: string): Outcome {
     passwords: { [harbor.host]: "hunter2" },
   });
   const parameters = { ...identity, BASELINE: "registries", FILES: fileLines(files) };
-  return host.run(
-    ["bash", "-s"],
-    assignments(parameters) + registryProgram("configure-registries"),
-  );
+  return host.run(["bash", "-s"], assignments(parameters) + programOf("configure-registries"));
 }
 
 const tearDown = (): Outcome =>

@@ -1,4 +1,4 @@
-import { configParameters } from "../../../components/kubernetes/render/containerd";
+import { configParameters } from "../../../components/render/kubernetes/containerd";
 import { DriftCheck, withBaseline } from "../../support/drift";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";

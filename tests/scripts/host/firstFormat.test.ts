@@ -1,5 +1,5 @@
-import { idAfterFirstFormat } from "../../../cli/adopt/own/firstFormat";
-import { containerdConfig } from "../../../components/kubernetes/render/containerd";
+import { idAfterFirstFormat } from "../../../cli/commands/adopt/own/firstFormat";
+import { containerdConfig } from "../../../components/render/kubernetes/containerd";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { PreflightHost } from "../../support/preflightHost";
 import { succeeded, type Sandbox } from "../../support/sandbox";

@@ -7,11 +7,11 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { Unreachable } from "../../../cli/failure";
-import { findGaps, merged, type Site } from "../../../cli/gaps/gaps";
-import { gapLines } from "../../../cli/gaps/ofPlan";
-import { assignments } from "../../../components/steps/assignments";
-import { broughtProgram } from "../../../components/steps/bundle";
+import { findGaps, merged, type Site } from "../../../cli/shared/gaps/gaps";
+import { gapLines } from "../../../cli/shared/gaps/ofPlan";
+import { Unreachable } from "../../../cli/shared/terminal/failure";
+import { programOf } from "../../../components/programs/bundle";
+import { assignments } from "../../../components/text/assignments";
 import { makeRegistryCertificates } from "../../../lab/mirror/privateRegistry";
 import { attempt } from "../../../lab/process";
 import { specOf } from "../../support/spec";
@@ -105,7 +105,7 @@ const readRoute: Site["hosts"]["readRoute"] = async (parameters) => {
   const local = ITEMS.replaceAll(/^https:\/\/(?!127\.0\.0\.1:)[^/]+/gm, `https://${closed}`);
   const given = { ...parameters, ITEMS: local, PROXY_EXCEPTIONS: "x" };
   // The program first unsets all variables of a proxy.
-  const program = broughtProgram("read-route", "control-plane").replace(
+  const program = programOf("read-route").replace(
     /run_step \S+\n$/,
     (last) => `set -a\n${assignments(environment)}set +a\n${last}`,
   );

@@ -1,19 +1,18 @@
 import { createHash } from "node:crypto";
 
 import {
-  haproxyCaFile,
-  haproxyTrustedCaFile,
-} from "../../../components/loadBalancer/render/haproxy";
-import { assignments } from "../../../components/steps/assignments";
-import {
-  broughtProgram,
   preparationProgram,
-  registryProgram,
+  programOf,
   scriptsPath,
   teardownProgram,
   uploadRunner,
-} from "../../../components/steps/bundle";
+} from "../../../components/programs/bundle";
+import {
+  haproxyCaFile,
+  haproxyTrustedCaFile,
+} from "../../../components/render/loadBalancer/haproxy";
 import type { StepParameters } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import type { Role } from "../../../config/facts/topology";
 import { HostToTearDown } from "../../support/hostToTearDown";
 import { succeeded, type Outcome } from "../../support/sandbox";
@@ -80,7 +79,7 @@ function handOver(ACTION: Parameters["ACTION"], more: Partial<Parameters> = {}):
   const source = { APT_SOURCE: "", KUBERNETES_REPOSITORY: repository };
   return bash(
     { ...own(), ADDRESS: "10.0.0.1", ACTION, ...source, ...more },
-    broughtProgram("hand-over", role),
+    programOf("hand-over", role),
   );
 }
 
@@ -378,7 +377,7 @@ describe("Pulumi", () => {
     expect(host.run([`${scriptsPath}/run`, "remove-monitoring"], "")).toEqual(succeeded);
     expect(everything()).toBe(before);
 
-    const registries = bash({ ...own(), FILES: "" }, registryProgram("configure-registries"));
+    const registries = bash({ ...own(), FILES: "" }, programOf("configure-registries"));
     expect(registries.stderr).toContain("this host was released to plain kubeadm");
     expect(host.has("/.docker/config.json")).toBe(true);
   });

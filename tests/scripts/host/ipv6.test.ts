@@ -1,4 +1,4 @@
-import { warningsIn } from "../../../components/engine/warningHook";
+import { warningsIn } from "../../../components/programs/warnings";
 import { PreflightHost } from "../../support/preflightHost";
 import { Sandbox } from "../../support/sandbox";
 

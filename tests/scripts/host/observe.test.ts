@@ -1,5 +1,5 @@
 import { certificate } from "../../support/certificate";
-import { factsIn, type HostFacts } from "../../../cli/status/facts";
+import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
 import { Sandbox } from "../../support/sandbox";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { zstdCompressSync } from "node:zlib";
 
-import { imagesConfiguration } from "../../../components/kubernetes/render/kubeadm";
+import { imagesConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
 

@@ -1,5 +1,5 @@
-import { configParameters, registryMirror } from "../../../components/kubernetes/render/containerd";
-import { imagesConfiguration } from "../../../components/kubernetes/render/kubeadm";
+import { configParameters, registryMirror } from "../../../components/render/kubernetes/containerd";
+import { imagesConfiguration } from "../../../components/render/kubernetes/kubeadm";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
 

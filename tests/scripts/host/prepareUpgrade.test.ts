@@ -1,4 +1,4 @@
-import { kubernetesRepository } from "../../../components/hosts/render/apt";
+import { kubernetesRepository } from "../../../components/render/hosts/apt";
 import { HostToPrepare, upstream } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
 

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { assignments } from "../../../components/steps/assignments";
-import { broughtProgram } from "../../../components/steps/bundle";
+import { programOf } from "../../../components/programs/bundle";
 import type { StepParameters } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import { FakeCluster } from "../../support/fakeCluster";
 import { Sandbox } from "../../support/sandbox";
 
@@ -22,8 +22,7 @@ function askWith(
   more: Partial<Parameters>,
 ): string[] {
   const parameters = { HOST_NAME: "cp1", QUESTION, ITEMS: items.join("\n"), PROXY_EXCEPTIONS: "x" };
-  const input =
-    assignments({ ...parameters, ...more }) + broughtProgram("read-route", "control-plane");
+  const input = assignments({ ...parameters, ...more }) + programOf("read-route");
   const { code, stdout, stderr } = machine.run(["bash", "-s"], input);
   expect([code, stderr]).toEqual([0, ""]);
   return stdout.split("\n").filter(Boolean);

@@ -1,4 +1,4 @@
-import { HostReader } from "../../../cli/adopt/hostReader";
+import { HostReader } from "../../../cli/commands/adopt/hostReader";
 import { Sandbox } from "../../support/sandbox";
 
 let machine: Sandbox;

@@ -1,13 +1,13 @@
 import { utimesSync } from "node:fs";
 import { join } from "node:path";
 
-import { logParameters, type LogOptions } from "../../../cli/logs/parameters";
-import { namedHost } from "../../../cli/namedHost";
-import { hostParameters } from "../../../cli/support/collect";
-import { sectionsIn } from "../../../cli/support/sections";
-import { assignments } from "../../../components/steps/assignments";
-import { inspectionProgram } from "../../../components/steps/bundle";
+import { logParameters, type LogOptions } from "../../../cli/commands/logs/command";
+import { hostParameters } from "../../../cli/commands/support/collect";
+import { namedHost } from "../../../cli/shared/hosts/namedHost";
+import { sectionsIn } from "../../../cli/shared/hosts/sections";
+import { programOf } from "../../../components/programs/bundle";
 import type { InspectionStep } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import { Sandbox } from "../../support/sandbox";
 import { specOf } from "../../support/spec";
 import { stackFile } from "../../support/stackFile";
@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(() => machine.remove());
 
 const program = (step: InspectionStep, parameters: object) =>
-  assignments(parameters as Record<string, string>) + inspectionProgram(step);
+  assignments(parameters as Record<string, string>) + programOf(step);
 const run = (step: InspectionStep, parameters: object) =>
   machine.run(["bash", "-s"], program(step, parameters));
 const logs = (name: string, options: LogOptions = {}) =>
@@ -151,7 +151,7 @@ describe("describe-host", () => {
 });
 
 it("a section says that a command took too long, or that the host's time is over", () => {
-  const sections = inspectionProgram("describe-cluster").replace(/^main; exit$/m, "");
+  const sections = programOf("describe-cluster").replace(/^main; exit$/m, "");
   const script = `HOST_NAME=a ADDRESS=b\n${sections}\nsection one 'exit 124'; SECONDS=90; section two 'echo late'`;
   expect([...sectionsIn(machine.run(["bash", "-s"], script).stdout)]).toEqual([
     ["one", "(ended after 15 s)\n"],

@@ -1,8 +1,8 @@
-import { configParameters } from "../../../components/kubernetes/render/containerd";
-import { sectionsIn } from "../../../cli/support/sections";
-import { assignments } from "../../../components/steps/assignments";
-import { inspectionProgram } from "../../../components/steps/bundle";
+import { sectionsIn } from "../../../cli/shared/hosts/sections";
+import { programOf } from "../../../components/programs/bundle";
+import { configParameters } from "../../../components/render/kubernetes/containerd";
 import type { InspectionStep } from "../../../components/steps/steps";
+import { assignments } from "../../../components/text/assignments";
 import { Sandbox } from "../../support/sandbox";
 
 const tasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
@@ -29,10 +29,7 @@ beforeEach(() => {
 afterEach(() => machine.remove());
 
 const run = (step: InspectionStep, parameters = {}) =>
-  machine.run(
-    ["bash", "-s"],
-    assignments({ HOST_NAME: "w1", ...parameters }) + inspectionProgram(step),
-  );
+  machine.run(["bash", "-s"], assignments({ HOST_NAME: "w1", ...parameters }) + programOf(step));
 const facts = () => sectionsIn(run("read-node").stdout).get("facts")?.split("\n");
 
 it("read-node says what a node has, and not the address of its proxy", () => {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
-import { publicKeyDigest } from "../../../components/pki/keyDigests";
-import { scriptsPath } from "../../../components/steps/bundle";
+import { publicKeyDigest } from "../../../components/plan/keys/keyDigests";
+import { scriptsPath } from "../../../components/programs/bundle";
 import { issue, openssl, type Issued } from "../../support/companyPki";
 import { RunningControlPlane } from "../../support/runningControlPlane";
 import { RunningNode } from "../../support/runningNode";

@@ -1,16 +1,15 @@
-import { storedFormat } from "../../../components/format";
-import { assignments } from "../../../components/steps/assignments";
 import {
-  broughtProgram,
   claimProgram,
   formatGuard,
   preflightProgram,
   preparationProgram,
-  registryProgram,
+  programOf,
   scriptsPath,
   teardownProgram,
-} from "../../../components/steps/bundle";
-import { packed } from "../../../components/steps/packed";
+} from "../../../components/programs/bundle";
+import { packed } from "../../../components/programs/compact";
+import { storedFormat } from "../../../components/state/format";
+import { assignments } from "../../../components/text/assignments";
 import { HostToTearDown } from "../../support/hostToTearDown";
 import { succeeded } from "../../support/sandbox";
 
@@ -41,10 +40,10 @@ describe("a host of a newer format", () => {
   it.each([
     ["a preflight", ["bash", "-s"], packed(preflightProgram({}))],
     ["a preparation", ["bash", "-s"], preparationProgram("prepare-node", "control-plane")],
-    ["the files of registries", ["bash", "-s"], registryProgram("configure-registries")],
+    ["the files of registries", ["bash", "-s"], programOf("configure-registries")],
     ["the release of its claim", ["bash", "-s", "release"], claimProgram()],
     ["a teardown", ["bash", "-s"], teardownProgram(true)],
-    ["a program that a command brings", ["bash", "-s"], broughtProgram("hand-over", "worker")],
+    ["a program that a command brings", ["bash", "-s"], programOf("hand-over", "worker")],
     ["a command's installed step", [`${scriptsPath}/run`, "begin-maintenance"], formatGuard()],
   ])("refuses %s", (_, command, program) => {
     host.write("/var/lib/kubeadm-ha/claim", "");

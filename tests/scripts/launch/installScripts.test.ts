@@ -1,4 +1,4 @@
-import { installedScripts } from "../../../components/steps/bundle";
+import { installedScripts } from "../../../components/programs/bundle";
 import { HostToPrepare } from "../../support/hostToPrepare";
 import { succeeded } from "../../support/sandbox";
 

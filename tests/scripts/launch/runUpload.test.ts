@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
-import { assignments } from "../../../components/steps/assignments";
-import { uploadRunner } from "../../../components/steps/bundle";
+import { assignments } from "../../../components/text/assignments";
+import { uploadRunner } from "../../../components/programs/bundle";
 import { Sandbox } from "../../support/sandbox";
 
 const name = ".kubeadm-ha-01234567.sh";

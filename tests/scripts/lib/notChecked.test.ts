@@ -1,4 +1,4 @@
-import { warningsIn } from "../../../components/steps/warnings";
+import { warningsIn } from "../../../components/programs/warnings";
 import { addressOf, memberLines } from "../../support/etcdHost";
 import { FakeCluster } from "../../support/fakeCluster";
 import { FakeEtcdHost } from "../../support/fakeEtcdHost";

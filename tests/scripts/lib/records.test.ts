@@ -1,5 +1,5 @@
-import { assignments } from "../../../components/steps/assignments";
-import * as records from "../../../components/steps/records";
+import { assignments } from "../../../components/text/assignments";
+import * as records from "../../../components/text/records";
 import { Sandbox, type Outcome } from "../../support/sandbox";
 
 let machine: Sandbox;

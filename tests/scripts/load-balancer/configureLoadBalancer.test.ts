@@ -1,8 +1,8 @@
 import {
   haproxyConfig,
   haproxyTrustedCaFile,
-} from "../../../components/loadBalancer/render/haproxy";
-import { nginxConfig } from "../../../components/loadBalancer/render/nginx";
+} from "../../../components/render/loadBalancer/haproxy";
+import { nginxConfig } from "../../../components/render/loadBalancer/nginx";
 import type { StepParameters } from "../../../components/steps/steps";
 import { issue, openssl } from "../../support/companyPki";
 import { controlPlaneKeys } from "../../support/controlPlaneKeys";

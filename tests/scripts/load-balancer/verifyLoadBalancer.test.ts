@@ -1,6 +1,6 @@
-import { loadBalancerCheck } from "../../../components/loadBalancer/render/loadBalancerCheck";
+import { warningsIn } from "../../../components/programs/warnings";
+import { loadBalancerCheck } from "../../../components/render/loadBalancer/loadBalancerCheck";
 import type { StepParameters } from "../../../components/steps/steps";
-import { warningsIn } from "../../../components/engine/warningHook";
 import { around } from "../../support/nodeNetworks";
 import { Sandbox, succeeded, type Outcome } from "../../support/sandbox";
 

@@ -1,6 +1,6 @@
-import { assignments } from "../../../components/steps/assignments";
-import { conversionProgram } from "../../../components/steps/bundle";
-import { warningsIn } from "../../../components/steps/warnings";
+import { programOf } from "../../../components/programs/bundle";
+import { warningsIn } from "../../../components/programs/warnings";
+import { assignments } from "../../../components/text/assignments";
 import { probed, type Applications } from "../../support/applications";
 import type { FakeCluster } from "../../support/fakeCluster";
 import { begun, InhabitedCluster } from "../../support/inhabitedCluster";
@@ -195,7 +195,7 @@ describe("an eviction that is refused", () => {
     };
     const { stderr } = host.run(
       ["bash", "-s"],
-      assignments(turn) + conversionProgram("begin-conversion-turn"),
+      assignments(turn) + programOf("begin-conversion-turn"),
     );
     expect(stderr).toContain("raise --drain-seconds; then run the same `kubeadm-ha convert` again");
     expect(cluster.cordoned()).toEqual(cordoned);

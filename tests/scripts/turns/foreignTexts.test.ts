@@ -1,5 +1,5 @@
 // The API accepts any text as the name of a pod's owner and in a Node's annotation, and a hook may print anything.
-import { beforeParameter } from "../../../components/turns/rules";
+import { userCommandsOf } from "../../../components/render/turns/rules";
 import { InhabitedCluster } from "../../support/inhabitedCluster";
 
 let host: InhabitedCluster;
@@ -38,7 +38,7 @@ it("a turn's `by` has no control characters", () => {
 it("a hook's output has no control characters, and no color tags of Pulumi", () => {
   const run = String.raw`printf 'größer\033[2J\r\nb\rc\302\233<{%%fg 1%%}>\n'; false`;
   const beforeNode = [{ name: "check", run, timeoutSeconds: 20 }];
-  const hook = beforeParameter({ workersAtOnce: 1, drainSeconds: 20, beforeNode });
+  const hook = userCommandsOf({ workersAtOnce: 1, drainSeconds: 20, beforeNode });
   const { stderr } = host.begin("w1", "drain", hook);
   expect(stderr).toContain("the status 1\n    größer?[2J\n    b?c?<{?fg 1%}>\n  fix: ");
   expect(host.awaited).toContain("größer?[2J");

@@ -1,4 +1,4 @@
-import { warningsIn } from "../../../components/steps/warnings";
+import { warningsIn } from "../../../components/programs/warnings";
 import type { Applications } from "../../support/applications";
 import type { FakeCluster } from "../../support/fakeCluster";
 import { InhabitedCluster } from "../../support/inhabitedCluster";

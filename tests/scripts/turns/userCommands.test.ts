@@ -1,4 +1,4 @@
-import { afterParameter, beforeParameter } from "../../../components/turns/rules";
+import { userCommandsOf } from "../../../components/render/turns/rules";
 import type { Applications } from "../../support/applications";
 import type { FakeCluster } from "../../support/fakeCluster";
 import { begun, InhabitedCluster } from "../../support/inhabitedCluster";
@@ -16,10 +16,12 @@ afterEach(() => host.remove());
 const commands = (scripts: string[], timeoutSeconds = 20) =>
   scripts.map((run, i) => ({ name: `check-${i}`, run, timeoutSeconds }));
 const rollout = { workersAtOnce: 1, drainSeconds: 20 };
-const before = (...scripts: string[]) =>
-  beforeParameter({ ...rollout, beforeNode: commands(scripts) });
-const after = (script: string, seconds?: number) =>
-  afterParameter({ ...rollout, afterNode: commands([script], seconds) });
+const before = (...scripts: string[]) => ({
+  BEFORE_NODE: userCommandsOf({ ...rollout, beforeNode: commands(scripts) }).BEFORE_NODE,
+});
+const after = (script: string, seconds?: number) => ({
+  AFTER_NODE: userCommandsOf({ ...rollout, afterNode: commands([script], seconds) }).AFTER_NODE,
+});
 
 it("run in their order before a pod is touched, each until it passes", () => {
   applications.add("web", ["w1", "w2"]);

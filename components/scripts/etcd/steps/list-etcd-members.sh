@@ -1,4 +1,4 @@
-# Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/etcd/members.ts reads it). Without a majority etcd does
+# Prints what etcd's members say of themselves, for `kubeadm-ha etcd members` (cli/commands/etcd/members.ts reads it). Without a majority etcd does
 # not list its members, but each still reports its status. MEMBERS has a line for each host with an etcd member: name address.
 : "${HOST_NAME:?}" "${MEMBERS:?}"
 

@@ -1,5 +1,5 @@
 # shellcheck disable=SC2034 # etcdctl.sh and static-pods.sh use what seems unused here
-# The first and the last round in the replacement of an external etcd's CA (components/etcd/caReplacement.ts), on one member or control
+# The first and the last round in the replacement of an external etcd's CA (components/resources/etcd/caReplacement.ts), on one member or control
 # plane after the other. With FORMER=keep the host trusts the new CA beside its former ones, and with FORMER=drop only the new one. GONE has
 # the addresses of the hosts that are lost for good.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${ETCD_CA_CERTIFICATE:?}" "${FORMER:?}" "${GONE?}"

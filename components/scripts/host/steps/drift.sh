@@ -1,5 +1,5 @@
 # Compares this host with its baselines, for `kubeadm-ha drift`, and changes nothing. Prints these lines, with tabs between the columns
-# (cli/drift/hostAnswer.ts):
+# (cli/commands/drift/hostAnswer.ts):
 # - `maintenance`, and nothing else, while `kubeadm-ha maintenance` has taken the host out of service;
 # - `baseline NAME`, before the lines about it;
 # - `differs KIND NAME EXPECTED FOUND [DIFF]`, with the diff in Base64;

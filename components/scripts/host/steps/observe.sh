@@ -1,4 +1,4 @@
-# Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/status/facts.ts).
+# Prints what this host sees of the cluster, for `kubeadm-ha status`: a line of JSON for each part (HostFacts in cli/commands/status/facts.ts).
 # A part that refuses or fails has no line. All are asked at the same time and have READ_SECONDS, so that this host answers in any case.
 # A part that runs, but has not answered in that time, is named as slow.
 # PARTS are load-balancer, control-plane, etcd, existing-etcd, key-replacement and waiting, separated by spaces. The part `waiting` says what

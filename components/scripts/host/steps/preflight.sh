@@ -15,7 +15,7 @@ LATE_WARNING=''
 # A preflight that fails must not end with status 1, which means that sudo has refused.
 trap 'code=$?; ((code != 1)) || exit 3' EXIT
 
-# A host is only sent the functions that its parameters do not rule out (components/steps/preflightText.ts).
+# A host is only sent the functions that its parameters do not rule out (components/programs/preflightText.ts).
 main() {
   check_system
   check_resources

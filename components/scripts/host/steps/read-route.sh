@@ -1,4 +1,4 @@
-# Answers a question of `kubeadm-ha plan --live` or `kubeadm-ha upgrade` (cli/gaps/), and changes nothing. It brings its own program, so it
+# Answers a question of `kubeadm-ha plan --live` or `kubeadm-ha upgrade` (cli/shared/gaps/), and changes nothing. It brings its own program, so it
 # also works on a host that no run has prepared. ITEMS has a line for each thing that is asked about:
 # - `host`: packages. It prints the `architecture`, the version of `containerd`, each image and release of etcd that the host `has`, and
 #   what try_installation says of the packages. SOURCES has apt's entries for Kubernetes, unless APT_SOURCE has that of a mirror;

@@ -1,4 +1,4 @@
-# Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt` (cli/adopt/stackedMembers.ts). etcdctl is only in etcd's container.
+# Prints the members of a stacked etcd in JSON, for `kubeadm-ha adopt` (cli/commands/adopt/stackedMembers.ts). etcdctl is only in etcd's container.
 : "${HOST_NAME:?}" "${ADDRESS:?}"
 
 main() {

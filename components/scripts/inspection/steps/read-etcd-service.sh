@@ -1,5 +1,5 @@
 # shellcheck disable=SC2154 # find_etcd_service sets ETCD_PROCESS and ETCD_PROCESS_UNIT
-# Prints the etcd service of this host as it runs, for `kubeadm-ha adopt` (cli/adopt/etcd/service.ts), or nothing if there is none.
+# Prints the etcd service of this host as it runs, for `kubeadm-ha adopt` (cli/commands/adopt/etcd/service.ts), or nothing if there is none.
 : "${HOST_NAME:?}"
 
 main() {

@@ -1,4 +1,4 @@
-# Prints what a stack needs of a host to manage its cluster again after its state was lost (cli/adopt/own/hostIdentity.ts). FILES has
+# Prints what a stack needs of a host to manage its cluster again after its state was lost (cli/commands/adopt/own/hostIdentity.ts). FILES has
 # the names of the keys and certificates to print, separated by spaces. Only a control plane has them.
 : "${HOST_NAME:?}" "${ADDRESS:?}" "${FILES?}"
 
@@ -28,7 +28,7 @@ main() {
   fi
 }
 
-# describe_first_format: for a host that has the scripts of commit 07d14c2 (cli/adopt/own/firstFormat.ts).
+# describe_first_format: for a host that has the scripts of commit 07d14c2 (cli/commands/adopt/own/firstFormat.ts).
 describe_first_format() {
   optional first-format "echo $(settings_digest)"
   optional member "cat $STATE_FOLDER/{joined,etcd-member}"

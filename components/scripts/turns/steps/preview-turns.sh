@@ -1,5 +1,5 @@
 # Says what turns would do to the applications and volumes of the running cluster, and changes nothing. QUESTION is `TurnQuestion` of
-# cli/turns/preview.ts in JSON, and the answer is `TurnPreview`. It brings its own program.
+# cli/shared/turns/preview.ts in JSON, and the answer is `TurnPreview`. It brings its own program.
 : "${HOST_NAME:?}" "${QUESTION:?}" "${RULES:=}"
 
 export WITHOUT_LOCK=yes

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import {
   certificateNameSettings,
   reportRenewals,
-} from "../../../../cli/adopt/controlPlanes/certificates";
+} from "../../../../cli/commands/adopt/controlPlanes/certificates";
 import { issue } from "../../../support/companyPki";
 import { kubeadmCluster } from "../../../support/kubeadmCluster";
 

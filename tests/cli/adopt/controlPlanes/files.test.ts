@@ -1,12 +1,12 @@
-import { encryptionKeys } from "../../../../cli/adopt/controlPlanes/encryption";
-import { StackFiles } from "../../../../cli/adopt/controlPlanes/files";
-import { Findings } from "../../../../cli/adopt/controlPlanes/findings";
-import { filesInFlag, filesInText } from "../../../../cli/adopt/controlPlanes/namedFiles";
-import { isPublicFile, reportSecrets } from "../../../../cli/adopt/controlPlanes/secrets";
+import { encryptionKeys } from "../../../../cli/commands/adopt/controlPlanes/encryption";
+import { StackFiles } from "../../../../cli/commands/adopt/controlPlanes/files";
+import { Findings } from "../../../../cli/commands/adopt/controlPlanes/findings";
+import { filesInFlag, filesInText } from "../../../../cli/commands/adopt/controlPlanes/namedFiles";
+import { isPublicFile, reportSecrets } from "../../../../cli/commands/adopt/controlPlanes/secrets";
 import {
   encryptionConfiguration,
   encryptionKeyOf,
-} from "../../../../components/kubernetes/render/encryption";
+} from "../../../../components/render/kubernetes/encryption";
 import { certificate } from "../../../support/certificate";
 
 it.each([

@@ -1,21 +1,24 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Findings } from "../../../../cli/adopt/controlPlanes/findings";
-import { imageSettings, withRenderedImage } from "../../../../cli/adopt/controlPlanes/images";
-import { intentOf } from "../../../../cli/adopt/controlPlanes/intent";
+import { Findings } from "../../../../cli/commands/adopt/controlPlanes/findings";
+import {
+  imageSettings,
+  withRenderedImage,
+} from "../../../../cli/commands/adopt/controlPlanes/images";
+import { intentOf } from "../../../../cli/commands/adopt/controlPlanes/intent";
 import {
   clusterOf,
   commonEditsOf,
   extrasOf,
   patchesOf,
   podEditsOf,
-} from "../../../../cli/adopt/controlPlanes/settings";
+} from "../../../../cli/commands/adopt/controlPlanes/settings";
 import {
   staticPodIn,
   type Component,
   type StaticPod,
-} from "../../../../cli/adopt/controlPlanes/staticPod";
+} from "../../../../cli/commands/adopt/controlPlanes/staticPod";
 import { kubeadmApi } from "../../../../config/facts/versions";
 
 const api = "kube-apiserver";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { Description, Finding } from "../../../../cli/adopt/description";
+import type { Description, Finding } from "../../../../cli/commands/adopt/description";
 import { etcd as schema } from "../../../../config/schema/etcd";
 import { issue } from "../../../support/companyPki";
 import { authority, certificateFor, client, FakeCluster, type FakeMember } from "./fakeEtcd";

@@ -1,8 +1,12 @@
-import { describeEtcd } from "../../../../cli/adopt/etcd/describe";
-import type { Description } from "../../../../cli/adopt/description";
-import type { FoundCluster, FoundHost, FoundNode } from "../../../../cli/adopt/foundCluster";
-import { Failure } from "../../../../cli/failure";
-import { Overrides } from "../../../../cli/setup/overrides";
+import { describeEtcd } from "../../../../cli/commands/adopt/etcd/describe";
+import type { Description } from "../../../../cli/commands/adopt/description";
+import type {
+  FoundCluster,
+  FoundHost,
+  FoundNode,
+} from "../../../../cli/commands/adopt/foundCluster";
+import { Failure } from "../../../../cli/shared/terminal/failure";
+import { Overrides } from "../../../../cli/shared/setup/overrides";
 import { issue, type Issued } from "../../../support/companyPki";
 
 export const authority = issue("/CN=etcd");

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import yaml from "js-yaml";
 import { parse, stringify } from "smol-toml";
 
-import type { Description, Finding } from "../../../../cli/adopt/description";
-import type { FoundNode } from "../../../../cli/adopt/foundCluster";
-import { describeNodes } from "../../../../cli/adopt/nodes/describe";
+import type { Description, Finding } from "../../../../cli/commands/adopt/description";
+import type { FoundNode } from "../../../../cli/commands/adopt/foundCluster";
+import { describeNodes } from "../../../../cli/commands/adopt/nodes/describe";
 import { merge } from "../../../../components/text/merge";
 import { validate } from "../../../../config/checks/validate";
-import type { Tree } from "../../../../config/schema/fragments/tree";
+import type { Tree } from "../../../../config/tree";
 import { stackFile } from "../../../support/stackFile";
 
 export const fixture = (name: string) => readFileSync(join(__dirname, "fixtures", name), "utf8");

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { ensureEmptyStack, findStack } from "../../../../cli/adopt/own/emptyStack";
-import { Failure } from "../../../../cli/failure";
-import { runPulumi } from "../../../../cli/pulumi";
+import { ensureEmptyStack, findStack } from "../../../../cli/commands/adopt/own/emptyStack";
+import { Failure } from "../../../../cli/shared/terminal/failure";
+import { runPulumi } from "../../../../cli/shared/project/pulumi";
 
-jest.mock("../../../../cli/pulumi");
+jest.mock("../../../../cli/shared/project/pulumi");
 
 const here = process.cwd();
 const text = "# The shop.\nconfig: { name: shop }\nsecretsprovider: awskms://alias/shop\n";

@@ -1,10 +1,14 @@
-import type { Finding } from "../../../../cli/adopt/description";
-import { effectsOf } from "../../../../cli/adopt/own/effects";
-import type { HostIdentity } from "../../../../cli/adopt/own/hostIdentity";
-import { keysOf } from "../../../../cli/adopt/own/keys";
-import { clusterIdOf, ownerFindings, reinstalledFindings } from "../../../../cli/adopt/own/owner";
-import { restoreId } from "../../../../components/etcd/restoreId";
-import { encryptionConfiguration } from "../../../../components/kubernetes/render/encryption";
+import type { Finding } from "../../../../cli/commands/adopt/description";
+import { effectsOf } from "../../../../cli/commands/adopt/own/effects";
+import type { HostIdentity } from "../../../../cli/commands/adopt/own/hostIdentity";
+import { keysOf } from "../../../../cli/commands/adopt/own/keys";
+import {
+  clusterIdOf,
+  ownerFindings,
+  reinstalledFindings,
+} from "../../../../cli/commands/adopt/own/owner";
+import { encryptionConfiguration } from "../../../../components/render/kubernetes/encryption";
+import { restoreId } from "../../../../components/state/restoreProgress";
 import { loginsOf } from "../../../../config/facts/logins";
 import { separateLostHosts } from "../../../../config/facts/lostHosts";
 import { hostEntriesOf } from "../../../../config/facts/topology";

@@ -5,18 +5,18 @@ import path from "node:path";
 
 import { parse, stringify } from "yaml";
 
-import { adoptOwnCluster } from "../../../../cli/adopt/own/adoptOwnCluster";
-import { idAfterFirstFormat } from "../../../../cli/adopt/own/firstFormat";
-import { runPulumi } from "../../../../cli/pulumi";
-import { say } from "../../../../cli/print";
-import { withSecrets } from "../../../../cli/setup/secrets";
-import { StackHosts } from "../../../../cli/stackHosts";
+import { adoptOwnCluster } from "../../../../cli/commands/adopt/own/adoptOwnCluster";
+import { idAfterFirstFormat } from "../../../../cli/commands/adopt/own/firstFormat";
+import { runPulumi } from "../../../../cli/shared/project/pulumi";
+import { say } from "../../../../cli/shared/terminal/print";
+import { withSecrets } from "../../../../cli/shared/setup/secrets";
+import { StackHosts } from "../../../../cli/shared/hosts/stackHosts";
 import { ecdsaKey, entriesOf, issue } from "../../../support/companyPki";
 import { agent, stackFile } from "../../../support/stackFile";
 
-jest.mock("../../../../cli/pulumi");
-jest.mock("../../../../cli/print");
-jest.mock("../../../../cli/setup/secrets");
+jest.mock("../../../../cli/shared/project/pulumi");
+jest.mock("../../../../cli/shared/terminal/print");
+jest.mock("../../../../cli/shared/setup/secrets");
 
 const formerId = "00000000000000c1";
 const digest = "1234567890123456";

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../../cli/failure";
-import { importHosts } from "../../../../cli/init/from/importHosts";
-import { targetText } from "../../../../cli/setup/target";
+import { Failure } from "../../../../cli/shared/terminal/failure";
+import { importHosts } from "../../../../cli/commands/init/from/importHosts";
+import { targetText } from "../../../../cli/shared/setup/target";
 
 const folder = mkdtempSync(path.join(tmpdir(), "from-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -5,7 +5,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 import { minor, rsort } from "semver";
 
-import { kubernetesRepository } from "../../../../components/hosts/render/apt";
+import { kubernetesRepository } from "../../../../components/render/hosts/apt";
 import { kubeadmApi } from "../../../../config/facts/versions";
 import { allReleases } from "../../../../lab/build/versions";
 import { checkout } from "../../../../lab/lab";

@@ -1,4 +1,4 @@
-import { accessIn } from "../../../../cli/kubeconfig/entries";
+import { accessIn } from "../../../../cli/commands/kubeconfig/entries";
 import { clusterStatus } from "../../../../lab/pulumi";
 import type { Suite } from "../suite/suite";
 

@@ -1,4 +1,4 @@
-import { haproxyBackend, haproxySocket } from "../../../../components/loadBalancer/render/haproxy";
+import { haproxyBackend, haproxySocket } from "../../../../components/render/loadBalancer/haproxy";
 import type { Suite } from "../suite/suite";
 
 /**

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import type { Drift } from "../../../../cli/drift/findDrift";
+import type { Drift } from "../../../../cli/commands/drift/findDrift";
 import { attempt, type Result } from "../../../../lab/process";
 import { productCommand } from "../../../../lab/pulumi";
 import { findPrograms } from "../../../../lab/searchPath";

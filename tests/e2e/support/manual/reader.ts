@@ -1,6 +1,6 @@
 import { isMap, parse, parseDocument, type Document } from "yaml";
 
-import { shellQuote } from "../../../../components/steps/assignments";
+import { shellQuote } from "../../../../components/text/assignments";
 import { sshArguments } from "../../../../lab/hosts/ssh";
 import type { Result } from "../../../../lab/process";
 import { readStack } from "../../../../lab/stack";

@@ -1,5 +1,6 @@
 // The promises that hold after each run. Each function returns the findings: a sentence for each promise that is broken.
-import type { Action, Plan, Service } from "../../../../components/plan/plan";
+import type { Action, Plan } from "../../../../components/plan/plan";
+import type { Service } from "../../../../components/steps/definition";
 import type { Outage } from "../applications/podHistory";
 import { acknowledged, longestGap, type Write } from "../writes/writes";
 import type { Look, Objects } from "./look";

@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-import type { Status } from "../../../../cli/status/status";
+import type { Status } from "../../../../cli/commands/status/status";
 import type { Plan } from "../../../../components/plan/plan";
 import { ensureHostImages } from "../../../../lab/build/artefacts";
 import { containerName, listHosts, type HostContainer } from "../../../../lab/hosts/containers";

@@ -1,4 +1,4 @@
-import type { Service } from "../../../../components/plan/plan";
+import type { Service } from "../../../../components/steps/definition";
 
 /** One life of a service. */
 export interface Life {

@@ -4,7 +4,7 @@ import path from "node:path";
 import yaml from "js-yaml";
 import { minor } from "semver";
 
-import { knownProposal } from "../../../../cli/init/version";
+import { knownProposal } from "../../../../cli/commands/init/version";
 import { passphrase } from "../../../../lab/pulumi";
 import { ReleaseServer } from "../../../support/releaseServer";
 import { commandsBelow } from "../runbooks/manual";

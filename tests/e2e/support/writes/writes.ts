@@ -3,7 +3,7 @@ import {
   longestGap,
   type Attempt,
   type Window,
-} from "../../../../cli/drill/downtime";
+} from "../../../../cli/commands/drill/client";
 
 export { acknowledged, longestGap };
 

@@ -1,0 +1,120 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { Connections } from "../../shared/setup/connections";
+import { createStack, fileOf, hasSettings, planStack } from "../../shared/setup/newStack";
+import { overridesOf, proposedStack } from "../../shared/setup/options";
+import { findProject, writeProject } from "../../shared/setup/project";
+import { Questions } from "../../shared/setup/questions";
+import { showResult } from "../../shared/setup/result";
+import { parseTarget } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import { say } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { examine } from "./examine";
+import { isReleased, ownerOf } from "./identity";
+import { Logins, parseTargets } from "./logins";
+import type { AdoptOptions } from "./options";
+import { adoptOwnCluster } from "./own/adoptOwnCluster";
+import { showCluster, showFindings } from "./report";
+import { lossesText } from "./stackFileText";
+
+/**
+ * Takes a folder from the address of a control plane to the `pulumi up` that takes its cluster over. It changes nothing on the hosts,
+ * and writes only at the end, when nothing stands in the way.
+ *
+ * @param address without one, the stack file names the hosts.
+ * @throws Failure
+ */
+export async function adopt(address: string | undefined, options: AdoptOptions): Promise<void> {
+  if (address === undefined) return adoptByStackFile(options);
+  if (options.configFile !== undefined) {
+    throw new Failure(
+      "--config-file names the file of a stack whose state is lost\n  fix: leave either the host or that option out",
+    );
+  }
+  const overrides = overridesOf(options);
+  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const project = findProject();
+  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
+  const ownStack = await stackWithFile(logins, options);
+  if (ownStack !== undefined) return adoptOwnCluster({ stack: ownStack });
+  const stack = await planStack(project, options, questions);
+  questions.requireAnswers();
+
+  const { etcdCaKey } = options;
+  const examiner = { connections, overrides, stack, etcdCaKey };
+  const { findings, isChecked, found } = await examine(logins, examiner);
+  if (found) showCluster(found.cluster, found.description.hosts, logins);
+  showFindings(findings);
+  const { length: count } = findings.filter(({ kind }) => kind === "obstacle");
+  if (count > 0 || !found) throw refusal(count, isChecked);
+  const { description, text } = found;
+  const losses = findings.filter(({ kind }) => kind === "loss");
+  if (losses.length > 0 && options.acceptLosses !== true) {
+    throw new Failure(
+      "the takeover would end what is listed under Losses; nothing was written\n  fix: follow the fixes there, or use --accept-losses, which keeps the list in the stack file",
+    );
+  }
+
+  writeProject(project);
+  writeFiles(description.files);
+  await withProgress(
+    "creating the stack",
+    createStack(stack, text + lossesText(losses), description.secrets),
+  );
+  showResult(project, stack, "take the cluster over");
+  say(
+    `Before that, read ${stack.fileName}, which has the cluster's keys encrypted, and run \`pulumi preview\`.`,
+    "Afterwards, run `kubeadm-ha status` and `kubeadm-ha backup`.",
+  );
+}
+
+function adoptByStackFile(options: AdoptOptions): Promise<void> {
+  const { stack, configFile, ssh, sshKey, sshAgent, jump, settings, set, etcdCaKey } = options;
+  if (
+    [ssh, sshKey, sshAgent, jump, settings, set, etcdCaKey].some((option) => option !== undefined)
+  ) {
+    throw new Failure(
+      "without a host, the logins and the settings are those of the stack file\n  fix: name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
+    );
+  }
+  return adoptOwnCluster({ stack, configFile });
+}
+
+/** The stack, if the first host is one of kubeadm-ha, and its file is still there. That file knows more than the hosts. */
+async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<string | undefined> {
+  const stack = options.stack ?? (process.env["PULUMI_STACK"] || proposedStack);
+  const fileName = fileOf(path.basename(stack));
+  if (!hasSettings(fileName)) return undefined;
+  const words = readFileSync(fileName, "utf8").split(/[^\d.]+/);
+  const hasHost = logins.firstAddresses.some((one) => words.includes(one));
+  if (hasHost && (await isReleased(logins.first))) {
+    throw new Failure(
+      `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written\n` +
+        "  fix: give that stack up first (kubeadm-ha/docs/operate/releasing.md). Then choose another name with --stack; or to use the same stack, keep a copy of its file, remove the section `config` from it, and run this command again",
+    );
+  }
+  if (!hasHost || (await ownerOf(logins.first)) === undefined) return undefined;
+  say(`This is a host of kubeadm-ha, so the logins and the settings are those of ${fileName}.`);
+  return stack;
+}
+
+/** @param isChecked whether all checks could run. */
+function refusal(count: number, isChecked: boolean): Failure {
+  const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
+  const more = isChecked ? "" : ", which then checks the rest";
+  return new Failure(
+    `${what} in the way; nothing was written\n  fix: follow the fixes above, and run this command again${more}`,
+  );
+}
+
+/** One that exists has this text: it is from a run that failed later. */
+function writeFiles(files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files).filter(([one]) => !existsSync(one))) {
+    mkdirSync(path.dirname(name), { recursive: true });
+    writeFileSync(name, text, { flag: "wx" });
+  }
+}

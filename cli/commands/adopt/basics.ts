@@ -1,0 +1,95 @@
+import { apiServerPort } from "../../../config/facts/ports";
+import { network } from "../../../config/schema/network";
+import type { Tree } from "../../../config/tree";
+import type { Description } from "./description";
+import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
+import type { FoundCluster } from "./foundCluster";
+import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
+
+const subnetKeys = ["podSubnet", "serviceSubnet"] as const;
+
+/** What the cluster has of the settings that the takeover cannot change, by their paths. */
+export function unchangeableSettings(cluster: FoundCluster): Tree {
+  const { configuration, version } = cluster;
+  const direct = directSettings(cluster);
+  const { host, port } = endpointIn(configuration);
+  const networks = [
+    ...networkIn(configuration).map(([key, value]) => [`network.${key}`, value] as const),
+    ...subnetKeys.map((key) => [`network.ipv6.${key}`, ipv6SubnetIn(configuration, key)] as const),
+  ].filter(([, value]) => value !== "");
+  return {
+    name: nameIn(configuration),
+    "kubernetes.version": version,
+    ...(direct
+      ? { "loadBalancer.kind": "none", endpoint: direct["endpoint"] }
+      : {
+          "loadBalancer.kind": "existing",
+          "loadBalancer.endpoint": host,
+          "loadBalancer.port": port,
+        }),
+    ...Object.fromEntries(networks),
+    ...(!isDualStack(configuration) && { "network.ipv6": undefined }),
+  };
+}
+
+/** The cluster's name, version, endpoint and networks as a part of the stack file. */
+function basicSettings(cluster: FoundCluster): Tree {
+  const { configuration, version } = cluster;
+  const { host, port } = endpointIn(configuration);
+  const defaults = network.parse(undefined);
+  const networks = networkIn(configuration).filter(
+    ([key, value]) => ![defaults[key], ""].includes(value),
+  );
+  return {
+    name: nameIn(configuration),
+    protect: true,
+    kubernetes: { version },
+    loadBalancer: { kind: "existing", endpoint: host, ...(port !== apiServerPort && { port }) },
+    ...directSettings(cluster),
+    network: { ...Object.fromEntries(networks), cni: { plugin: "none" } },
+    // It would replace a ~/.kube/config that has only this cluster, whatever its user and namespace are.
+    loginUserKubeconfig: false,
+  };
+}
+
+/** Describes what {@link basicSettings} has. */
+export function describeBasics(cluster: FoundCluster): Description {
+  const { configuration } = cluster;
+  const { host, port } = endpointIn(configuration);
+  return {
+    settings: basicSettings(cluster),
+    findings: [
+      {
+        kind: "note",
+        hosts: [],
+        what: directSettings(cluster)
+          ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
+          : `you still manage the load balancer at ${host}:${port} and the pod network: tell the load balancer of every control plane that you add or remove, unless staticPods does that`,
+      },
+    ],
+  };
+}
+
+/** The settings of a cluster whose clients use its only API server; `undefined` for other clusters. */
+function directSettings({ configuration, controlPlanes }: FoundCluster): Tree | undefined {
+  if (!isWithoutLoadBalancer(configuration, controlPlanes)) return undefined;
+  const { host } = endpointIn(configuration);
+  return {
+    loadBalancer: { kind: "none" },
+    ...(host !== controlPlanes[0]?.address && { endpoint: host }),
+  };
+}
+
+/** The keys directly below `network` that the record has values for. A value is empty if it has none. */
+function networkIn(
+  configuration: Tree,
+): readonly (readonly ["podSubnet" | "serviceSubnet" | "dnsDomain", string])[] {
+  return [
+    ...subnetKeys.map((key) => [key, ipv4SubnetIn(configuration, key)] as const),
+    ["dnsDomain", textAt(configuration, "networking.dnsDomain")],
+  ];
+}
+
+function nameIn(configuration: Tree): string {
+  return textAt(configuration, "clusterName") || "kubernetes";
+}

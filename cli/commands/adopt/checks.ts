@@ -1,0 +1,116 @@
+import { existsSync } from "node:fs";
+
+import type { Problem } from "../../../config/checks/problem";
+import { warningsOf } from "../../../config/checks/warnings";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import type { StackFile } from "../../../config/sources/stackFile";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../../config/sources/stackSettings";
+import { valueAt } from "../../../config/tree";
+import type { Access, Connections } from "../../shared/setup/connections";
+import { preflight } from "../../shared/setup/preflight";
+import { withProgress } from "../../shared/terminal/progress";
+import { unchangeableSettings } from "./basics";
+import type { WholeDescription } from "./describeCluster";
+import type { Finding } from "./description";
+import { findingIn, obstacle, obstacleOf } from "./findings";
+import type { FoundCluster } from "./foundCluster";
+
+/** Checks the new stack file as `pulumi up` will: its settings, and then the hosts. */
+export async function check(
+  file: StackFile,
+  cluster: FoundCluster,
+  description: WholeDescription,
+  [access, connections]: readonly [Access, Connections],
+): Promise<Finding[]> {
+  const inTheWay = Object.entries(description.files)
+    .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
+    .map(([name]) => obstacle([], `this folder has another ${name}`, "move that file away"));
+  const problems = problemsOf(file, description);
+  if (problems.length > 0)
+    return [...inTheWay, ...problems.flatMap((one) => invalid(one, description))];
+  const settings = resolveSettings(file, false);
+  const changes = Object.entries(unchangeableSettings(cluster))
+    .filter(([path, value]) => valueAt(settings.spec, path) !== value)
+    .map(([path, value]) =>
+      obstacle(
+        [],
+        `the cluster has ${value === undefined ? `no ${path}` : `${path}: ${value as string}`}, which the takeover cannot change`,
+        "leave that setting out of --set and --settings",
+      ),
+    );
+  const warnings = warningsOf(file, settings.spec).map((text) => findingIn("note", text));
+  const ofHosts = changes.length > 0 ? [] : await requirements(settings, access, connections);
+  return [...inTheWay, ...changes, ...warnings, ...ofHosts];
+}
+
+/** The files that the describers bring are not written yet. */
+function problemsOf(file: StackFile, { files }: WholeDescription): readonly Problem[] {
+  const problems = (localFiles: boolean): readonly Problem[] => {
+    try {
+      resolveSettings(file, localFiles);
+      return [];
+    } catch (error) {
+      if (error instanceof InvalidStackFile) return error.problems;
+      throw error;
+    }
+  };
+  const isUnwritten = ({ path }: Problem): boolean =>
+    Object.hasOwn(files, String(valueAt(file.values, path)));
+  const ofWritten = problems(true).filter((problem) => !isUnwritten(problem));
+  return ofWritten.length > 0 ? ofWritten : problems(false);
+}
+
+function invalid({ path, message }: Problem, { findings }: WholeDescription): Finding[] {
+  const [, key] = /^pki\["(.+)"\]$/.exec(path) ?? [];
+  if (key === undefined) {
+    const isSet = ({ kind, fix }: Finding): boolean =>
+      kind === "obstacle" && fix?.includes(`--set ${path}=`) === true;
+    if (findings.some(isSet)) return [];
+    const fix =
+      "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
+    return [obstacle([], `the stack file would be invalid at ${path}: ${message}`, fix)];
+  }
+  const isNamed = findings.some(
+    ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
+  );
+  const [what = ""] = message.split("; ");
+  const fix =
+    "kubeadm-ha only takes keys like those in kubeadm-ha/docs/configure/own-keys.md; replace that one in the cluster first";
+  return isNamed ? [] : [obstacle([], `the cluster's ${key} (${path}) ${what}`, fix)];
+}
+
+async function requirements(
+  settings: StackSettings,
+  access: Access,
+  connections: Connections,
+): Promise<Finding[]> {
+  try {
+    const checking = preflight(settings, access, connections);
+    const { problems, warnings } = await withProgress("checking the requirements", checking);
+    return [...problems.flatMap(unmet), ...warnings.map((text) => ofHost(findingIn("note", text)))];
+  } catch (error) {
+    return [obstacleOf(error)];
+  }
+}
+
+/** A preflight lists what a host lacks, each with its fix after a semicolon. */
+function unmet(problem: string): Finding[] {
+  const usualFix = "correct that on the host";
+  const [heading = "", ...entries] = problem.split("\n  - ");
+  if (entries.length === 0) return [ofHost(findingIn("obstacle", problem, usualFix))];
+  const hosts = /^(\S+): does not meet/m.exec(heading)?.slice(1) ?? [];
+  return entries.map((entry) => {
+    const [, what = entry, fix = usualFix] = /^(.*?); ([^]*)$/.exec(entry) ?? [];
+    return obstacle(hosts, what, fix);
+  });
+}
+
+/** Without the host's name in the text, equal findings can be joined. */
+function ofHost(finding: Finding): Finding {
+  const [, host, what] = /^(\S+): preflight: ([^]*)$/.exec(finding.what) ?? [];
+  return host === undefined || what === undefined ? finding : { ...finding, hosts: [host], what };
+}

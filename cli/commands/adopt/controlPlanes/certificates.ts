@@ -1,0 +1,157 @@
+// The names in the control planes' certificates, and those certificates that the first run replaces.
+import type { X509Certificate } from "node:crypto";
+
+import { minor } from "semver";
+
+import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { canonicalAddress } from "../../../../config/schema/ipv6";
+import type { Spec } from "../../../../config/schema/spec";
+import { addressIn } from "../../../../config/schema/values";
+import { certificatesIn } from "../../../../config/sources/pem";
+import { valueAt, type Tree } from "../../../../config/tree";
+import { sectionsIn } from "../../../shared/hosts/sections";
+import type { FoundHost } from "../foundCluster";
+import type { Report } from "./findings";
+import { filled } from "./settings";
+import type { Component } from "./staticPod";
+
+/** A control plane with the certificates that kubeadm has issued there, by the names of their files. */
+export interface Certified {
+  readonly host: FoundHost;
+  readonly certificates: ReadonlyMap<string, X509Certificate>;
+}
+
+/** Reads a control plane's certificates, without their keys. */
+export async function certificatesOf(host: FoundHost): Promise<Certified["certificates"]> {
+  return new Map(
+    [...sectionsIn(await host.inspect("read-certificates", {}))].flatMap(([file, text]) => {
+      const parsed = certificatesIn(text);
+      const [leaf] = "value" in parsed ? parsed.value : [];
+      return leaf === undefined ? [] : [[file, leaf] as const];
+    }),
+  );
+}
+
+function namesIn(certificate: X509Certificate | undefined): readonly string[] {
+  const names = (certificate?.subjectAltName ?? "").matchAll(
+    /(?:^|, )(?:DNS|IP Address):([\w.:*-]+)/g,
+  );
+  return [...names].map(([, name = ""]) => spelled(name));
+}
+
+/** A name or an address in the one spelling in which they are compared. A certificate shows an IPv6 address with all its zeros. */
+function spelled(name: string): string {
+  return canonicalAddress(name).toLowerCase();
+}
+
+function endpointHostOf({ endpoint }: KubeadmCluster): string {
+  return endpoint.replace(/:\d+$/, "");
+}
+
+/** The obstacle of an API server whose certificate is not valid for the endpoint's host. */
+export function uncertifiedEndpoint(host: string): string {
+  return `the API server's certificate lacks the endpoint ${host}, which only the ConfigMap kubeadm-config has`;
+}
+
+function hasWildcardFor(names: readonly string[], host: string): boolean {
+  return names.includes(host.replace(/^[^.]+/, "*"));
+}
+
+/** The part of the ClusterConfiguration with the names that certificates have, and that new ones would lack. */
+export function certificateNameSettings(
+  planes: readonly Certified[],
+  frame: KubeadmCluster,
+  record: Tree,
+  report: Report,
+): Tree {
+  const further = (file: string, path: string, usual: readonly string[]): readonly string[] => {
+    const all = planes.flatMap(({ certificates }) => namesIn(certificates.get(file)));
+    const unused = [valueAt(record, path) ?? []]
+      .flat()
+      .map(String)
+      .filter((name) => !all.includes(spelled(name)));
+    if (unused.length > 0) {
+      report(
+        "note",
+        `the ConfigMap kubeadm-config has ${unused.join(", ")} in ${path}, which no certificate has; the stack file follows the certificates`,
+      );
+    }
+    const own = planes.flatMap(({ host, certificates }) =>
+      namesIn(certificates.get(file)).filter(
+        (name) => ![host.name, host.address, "127.0.0.1", ...usual].includes(name),
+      ),
+    );
+    return [...new Set(own)];
+  };
+  const service = "kubernetes.default.svc";
+  const certSANs = further("apiserver.crt", "apiServer.certSANs", [
+    ...["kubernetes", "kubernetes.default", service, `${service}.${frame.dnsDomain}`],
+    ...[addressIn(frame.serviceSubnet, 1), endpointHostOf(frame)],
+  ]);
+  const ofEtcd = (kind: string): readonly string[] =>
+    frame.etcdEndpoints
+      ? []
+      : further(`etcd/${kind}.crt`, `etcd.local.${kind}CertSANs`, ["localhost", "::1"]);
+  const local = filled({ serverCertSANs: ofEtcd("server"), peerCertSANs: ofEtcd("peer") });
+  return filled({ apiServer: filled({ certSANs }), etcd: filled({ local }) });
+}
+
+/**
+ * Names the certificates that a control plane's first update replaces (components/scripts/control-plane/kubeadm-certificates.sh).
+ *
+ * @param certSANs the API's further names in the stack file.
+ * @returns the components that restart for that.
+ */
+export function reportRenewals(
+  { certificates }: Certified,
+  frame: KubeadmCluster,
+  certSANs: readonly string[],
+  { validityHours, earlyRenewalHours }: Spec["kubernetes"]["certificates"],
+  report: Report,
+): readonly Component[] {
+  const own = namesIn(certificates.get("apiserver.crt"));
+  const missing = [endpointHostOf(frame), "127.0.0.1", ...certSANs].filter(
+    (name) => !own.includes(canonicalAddress(name)),
+  );
+  if (
+    own.length > 0 &&
+    missing.includes(endpointHostOf(frame)) &&
+    !hasWildcardFor(own, endpointHostOf(frame))
+  ) {
+    report(
+      "obstacle",
+      uncertifiedEndpoint(endpointHostOf(frame)),
+      "run `kubectl -n kube-system edit configmap kubeadm-config`, and set controlPlaneEndpoint to the server in /etc/kubernetes/admin.conf; change the endpoint after the takeover (kubeadm-ha/docs/operate/endpoint.md)",
+    );
+  }
+  const validity = `valid for ${Math.floor(validityHours / 24)} days`;
+  if (missing.length > 0) {
+    report(
+      "note",
+      `the API server gets a new certificate of the same CA, ${validity}, which also has ${missing.join(", ")}`,
+    );
+  }
+  // The first run renews what would end before the stack's own next renewal.
+  const limit = Date.now() + (validityHours - earlyRenewalHours) * 3_600_000;
+  const due = [...certificates]
+    .filter(
+      ([file, { validTo }]) =>
+        Date.parse(validTo) < limit && !(file === "apiserver.crt" && missing.length > 0),
+    )
+    .map(([file]) => file)
+    .filter((file) => !frame.etcdEndpoints || !file.includes("etcd"));
+  if (due.length > 0) {
+    report(
+      "note",
+      `these certificates are renewed, and then ${validity}; copies of the old ones stay valid: ${due.join(", ")}`,
+    );
+  }
+  return [
+    ...(due.includes("apiserver.crt") && minor(frame.kubernetesVersion) < 36
+      ? (["kube-apiserver"] as const)
+      : []),
+    ...(["controller-manager", "scheduler"] as const)
+      .filter((name) => due.includes(`${name}.conf`))
+      .map((name) => `kube-${name}` as const),
+  ];
+}

@@ -1,0 +1,169 @@
+import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { merge } from "../../../../components/text/merge";
+import { valueAt, type Tree } from "../../../../config/tree";
+import type { Describer, Description } from "../description";
+import type { FoundCluster } from "../foundCluster";
+import { certificateNameSettings, reportRenewals } from "./certificates";
+import { encryptionKeys } from "./encryption";
+import { moveFiles, reportMovedFiles, StackFiles } from "./files";
+import { Findings, type Report } from "./findings";
+import { imageSettings, withRenderedImage } from "./images";
+import { intentOf, withDerivedProbes } from "./intent";
+import { readPlanes, type Plane, type Planes } from "./planes";
+import { reportOutcome, type Change } from "./proof";
+import { certificateSettings, recordedSettings, reportUnusedRecord } from "./record";
+import type { Rendering } from "./rendering";
+import { reportSecrets } from "./secrets";
+import {
+  beyond,
+  clusterOf,
+  commonEditsOf,
+  commonOf,
+  extrasOf,
+  filled,
+  patchesOf,
+  podEditsOf,
+  unknownKeysOf,
+} from "./settings";
+import { withFilesVolume, withPortableVolumes } from "./volumes";
+
+/**
+ * Describes the control planes' static pods, the files that they read, and their certificates. The manifests count, and not kubeadm's
+ * record. Each host's kubeadm renders them up to three times: without settings, to find the flags, volumes and variables; with those, to
+ * find what is left for patches; and with everything, as the proof.
+ */
+export const describeControlPlanes: Describer = async (cluster) => {
+  const findings = new Findings();
+  const recorded = recordedSettings(cluster, findings.about());
+  const read = await readPlanes(cluster, findings);
+  const description = read && (await describePlanes(cluster, read, recorded, findings.about()));
+  return { settings: {}, ...description, findings: findings.all };
+};
+
+async function describePlanes(
+  cluster: FoundCluster,
+  { planes, frame }: Planes,
+  recorded: Tree,
+  report: Report,
+): Promise<Omit<Description, "findings">> {
+  const { version } = cluster;
+  const files = new StackFiles();
+  // One after the other, so that the files get the same names in every run.
+  const intended = [];
+  for (const plane of planes) {
+    const changes = await changesOf(plane, frame, files);
+    const extras = changes.flatMap(({ intent }) =>
+      extrasOf(intent, plane.plain.of(intent.component), frame.api),
+    );
+    intended.push({ ...plane, changes, extras });
+  }
+  const running = planes.flatMap((plane) => plane.running);
+  reportUnusedRecord(cluster, running, report);
+  files.reportUnequal(report);
+  const pki = encryptionKeys(
+    intended.flatMap(({ changes }) => changes.map(({ intent }) => intent)),
+    planes.map(({ folder }) => folder),
+    report,
+  );
+
+  const exact = planes.find(({ plain }) => plain.kubeadmVersion === version);
+  const names = certificateNameSettings(planes, frame, cluster.configuration, report);
+  const images = imageSettings(
+    running,
+    version,
+    frame.etcdEndpoints ? undefined : exact?.plain.of("etcd"),
+    report,
+  );
+  const commonExtras = commonOf(intended.map(({ extras }) => extras));
+  const certificates = certificateSettings(cluster, report);
+  const unpatched = filled({
+    cluster: [recorded, images, names, clusterOf(commonExtras)].reduce(merge, {}),
+    allowUnknownKeys: unknownKeysOf(
+      intended.flatMap(({ extras }) => extras),
+      version,
+    ),
+    certificates: certificates.own,
+  });
+
+  const edited = await Promise.all(
+    intended.map(async (plane) => {
+      const own = filled({ cluster: clusterOf(beyond(commonExtras, plane.extras)) });
+      const rendering = await plane.renderer.render(unpatched, own);
+      const changes = plane.changes.map((change) => followingKubeadm(change, plane, rendering));
+      const edits = changes.flatMap(({ intent }) =>
+        podEditsOf(intent, rendering.of(intent.component)),
+      );
+      reportSecrets(plane.extras, edits, plane.report);
+      return { ...plane, own, changes, edits };
+    }),
+  );
+  const commonEdits = commonEditsOf(edited.map(({ edits }) => edits));
+  const shared = {
+    ...unpatched,
+    ...filled({ patches: patchesOf(commonEdits), files: files.of("plain") }),
+  };
+
+  const certSANs = (valueAt(names, "apiServer.certSANs") ?? []) as readonly string[];
+  const entries = await Promise.all(
+    edited.map(async (plane) => {
+      const own = {
+        ...plane.own,
+        ...filled({ patches: patchesOf(beyond(commonEdits, plane.edits)) }),
+      };
+      const rendering = await plane.renderer.render(shared, own);
+      const renewed = reportRenewals(plane, frame, certSANs, certificates.all, plane.report);
+      const getsFiles = files.reportReplacing(plane.folder, plane.report);
+      reportOutcome(
+        plane.changes,
+        rendering,
+        { renewed, getsFiles, isAlone: planes.length === 1 },
+        plane.report,
+      );
+      if (Object.keys(own).length > 0) {
+        plane.report(
+          "note",
+          "the manifests differ from those of other control planes; one that is added later does not get the `cluster` and `patches` of an entry",
+        );
+      }
+      return [plane.host.name, own] as const;
+    }),
+  );
+  return {
+    settings: filled({ kubernetes: shared }),
+    entries: filled(Object.fromEntries(entries)),
+    secrets: filled({ secretFiles: files.of("secret"), pki }),
+  };
+}
+
+/** What a control plane's static pods are to be, as far as that does not depend on other settings. */
+async function changesOf(
+  { host, running, plain, report }: Plane,
+  frame: KubeadmCluster,
+  files: StackFiles,
+): Promise<readonly Change[]> {
+  const changes: Change[] = [];
+  const sources: string[] = [];
+  for (const manifest of running) {
+    const usual = plain.of(manifest.component);
+    const intent = intentOf(manifest, usual, frame.etcdEndpoints === undefined, report);
+    const moved = await moveFiles(host, intent, files, report);
+    sources.push(...moved.sources);
+    changes.push({
+      running: manifest,
+      intent: withPortableVolumes(moved, manifest, usual, report),
+    });
+  }
+  reportMovedFiles(sources, report);
+  return changes;
+}
+
+/** Takes into an intent what kubeadm and the product derive from other settings. */
+function followingKubeadm(
+  { running, intent }: Change,
+  { plain, report }: Plane,
+  rendering: Rendering,
+): Change {
+  const [usual, rendered] = [plain.of(intent.component), rendering.of(intent.component)];
+  const derived = withDerivedProbes(withFilesVolume(intent, rendered), usual, rendered);
+  return { running, intent: withRenderedImage(derived, rendered, report) };
+}

@@ -1,0 +1,91 @@
+// The differences between two Pods, and the strategic merge patch that makes them.
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, type Tree } from "../../../../config/tree";
+
+/** One field of a Pod that gets another value. */
+export interface Edit {
+  /** The keys that lead to it in a keyed Pod. */
+  readonly path: readonly string[];
+  /** `undefined` removes it. */
+  readonly value: unknown;
+}
+
+/** The lists of a Pod that Kubernetes merges item by item, with the field that identifies an item. */
+const mergeKeys = new Map([
+  ...["containers", "initContainers", "volumes", "env"].map((list) => [list, "name"] as const),
+  ["volumeMounts", "mountPath"],
+  ["ports", "containerPort"],
+  ["hostAliases", "ip"],
+]);
+
+/** Values that kubeadm adds or leaves out as it likes. */
+const silent = new Map<string, unknown>([
+  ["readOnly", false],
+  ["resources", {}],
+]);
+
+/** A Pod in which those lists are objects, by that field. Fields that say nothing are left out. */
+export function keyed(value: unknown, name = ""): unknown {
+  if (Array.isArray(value)) {
+    const [items, key] = [value.map((item) => keyed(item)), mergeKeys.get(name)];
+    if (key === undefined || !items.every(isTree)) return items;
+    return Object.fromEntries(items.map((item) => [String(item[key]), item]));
+  }
+  if (!isTree(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([key, inner]) => inner !== null && !isDeepStrictEqual(inner, silent.get(key)))
+      .map(([key, inner]) => [key, keyed(inner, key)]),
+  );
+}
+
+/** The reverse of `keyed`. An item that is `null` becomes the order to delete it. */
+function listed(value: unknown, name = ""): unknown {
+  if (Array.isArray(value)) return value.map((item) => listed(item));
+  if (!isTree(value)) return value;
+  const [entries, key] = [Object.entries(value), mergeKeys.get(name)];
+  if (key === undefined) return Object.fromEntries(entries.map(([k, v]) => [k, listed(v, k)]));
+  return entries.map(([id, item]) => ({
+    [key]: name === "ports" ? Number(id) : id,
+    ...(item === null ? { $patch: "delete" } : (listed(item) as Tree)),
+  }));
+}
+
+/** What turns one keyed Pod into another. A new item of a list, such as a container, is one edit. */
+export function editsBetween(from: unknown, to: unknown, path: readonly string[] = []): Edit[] {
+  if (isDeepStrictEqual(from, to)) return [];
+  const isQuantity = ["requests", "limits"].includes(path.at(-2) ?? "");
+  if (isQuantity && amountOf(from) === amountOf(to)) return [];
+  const isItem = mergeKeys.has(path.at(-2) ?? "");
+  const before = from ?? (isItem ? undefined : {});
+  if (!isTree(before) || !isTree(to)) return [{ path, value: to }];
+  const keys = [...new Set([...Object.keys(to), ...Object.keys(before)])];
+  return keys.flatMap((key) => editsBetween(before[key], to[key], [...path, key]));
+}
+
+/** Kubernetes writes 0.5 as 500m, and 1024Mi as 1Gi. NaN, which equals nothing, for what is no quantity. */
+function amountOf(quantity: unknown): number {
+  const [, number, unit = "", binary] = /^([\d.]+)([mkKMGT])?(i)?$/.exec(String(quantity)) ?? [];
+  if (unit === "m") return Number(number) / 1000;
+  return (
+    Number(number) * (binary ? 1024 : 1000) ** ["", "K", "M", "G", "T"].indexOf(unit.toUpperCase())
+  );
+}
+
+/** The strategic merge patch of a component's Pod that makes these edits. */
+export function patchOf(component: string, edits: readonly Edit[]): Tree {
+  // A patch's containers come first in its result, and kubeadm and kubectl take the first for the component.
+  const hasContainers = edits.some(({ path }) => path[1] === "containers");
+  const first = { path: ["spec", "containers", component, "name"], value: component };
+  return listed(treeOf(hasContainers ? [first, ...edits] : edits)) as Tree;
+}
+
+function treeOf(edits: readonly Edit[]): unknown {
+  const whole = edits.find(({ path }) => path.length === 0);
+  if (whole !== undefined) return whole.value ?? null;
+  const below = (key: string): readonly Edit[] =>
+    edits.filter(({ path }) => path[0] === key).map((one) => ({ ...one, path: one.path.slice(1) }));
+  const keys = new Set(edits.map(({ path: [key = ""] }) => key));
+  return Object.fromEntries([...keys].map((key) => [key, treeOf(below(key))]));
+}

@@ -1,0 +1,105 @@
+import { coerce } from "semver";
+
+import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import type { Tree } from "../../../../config/tree";
+import type { Report } from "./findings";
+import { changed, type Intent } from "./intent";
+import { containerOf, type StaticPod } from "./staticPod";
+
+const upstream = "registry.k8s.io";
+
+interface Image {
+  readonly repository: string;
+  readonly name: string;
+  readonly tag: string;
+}
+
+function imageIn(reference: unknown): Image {
+  const [, repository = "", name = "", tag = ""] =
+    /^(?:([^@]*)\/)?([^/:@]*):?(.*)$/.exec(String(reference)) ?? [];
+  return { repository, name, tag };
+}
+
+function imageOf(staticPod: StaticPod): Image {
+  return imageIn(containerOf(staticPod)["image"]);
+}
+
+/** Where most of the running components come from. kubeadm has one such setting for all control planes. */
+function commonRepository(pods: readonly StaticPod[]): string | undefined {
+  const all = pods.flatMap((one) => {
+    const { repository, name } = imageOf(one);
+    return name === one.component && repository !== "" ? [repository] : [];
+  });
+  const count = (repository: string): number => all.filter((one) => one === repository).length;
+  return all.toSorted((a, b) => count(b) - count(a))[0];
+}
+
+/**
+ * The part of the ClusterConfiguration that names the images of all control planes' static pods.
+ *
+ * @param kubeadmsEtcd the etcd that a host's kubeadm renders, if it has the cluster's version. The takeover installs that version.
+ */
+export function imageSettings(
+  pods: readonly StaticPod[],
+  version: string,
+  kubeadmsEtcd: StaticPod | undefined,
+  report: Report,
+): Tree {
+  const members = pods.filter(({ component }) => component === "etcd");
+  const imageRepository =
+    commonRepository(pods.filter((one) => !members.includes(one))) ?? upstream;
+  const etcdRepository = commonRepository(members) ?? imageRepository;
+  const usualTag = (
+    kubeadmsEtcd ? imageOf(kubeadmsEtcd) : imageIn(kubeadmImages(version, {}, true).at(-1))
+  ).tag;
+  // The newest, because etcd may not read what a later release has written.
+  const [imageTag = usualTag] = members
+    .map((one) => imageOf(one).tag)
+    .filter((tag) => /^v?\d+\.\d+\.\d+/.test(tag))
+    .toSorted((a, b) => b.localeCompare(a, "en", { numeric: true }));
+  if (imageTag !== usualTag) {
+    // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+    const hasOtherTags = imageTag.startsWith("v") && etcdRepository !== imageRepository;
+    report(
+      "note",
+      `etcd keeps the tag ${imageTag}, where kubeadm ${version} has ${usualTag}; upgrades leave it until you remove kubernetes.cluster.etcd.local.imageTag${hasOtherTags ? ", and imageRepository beside it" : ""}`,
+    );
+  }
+  const local = {
+    ...(etcdRepository !== imageRepository && { imageRepository: etcdRepository }),
+    ...(imageTag !== usualTag && { imageTag }),
+  };
+  return {
+    ...(imageRepository !== upstream && { imageRepository }),
+    ...(Object.keys(local).length > 0 && { etcd: { local } }),
+  };
+}
+
+/** A component gets the image of the settings. A patch could keep another one, but would also keep it through every upgrade. */
+export function withRenderedImage(intent: Intent, rendered: StaticPod, report: Report): Intent {
+  const [has, gets] = [intent, rendered].map((one) => String(containerOf(one)["image"]));
+  if (has === gets) return intent;
+  const { component } = intent;
+  const [own, other] = [intent, rendered].map((one) =>
+    coerce(imageOf(one).tag.replace(/(^|@)sha256:.*/, "")),
+  );
+  const isOtherVersion =
+    own &&
+    other &&
+    (component === "etcd" ? own.minor !== other.minor : own.version !== other.version);
+  if (isOtherVersion) {
+    const what = `${component} runs ${has}, and the cluster's settings give ${gets}`;
+    report(
+      "obstacle",
+      what,
+      "finish the upgrade, so that kubeadm's record and all control planes have one version: with that version of kubeadm, run `kubeadm upgrade apply vVERSION` on one control plane, and `kubeadm upgrade node` on the others",
+    );
+  } else {
+    const fix = `make sure that the host can pull it; kubernetes.cluster.imageRepository names one registry for all`;
+    report("loss", `${component} runs the image ${has}, and gets ${gets}`, fix);
+  }
+  return {
+    ...changed(intent, { image: gets }),
+    reasons: [...intent.reasons, "it gets another image"],
+  };
+}

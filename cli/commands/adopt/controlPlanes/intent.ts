@@ -1,0 +1,216 @@
+// What a static pod is to be after the takeover: what runs now, with the changes that the product makes on purpose or cannot avoid.
+import { isDeepStrictEqual } from "node:util";
+
+import { merge } from "../../../../components/text/merge";
+import type { Tree } from "../../../../config/tree";
+import { editRecord, joinControlPlane, removeNode } from "../fixes";
+import type { Report } from "./findings";
+import {
+  containerOf,
+  flagOf,
+  hostMountsOf,
+  onHost,
+  treeAt,
+  type Component,
+  type StaticPod,
+} from "./staticPod";
+
+/** A static pod as it is to be. */
+export interface Intent extends StaticPod {
+  /** Why it differs from the one that runs. */
+  readonly reasons: readonly string[];
+}
+
+/** The flags with which an API server reaches etcd. */
+const etcdFlags = ["etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"];
+
+/** The flags that the steps on hosts need as kubeadm sets them. */
+const fixedFlags: Partial<Record<Component, readonly string[]>> = {
+  "kube-apiserver": ["secure-port", "tls-cert-file", "tls-private-key-file"],
+  "kube-controller-manager": ["secure-port"],
+  "kube-scheduler": ["secure-port"],
+  etcd: [
+    ...["name", "data-dir", "wal-dir", "config-file", "force-new-cluster"],
+    ...["initial-advertise-peer-urls", "trusted-ca-file", "peer-trusted-ca-file"],
+  ],
+};
+
+/** Values that say what a missing one of those flags says. */
+const implied = ["secure-port=10257", "secure-port=10259", "force-new-cluster=false"];
+
+/** kubeadm cannot leave out one of its flags. These values are the components' own defaults, so they have the same effect. */
+const ownDefaults: Readonly<Record<string, string>> = {
+  "allocate-node-cidrs": "false",
+  "allow-privileged": "false",
+  "bind-address": "0.0.0.0",
+  "cluster-name": "kubernetes",
+  controllers: "*",
+  "enable-admission-plugins": "",
+  "enable-bootstrap-token-auth": "false",
+  "leader-elect": "true",
+  "use-service-account-credentials": "false",
+};
+
+/**
+ * @param plain what kubeadm renders for this host without any setting for the component.
+ * @param isStacked otherwise the stack file's `etcd` decides how the API server reaches it.
+ */
+export function intentOf(
+  running: StaticPod,
+  plain: StaticPod,
+  isStacked: boolean,
+  report: Report,
+): Intent {
+  const { component } = running;
+  const flags = new Map(running.flags);
+  const reasons: string[] = [];
+  const follow = (name: string, reason?: string): void => {
+    const values = plain.flags.get(name);
+    if (reason !== undefined && !isDeepStrictEqual(values, flags.get(name))) reasons.push(reason);
+    if (values === undefined) flags.delete(name);
+    else flags.set(name, values);
+  };
+
+  for (const name of fixedFlags[component] ?? []) {
+    const [has, needs] = [flagOf(running, name), flagOf(plain, name)];
+    if (has === needs || (needs === undefined && implied.includes(`${name}=${has}`))) continue;
+    const what = `${component} has ${has === undefined ? `no --${name}` : `--${name}=${has}`}, and kubeadm-ha needs ${needs === undefined ? "it without this flag" : `--${name}=${needs}`}`;
+    report("obstacle", what, fixOf(component, name));
+    follow(name);
+  }
+  for (const [name, value] of Object.entries(ownDefaults)) {
+    if (flags.has(name) || !plain.flags.has(name)) continue;
+    flags.set(name, [value]);
+    reasons.push(`--${name} is written out with its default`);
+  }
+  if (component === "kube-apiserver") {
+    const grace = "shutdown-watch-termination-grace-period";
+    if (!flags.has(grace)) follow(grace, `it gets --${grace}, with which it ends in seconds`);
+    if (isStacked) reportOtherEtcd(running, plain, report);
+    else for (const name of etcdFlags) follow(name, `--${name} follows the stack file's etcd`);
+    if (/^(0|f|false)$/i.test(flagOf(running, "anonymous-auth") ?? "")) {
+      report(
+        "loss",
+        "kube-apiserver loses --anonymous-auth=false, because health checks ask for /readyz without a client certificate",
+        "check that RBAC gives system:anonymous and system:unauthenticated no more than Kubernetes' defaults",
+      );
+      follow("anonymous-auth", "it loses --anonymous-auth");
+    }
+  }
+  if (
+    component === "kube-controller-manager" &&
+    flags.get("allocate-node-cidrs")?.at(-1) === "false"
+  ) {
+    for (const name of ["cluster-cidr", "service-cluster-ip-range"].filter(
+      (one) => !flags.has(one),
+    )) {
+      follow(name, `it gets --${name}, which it does not use`);
+    }
+  }
+  if (component === "etcd") {
+    // The update keeps each member's list. None of the three matters to a member that has data.
+    follow("initial-cluster");
+    follow(
+      "initial-cluster-state",
+      "it gets --initial-cluster-state=existing, so that it never starts a second cluster",
+    );
+    follow(
+      "initial-cluster-token",
+      "it loses --initial-cluster-token, which only a new cluster reads",
+    );
+  }
+  refuseOtherFolders(running, plain, report);
+  return withKubeadmsMounts({ component, flags, pod: running.pod, reasons }, plain);
+}
+
+function fixOf(component: Component, flag: string): string {
+  if (component !== "etcd")
+    return `change it in ${component}.yaml, and whatever depends on it, on one control plane after the other`;
+  if (flag === "force-new-cluster")
+    return "remove it, because it drops all other members at each restart: `cd /etc/kubernetes && sed /--force-new-cluster/d manifests/etcd.yaml >etcd.new && mv etcd.new manifests/etcd.yaml`";
+  if (flag === "name" || flag === "initial-advertise-peer-urls") {
+    return `let this control plane join again with its Node's name and address: ${removeNode}; then ${joinControlPlane}`;
+  }
+  return flag.endsWith("-dir")
+    ? moveData
+    : "change it in etcd.yaml, on one control plane after the other";
+}
+
+const moveData =
+  "on one control plane after the other: run `mv /etc/kubernetes/manifests/etcd.yaml /root`, and wait until `pgrep -x etcd` prints nothing; move its data to /var/lib/etcd or mount their disk there; correct the paths in /root/etcd.yaml, and run `mv /root/etcd.yaml /etc/kubernetes/manifests`";
+
+/** Backups and restores take the member on the same host for the API server's etcd. */
+function reportOtherEtcd(running: StaticPod, plain: StaticPod, report: Report): void {
+  const [servers = "", usual] = [running, plain].map((one) => flagOf(one, "etcd-servers"));
+  if (servers === usual) return;
+  const own = ["127.0.0.1", "localhost", flagOf(plain, "advertise-address")].map(
+    (host) => `https://${host}:2379`,
+  );
+  if (servers.split(",").some((server) => own.includes(server))) {
+    report(
+      "note",
+      "kube-apiserver keeps its own --etcd-servers: correct that list when you replace a control plane",
+    );
+    return;
+  }
+  report(
+    "obstacle",
+    "kube-apiserver does not use the etcd on its host, although the ConfigMap kubeadm-config has a stacked etcd",
+    `add ${usual} to --etcd-servers, or describe your etcd as etcd.external with ${editRecord}`,
+  );
+}
+
+/** A volume can put another folder behind the usual path, as guides to restoring etcd do. Backups and renewals would miss it. */
+function refuseOtherFolders(running: StaticPod, plain: StaticPod, report: Report): void {
+  for (const { name, mountPath } of hostMountsOf(plain)) {
+    if (!["etcd-data", "etcd-certs", "k8s-certs"].includes(name)) continue;
+    const isData = name === "etcd-data";
+    if (isData && flagOf(running, "data-dir") !== mountPath) continue;
+    const path = onHost(running, mountPath)?.path;
+    if (path === mountPath) continue;
+    report(
+      "obstacle",
+      `${running.component} does not see the host's ${mountPath} at that path${path === undefined ? "" : `, but ${path}`}`,
+      isData
+        ? moveData
+        : `run \`cp -aT ${path ?? "FOLDER"} ${mountPath}\`, and correct the volume in /etc/kubernetes/manifests/${running.component}.yaml`,
+    );
+  }
+}
+
+/** kubeadm mounts those of the system's folders with CAs that exist when it renders. */
+function withKubeadmsMounts(intent: Intent, plain: StaticPod): Intent {
+  return hostMountsOf(plain)
+    .filter(
+      ({ name }) => /ca-cert|^etc-pki/.test(name) && !(name in treeAt(intent.pod, "spec.volumes")),
+    )
+    .filter(({ mountPath }) => !(mountPath in treeAt(containerOf(intent), "volumeMounts")))
+    .reduce((result, { name, mountPath }) => {
+      const volume = treeAt(plain.pod, "spec.volumes")[name];
+      const mount = treeAt(containerOf(plain), "volumeMounts")[mountPath];
+      const added = changed(result, { volumeMounts: { [mountPath]: mount } }, { [name]: volume });
+      return { ...added, reasons: [...result.reasons, `kubeadm mounts ${mountPath}`] };
+    }, intent);
+}
+
+/** An intent with other fields in the component's container, and other volumes. `null` removes one. */
+export function changed(intent: Intent, container: Tree, volumes: Tree = {}): Intent {
+  const spec = { containers: { [intent.component]: container }, volumes };
+  return { ...intent, pod: merge(intent.pod, { spec }) };
+}
+
+/** kubeadm derives the probes' address from a flag, and somebody who edits the flag leaves them as they are. That needs no patch. */
+export function withDerivedProbes(intent: Intent, plain: StaticPod, rendered: StaticPod): Intent {
+  const derived = ["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) => {
+    const [has, usual, gets] = [intent, plain, rendered].map(
+      (one) => treeAt(containerOf(one), `${probe}.httpGet`)["host"],
+    );
+    const exists = probe in containerOf(intent) && "httpGet" in treeAt(containerOf(intent), probe);
+    return exists && has === usual && has !== gets
+      ? [[probe, { httpGet: { host: gets ?? null } }] as const]
+      : [];
+  });
+  if (derived.length === 0) return intent;
+  const reasons = [...intent.reasons, "its probes ask at the address that its flags name"];
+  return { ...changed(intent, Object.fromEntries(derived)), reasons };
+}

@@ -1,0 +1,100 @@
+import { minor, valid } from "semver";
+
+import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { staticPods } from "../../../../config/facts/ownSettings";
+import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
+import { Failure, Unreachable } from "../../../shared/terminal/failure";
+import { installCommand } from "../fixes";
+import type { FoundCluster, FoundHost } from "../foundCluster";
+import { isStacked } from "../record";
+import { certificatesOf, type Certified } from "./certificates";
+import type { Findings, Report } from "./findings";
+import { frameOf, Renderer, type Rendering } from "./rendering";
+import { runningManifests, type Manifest } from "./running";
+import { flagOf, type Component } from "./staticPod";
+
+/** A control plane as it runs. */
+export interface Plane extends Certified {
+  readonly report: Report;
+  readonly running: readonly Manifest[];
+  readonly renderer: Renderer;
+  /** Its manifests without any of the user's settings. */
+  readonly plain: Rendering;
+  /** What it has in the folder of the stack's files, by path. */
+  readonly folder: ReadonlyMap<string, string>;
+}
+
+/** All control planes, and the settings with which they render in any case. */
+export interface Planes {
+  readonly planes: readonly Plane[];
+  readonly frame: KubeadmCluster;
+}
+
+/** Reads the control planes. @returns `undefined` after an obstacle, if one cannot be read: what it lacks would seem to be the others' own. */
+export async function readPlanes(
+  cluster: FoundCluster,
+  findings: Findings,
+): Promise<Planes | undefined> {
+  const stacked = isStacked(cluster.configuration);
+  const components = (Object.keys(staticPods) as Component[]).filter(
+    (one) => stacked || one !== "etcd",
+  );
+  const manifests = await Promise.all(
+    cluster.controlPlanes.map((host) =>
+      runningManifests(host, components, findings.about(host.name)),
+    ),
+  );
+  const [apiServer] = manifests[0] ?? [];
+  const servers = (apiServer && flagOf(apiServer, "etcd-servers")?.split(",")) ?? [];
+  const frame = frameOf(cluster, stacked ? undefined : servers);
+  const planes = await Promise.all(
+    cluster.controlPlanes.map(
+      async (host, i) =>
+        manifests[i] &&
+        manifests[0] &&
+        readPlane(host, manifests[i], frame, findings.about(host.name)),
+    ),
+  );
+  return planes.every((plane) => plane !== undefined) ? { planes, frame } : undefined;
+}
+
+async function readPlane(
+  host: FoundHost,
+  running: readonly Manifest[],
+  frame: KubeadmCluster,
+  report: Report,
+): Promise<Plane | undefined> {
+  const version = frame.kubernetesVersion;
+  const fix = `run \`${installCommand(version, "kubeadm")}\` there`;
+  const renderer = new Renderer(host, frame);
+  const plain = await renderer.render({}).catch((error: unknown) => {
+    if (!(error instanceof Failure) || error instanceof Unreachable) throw error;
+    report("obstacle", error.message.replace(`${host.name}: `, ""), `correct that, or ${fix}`);
+  });
+  if (plain === undefined) return undefined;
+  const installed = plain.kubeadmVersion;
+  if (!valid(installed) || minor(installed) !== minor(version)) {
+    report(
+      "obstacle",
+      `kubeadm has the version ${installed}, and the cluster ${version}`,
+      `finish the upgrade, or ${fix}`,
+    );
+    return undefined;
+  }
+  if (installed !== version) {
+    report(
+      "note",
+      `the manifests were compared with those of kubeadm ${installed}; the takeover installs ${version}, which may restart further components`,
+    );
+  }
+  const folder = await host.readFiles([`${controlPlaneFilesPath}/*`]);
+  return {
+    host,
+    report,
+    running,
+    renderer,
+    plain,
+    folder,
+    certificates: await certificatesOf(host),
+  };
+}

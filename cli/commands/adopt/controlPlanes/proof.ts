@@ -1,0 +1,113 @@
+// Compares what the stack file renders with what is intended and with what runs.
+import { isDeepStrictEqual } from "node:util";
+
+import { staticPods } from "../../../../config/facts/ownSettings";
+import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
+import type { Report } from "./findings";
+import type { Intent } from "./intent";
+import type { Rendering } from "./rendering";
+import type { Manifest } from "./running";
+import { differencesOf } from "./settings";
+import type { Component, StaticPod } from "./staticPod";
+
+/** Repeated flags whose order has no meaning. */
+const unordered = ["service-account-key-file", "oidc-required-claim"];
+
+/** A patch sets these, and kubeadm then leaves them out where they are the default. */
+const omitted = [false, 0, []];
+
+/** One of a control plane's static pods, before and after the takeover. */
+export interface Change {
+  readonly running: Manifest;
+  readonly intent: Intent;
+}
+
+/** What restarts a control plane's static pods apart from their manifests. */
+export interface Circumstances {
+  /** The static pods whose certificates are renewed. */
+  readonly renewed: readonly Component[];
+  /** Whether the folder of the stack's files changes. */
+  readonly getsFiles: boolean;
+  readonly isAlone: boolean;
+}
+
+/** Reports what a control plane loses with the whole stack file, and what restarts there. */
+export function reportOutcome(
+  changes: readonly Change[],
+  rendering: Rendering,
+  { renewed, getsFiles, isAlone }: Circumstances,
+  report: Report,
+): void {
+  const restarts = new Map(
+    changes.map(({ running, intent }) => {
+      const rendered = rendering.of(intent.component);
+      const reasons = [
+        ...restartReasons(running, intent, rendered, reportLosses(intent, rendered, report)),
+      ];
+      if (reasons.length === 0 && getsFiles && rendered.text.includes(controlPlaneFilesPath))
+        reasons.push(`${controlPlaneFilesPath} changes`);
+      if (renewed.includes(intent.component)) reasons.push("its certificate is renewed");
+      return [intent.component, reasons] as const;
+    }),
+  );
+  const apiServer = restarts.get("kube-apiserver") ?? [];
+  if (apiServer.length === 0 && restarts.get("etcd")?.length) apiServer.push("its etcd restarts");
+  if (apiServer.length > 0 && isAlone)
+    apiServer.push("with one control plane, the API is down meanwhile");
+  for (const [component, reasons] of restarts) {
+    if (reasons.length > 0) report("restart", `${component}: ${reasons.join("; ")}`);
+  }
+}
+
+type Loss = readonly [what: string, fix: string];
+
+/** Reports each field that the stack file does not reproduce. It names no value, which may be secret. @returns whether there is one. */
+function reportLosses(intent: StaticPod, rendered: StaticPod, report: Report): boolean {
+  const names = new Set([...intent.flags.keys(), ...rendered.flags.keys()]);
+  const losses = [
+    ...[...names].flatMap((name) => flagLosses(name, intent, rendered)),
+    ...differencesOf(intent, rendered)
+      .filter(({ value }) => !omitted.some((one) => isDeepStrictEqual(one, value)))
+      .map(({ path }): Loss => [
+        `does not keep ${path.join(".")} of its manifest`,
+        "correct this field in the manifest, or remove it",
+      ]),
+  ];
+  for (const [what, fix] of losses) report("loss", `${intent.component} ${what}`, fix);
+  return losses.length > 0;
+}
+
+function flagLosses(name: string, intent: StaticPod, rendered: StaticPod): Loss[] {
+  const [has = [], gets = []] = [intent, rendered].map((one) => one.flags.get(name));
+  const hasSameValues = isDeepStrictEqual(has.toSorted(), gets.toSorted());
+  if (isDeepStrictEqual(has, gets) || (hasSameValues && unordered.includes(name))) return [];
+  const set = `set the value that you want in kubernetes.cluster.${staticPods[intent.component]}.extraArgs`;
+  if (has.length === 0) return [[`gets --${name} back, because kubeadm cannot leave it out`, set]];
+  if (has.length === 1) return [[`does not keep its --${name}`, set]];
+  const what = hasSameValues
+    ? `gets the values of --${name} in another order`
+    : `keeps only the last value of --${name}`;
+  return [
+    [
+      what,
+      "give the flag one value in the manifest, or upgrade to Kubernetes 1.35 first, whose kubeadm keeps all in their order",
+    ],
+  ];
+}
+
+/** Why the update replaces a manifest; nothing if it has the same text. */
+function restartReasons(
+  running: Manifest,
+  intent: Intent,
+  rendered: Manifest,
+  hasLosses: boolean,
+): readonly string[] {
+  // The update copies this line from the running manifest.
+  const comparable = ({ text }: Manifest): string =>
+    text.replace(/^ *- --initial-cluster=.*\n/m, "\n");
+  if (comparable(running) === comparable(rendered)) return [];
+  const reasons = [...intent.reasons, ...(hasLosses ? ["it loses settings"] : [])];
+  return reasons.length > 0
+    ? reasons
+    : ["kubeadm writes the same settings in another order or form"];
+}

@@ -1,0 +1,115 @@
+// What only kubeadm's record says, and what it says in vain.
+import { argumentsOf } from "../../../../config/checks/rules/extraArgs";
+import { staticPods } from "../../../../config/facts/ownSettings";
+import { kubeadmApi, kubeadmValidityHours } from "../../../../config/facts/versions";
+import { readKubernetes } from "../../../../config/schema/fragments/fragments";
+import { secondsOf } from "../../../../config/schema/fragments/scalars";
+import { kubernetes } from "../../../../config/schema/kubernetes";
+import type { Spec } from "../../../../config/schema/spec";
+import { isTree, valueAt, without, type Tree } from "../../../../config/tree";
+import { editRecord } from "../fixes";
+import type { FoundCluster } from "../foundCluster";
+import type { Report } from "./findings";
+import { containerOf, hostMountsOf, treeAt, type StaticPod } from "./staticPod";
+
+type Certificates = Spec["kubernetes"]["certificates"];
+
+/** The part of the ClusterConfiguration that no manifest shows, and that no other part of the description has. */
+export function recordedSettings({ version, configuration }: FoundCluster, report: Report): Tree {
+  const { featureGates, encryptionAlgorithm } = configuration;
+  if (valueAt(featureGates, "RootlessControlPlane") === true) {
+    const what =
+      "kubeadm's feature gate RootlessControlPlane is on, and kubeadm-ha cannot give files to its users";
+    report(
+      "obstacle",
+      what,
+      `remove it with ${editRecord}, and run \`kubeadm upgrade node\` on each control plane`,
+    );
+  }
+  // The product's default is ECDSA, which old clients of an RSA cluster may not accept.
+  const algorithm = encryptionAlgorithm ?? "RSA-2048";
+  const isEcdsa = algorithm === "ECDSA-P256" || valueAt(featureGates, "PublicKeysECDSA") === true;
+  const settings: Tree = {
+    ...(isTree(featureGates) && Object.keys(featureGates).length > 0 && { featureGates }),
+    ...(kubeadmApi(version) === "v1beta4" && !isEcdsa && { encryptionAlgorithm: algorithm }),
+  };
+  const { problems } = readKubernetes(kubernetes.parse({ version, cluster: settings }));
+  return problems.reduce((rest, { path }) => {
+    const key = path.replace("kubernetes.cluster.", "");
+    report(
+      "note",
+      `${key} of the ConfigMap kubeadm-config is left out, because kubeadm ${version} does not have it`,
+    );
+    return without(rest, key);
+  }, settings);
+}
+
+/** The setting `kubernetes.certificates` for the record's validity: all of it, and what differs from the defaults. */
+export function certificateSettings(
+  { version, configuration }: FoundCluster,
+  report: Report,
+): { readonly all: Certificates; readonly own: Tree } {
+  const defaults = kubernetes.parse({ version }).certificates;
+  const hours =
+    (secondsOf(configuration["certificateValidityPeriod"]) ?? 0) / 3600 || kubeadmValidityHours;
+  const { minValue, maxValue } = kubernetes.shape.certificates
+    .unwrap()
+    .shape.validityHours.unwrap();
+  const validityHours = Math.min(Math.max(Math.ceil(hours), minValue ?? 0), maxValue ?? Infinity);
+  if (validityHours !== Math.ceil(hours)) {
+    const what = `new certificates are valid for ${validityHours} hours, instead of the ${hours} in the ConfigMap kubeadm-config`;
+    report(
+      "loss",
+      what,
+      `set kubernetes.certificates.validityHours, from ${minValue} to ${maxValue}`,
+    );
+  }
+  // A third, as with the defaults.
+  const earlyRenewalHours =
+    validityHours > defaults.earlyRenewalHours
+      ? defaults.earlyRenewalHours
+      : Math.floor(validityHours / 3);
+  const all = { validityHours, earlyRenewalHours };
+  const own = Object.entries(all).filter(([key, value]) => value !== valueAt(defaults, key));
+  return { all, own: Object.fromEntries(own) };
+}
+
+/** Names what the record has and no manifest. kubeadm would switch it on with its next upgrade; the stack file leaves it out. */
+export function reportUnusedRecord(
+  { configuration }: FoundCluster,
+  running: readonly StaticPod[],
+  report: Report,
+): void {
+  for (const [component, path] of Object.entries(staticPods)) {
+    const pods = running.filter((one) => one.component === component);
+    const recorded = treeAt(configuration, path);
+    const itemsOf = (key: string): readonly Tree[] => [recorded[key]].flat().filter(isTree);
+    const unused = [
+      ...argumentsOf(recorded)
+        // Repetitions of a list are one value by now.
+        .filter(
+          ([name, value]) =>
+            !pods.some(({ flags }) =>
+              `,${flags.get(String(name).replaceAll("_", "-"))?.join() ?? "\0"},`.includes(
+                `,${String(value)},`,
+              ),
+            ),
+        )
+        .map(([name]) => `--${String(name)}`),
+      ...itemsOf("extraVolumes")
+        .filter(
+          ({ hostPath }) =>
+            !pods.flatMap(hostMountsOf).some((mount) => mount.hostPath === hostPath),
+        )
+        .map(({ name }) => `the volume ${String(name)}`),
+      ...itemsOf("extraEnvs")
+        .filter(({ name }) => !pods.some((one) => String(name) in treeAt(containerOf(one), "env")))
+        .map(({ name }) => `the variable ${String(name)}`),
+    ];
+    if (pods.length === 0 || unused.length === 0) continue;
+    report(
+      "note",
+      `the ConfigMap kubeadm-config gives ${component} ${[...new Set(unused)].join(", ")}, which no manifest has like that; the stack file follows the manifests`,
+    );
+  }
+}

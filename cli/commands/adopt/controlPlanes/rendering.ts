@@ -1,0 +1,106 @@
+import { initConfiguration } from "../../../../components/render/kubernetes/kubeadm";
+import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
+import { podPatches } from "../../../../components/render/kubernetes/ownSettings";
+import { specOfHost, type OwnSettings } from "../../../../config/facts/ownSettings";
+import { kubeadmApi, kubeadmValidityHours } from "../../../../config/facts/versions";
+import { readKubernetes } from "../../../../config/schema/fragments/fragments";
+import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
+import { network } from "../../../../config/schema/network";
+import type { Tree } from "../../../../config/tree";
+import { sectionsIn } from "../../../shared/hosts/sections";
+import { Failure } from "../../../shared/terminal/failure";
+import { ipv4SubnetIn, ipv6AddressIn, ipv6SubnetIn, isDualStack } from "../dualStack";
+import type { FoundCluster, FoundHost } from "../foundCluster";
+import { endpointIn, textAt } from "../record";
+import type { Manifest } from "./running";
+import { staticPodIn, type Component } from "./staticPod";
+
+/** What a host's kubeadm has rendered. */
+export interface Rendering {
+  /** Without a leading v. */
+  readonly kubeadmVersion: string;
+  of(component: Component): Manifest;
+}
+
+/** The settings that the description of the control planes does not decide, as kubeadm's record has them. */
+export function frameOf(
+  { version, configuration, controlPlanes }: FoundCluster,
+  etcdEndpoints: readonly string[] | undefined,
+): KubeadmCluster {
+  const recorded = (path: string, otherwise: string): string =>
+    textAt(configuration, path) || otherwise;
+  const { host, port } = endpointIn(configuration);
+  const defaults = network.parse({});
+  return {
+    api: kubeadmApi(version),
+    clusterName: recorded("clusterName", "kubernetes"),
+    kubernetesVersion: version,
+    endpoint: `${host}:${port}`,
+    podSubnet: ipv4SubnetIn(configuration, "podSubnet") || defaults.podSubnet,
+    serviceSubnet: ipv4SubnetIn(configuration, "serviceSubnet") || defaults.serviceSubnet,
+    // Without the pods' networks the takeover is refused, and kubeadm must still render the manifests for the other findings.
+    ...(isDualStack(configuration) && {
+      ipv6: {
+        podSubnet: ipv6SubnetIn(configuration, "podSubnet") || "fd00:10:244::/56",
+        serviceSubnet: ipv6SubnetIn(configuration, "serviceSubnet"),
+        addresses: new Map(controlPlanes.map((one) => [one.name, ipv6AddressIn(one)])),
+      },
+    }),
+    dnsDomain: recorded("networking.dnsDomain", defaults.dnsDomain),
+    certificateNames: [],
+    certificateValidityHours: kubeadmValidityHours,
+    ...(etcdEndpoints && { etcdEndpoints: etcdEndpoints.toSorted() }),
+    isMonitored: false,
+    ignorePreflightErrors: [],
+    fragments: { cluster: {}, kubelet: {}, kubeProxy: {} },
+  };
+}
+
+/** Renders a control plane's manifests on its host, as its update would. */
+export class Renderer {
+  private readonly answers = new Map<string, Promise<string>>();
+
+  constructor(
+    private readonly host: FoundHost,
+    private readonly frame: KubeadmCluster,
+  ) {}
+
+  /**
+   * @param shared the stack file's section `kubernetes`, without the version.
+   * @param own the settings in the host's entry.
+   * @throws Failure
+   */
+  async render(shared: Tree, own: OwnSettings = {}): Promise<Rendering> {
+    const { host, frame } = this;
+    const given = kubernetes.parse({ ...shared, version: frame.kubernetesVersion });
+    const read = (cluster: Tree = {}): typeof given =>
+      readKubernetes({ ...given, cluster }).settings;
+    const { cluster } = specOfHost(
+      { kubernetes: read(given.cluster), containerd: containerd.parse({}) },
+      { name: host.name, address: host.address, cluster: read(own.cluster).cluster },
+    ).kubernetes;
+    const parameters = {
+      KUBEADM_CONFIG: initConfiguration(
+        { ...frame, patchesFolder: "patches", fragments: { ...frame.fragments, cluster } },
+        host,
+      ),
+      PATCHES: Object.entries(podPatches(given.patches, own.patches))
+        .map(([file, patch]) => `${file} ${JSON.stringify(patch)}\n`)
+        .join(""),
+    };
+    const key = JSON.stringify(parameters);
+    const answer = this.answers.get(key) ?? host.inspect("render-manifests", parameters);
+    this.answers.set(key, answer);
+    const sections = sectionsIn(await answer);
+    return {
+      kubeadmVersion: (sections.get("version") ?? "").trim().replace(/^v/, ""),
+      of(component) {
+        const text = sections.get(`${component}.yaml`) ?? "";
+        const staticPod = staticPodIn(component, text);
+        if (staticPod === undefined)
+          throw new Failure(`${host.name}: kubeadm has rendered no manifest of ${component}`);
+        return { ...staticPod, text };
+      },
+    };
+  }
+}

@@ -1,0 +1,53 @@
+import { posix } from "node:path";
+
+import { manifestsFolder } from "../../../../config/facts/staticPods";
+import { valueAt } from "../../../../config/tree";
+import type { FoundHost } from "../foundCluster";
+import type { Report } from "./findings";
+import { podIn, staticPodIn, type Component, type StaticPod } from "./staticPod";
+
+/** A static pod with the text of its manifest. */
+export interface Manifest extends StaticPod {
+  readonly text: string;
+}
+
+/** The manifests of a control plane's components. @returns `undefined` after an obstacle, if one cannot be read. */
+export async function runningManifests(
+  host: FoundHost,
+  components: readonly Component[],
+  report: Report,
+): Promise<readonly Manifest[] | undefined> {
+  const files = await host.readFiles([`${manifestsFolder}/*`]);
+  const pathOf = (component: Component): string => `${manifestsFolder}/${component}.yaml`;
+  for (const [path, text] of files) {
+    // The kubelet ignores a name with a dot in front, and reads all others, whatever their ending.
+    if (posix.basename(path).startsWith(".") || components.map(pathOf).includes(path)) continue;
+    const name = valueAt(podIn(text), "metadata.name");
+    if (components.some((component) => component === name)) {
+      const what = `${path} also defines the pod ${String(name)}, so the kubelet may run it instead of kubeadm's`;
+      report(
+        "obstacle",
+        what,
+        `keep the one that runs as ${String(name)}.yaml, and move the other out of ${manifestsFolder}`,
+      );
+    }
+  }
+  const manifests = components.flatMap((component) => {
+    const text = files.get(pathOf(component));
+    const staticPod = text === undefined ? undefined : staticPodIn(component, text);
+    if (text !== undefined && staticPod !== undefined) return [{ ...staticPod, text }];
+    const fault =
+      text === undefined
+        ? "is missing"
+        : `has no container ${component} that runs ${component} directly, with only flags`;
+    const phase =
+      component === "etcd" ? "etcd local" : `control-plane ${component.replace("kube-", "")}`;
+    report(
+      "obstacle",
+      `${pathOf(component)} ${fault}`,
+      `give it the form that \`kubeadm init phase ${phase}\` writes`,
+    );
+    return [];
+  });
+  return manifests.length === components.length ? manifests : undefined;
+}

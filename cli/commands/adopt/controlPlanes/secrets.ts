@@ -1,0 +1,73 @@
+import { isTree } from "../../../../config/tree";
+import { redactor } from "../../../shared/secrets/redact";
+import type { Edit } from "./edits";
+import type { Report } from "./findings";
+import type { Extra, PodEdit } from "./settings";
+
+const redact = redactor([]);
+
+/** Configurations that have no field for a secret. */
+const publicKinds =
+  /^\s*\{?\s*"?kind"?: *["']?(Policy|(Admission|PodSecurity|WebhookAdmission|ResourceQuota|Authentication|Authorization|EgressSelector|Tracing|KubeScheduler|LeaderMigration)?Configuration)\b/m;
+
+const publicBlocks = /-----BEGIN (CERTIFICATE|PUBLIC KEY)-----[\w\s+/=]+-----END \1-----/g;
+
+/** Whether a file can stand in the plain stack file. In doubt it cannot. */
+export function isPublicFile(text: string): boolean {
+  const rest = text.replace(publicBlocks, "");
+  if (rest.trim() === "") return true;
+  return publicKinds.test(rest) && !/\bkeyData\b/.test(rest) && redact(rest) === rest;
+}
+
+/** Whether the value of a flag or a variable looks like a secret. */
+function looksSecret(name: string, value: string): boolean {
+  // An image's digest and a client's id look like keys.
+  if (name === "image" || name === "oidc-client-id") return false;
+  const text = `${name}=${value}`;
+  return redact(text) !== text;
+}
+
+/** The fields of an edit whose values look like secrets. */
+function secretFieldsOf({ path, value }: Edit): readonly string[] {
+  if (typeof value === "string") {
+    const name = path.at(path.at(-3) === "env" && path.at(-1) === "value" ? -2 : -1) ?? "";
+    return looksSecret(name, value) ? [path.join(".")] : [];
+  }
+  // A flag and its value may be two items of a command.
+  if (Array.isArray(value))
+    return secretFieldsOf({
+      path,
+      value: value.map((one) => (isTree(one) ? JSON.stringify(one) : String(one))).join(" "),
+    });
+  if (!isTree(value)) return [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    secretFieldsOf({ path: [...path, key], value: inner }),
+  );
+}
+
+/** No secret of a stack can hold a flag or a variable, so the user must agree that such a value is written as plain text. */
+export function reportSecrets(
+  extras: readonly Extra[],
+  edits: readonly PodEdit[],
+  report: Report,
+): void {
+  const places = [
+    ...extras
+      .filter(({ name, items }) =>
+        items.some(({ value }) => typeof value === "string" && looksSecret(name, value)),
+      )
+      .map(
+        ({ component, list, name }) => `${list === "extraArgs" ? "--" : ""}${name} of ${component}`,
+      ),
+    ...edits.flatMap((edit) =>
+      secretFieldsOf(edit).map((field) => `${field} of ${edit.component}`),
+    ),
+  ];
+  for (const place of places) {
+    report(
+      "loss",
+      `${place} looks like a secret, and would be plain text in the stack file and in Pulumi's state`,
+      "take the secret out of the manifest, or accept that everybody who reads these files has it",
+    );
+  }
+}

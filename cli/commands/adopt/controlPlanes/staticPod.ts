@@ -1,0 +1,133 @@
+import { posix } from "node:path";
+
+import type { staticPods } from "../../../../config/facts/ownSettings";
+import { asTree, isTree, valueAt, type Tree } from "../../../../config/tree";
+import { parseYamlValue } from "../../../../config/yamlDocument";
+import { keyed } from "./edits";
+
+/** The name of one of kubeadm's static pods, and of its container. */
+export type Component = keyof typeof staticPods;
+
+/** The values of a program's flags, by their names without dashes. */
+export type Flags = ReadonlyMap<string, readonly string[]>;
+
+/** A manifest, in a form in which two that mean the same are equal. */
+export interface StaticPod {
+  readonly component: Component;
+  readonly flags: Flags;
+  /** The Pod without the component's command line. See `keyed`. */
+  readonly pod: Tree;
+}
+
+/** A folder or file of the host that the component's container sees. */
+export interface HostMount {
+  /** The name of the mount's volume. */
+  readonly name: string;
+  readonly hostPath: string;
+  readonly mountPath: string;
+  readonly readOnly: boolean;
+  readonly pathType: string;
+  /** Whether kubeadm's `extraVolumes` can express it: it has no further options, and its volume no other mount in this container. */
+  readonly isPlain: boolean;
+}
+
+/** Flags whose repetition continues a list. As one flag they also fit v1beta3, and kubeadm cannot change their order. */
+const lists = [
+  ...["enable-admission-plugins", "disable-admission-plugins", "authorization-mode"],
+  ...["feature-gates", "runtime-config", "api-audiences", "tls-cipher-suites", "controllers"],
+  ...["requestheader-allowed-names", "kubelet-preferred-address-types"],
+];
+
+/** The Pod in a manifest; `undefined` if the text has none. */
+export function podIn(text: string): Tree | undefined {
+  try {
+    // Kubernetes reads YAML 1.1 without its dates, and takes the last of two equal keys.
+    const pod: unknown = parseYamlValue(text, {
+      ...{ version: "1.1", uniqueKeys: false, logLevel: "error" },
+      customTags: (tags) =>
+        tags.filter((one) => valueAt(one, "tag") !== "tag:yaml.org,2002:timestamp"),
+    });
+    return isTree(pod) && pod["kind"] === "Pod" ? pod : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Reads a component's manifest. @returns `undefined` if it has no container that runs the component with flags. */
+export function staticPodIn(component: Component, text: string): StaticPod | undefined {
+  const pod = keyed({ ...podIn(text), status: null }) as Tree;
+  const { command, args, ...container } = treeAt(pod, `spec.containers.${component}`);
+  const [program, ...words] = [command, args].flatMap((list) =>
+    Array.isArray(list) ? list.map(String) : [],
+  );
+  const flags = flagsIn(words, component);
+  if (posix.basename(program ?? "") !== component || flags === undefined) return undefined;
+  const containers = { ...treeAt(pod, "spec.containers"), [component]: container };
+  return { component, flags, pod: { ...pod, spec: { ...treeAt(pod, "spec"), containers } } };
+}
+
+function flagsIn(words: readonly string[], component: Component): Flags | undefined {
+  const flags = new Map<string, readonly string[]>();
+  for (let i = 0; i < words.length; i++) {
+    const [, written, inline] = /^--?([A-Za-z][\w.-]*)(?:=(.*))?$/s.exec(words[i] ?? "") ?? [];
+    if (written === undefined) return undefined;
+    const isSwitch = words[i + 1]?.startsWith("-") ?? true;
+    const value = inline ?? (isSwitch ? "true" : (words[++i] ?? ""));
+    const name = written.replaceAll("_", "-");
+    const values = [...(flags.get(name) ?? []), value];
+    const isList = component !== "etcd" && lists.includes(name);
+    if (isList) flags.set(name, [values.filter(Boolean).join(",")]);
+    else flags.set(name, values.every((one) => one === value) ? [value] : values);
+  }
+  return flags;
+}
+
+/** The object at a path with dots; an empty one if there is none. */
+export function treeAt(root: unknown, path: string): Tree {
+  return asTree(valueAt(root, path));
+}
+
+/** The component's own container. */
+export function containerOf({ component, pod }: StaticPod): Tree {
+  return treeAt(pod, `spec.containers.${component}`);
+}
+
+/** The value of a flag that counts: its last one. */
+export function flagOf({ flags }: StaticPod, name: string): string | undefined {
+  return flags.get(name)?.at(-1);
+}
+
+/** What the component's container sees of its host. */
+export function hostMountsOf(staticPod: StaticPod): readonly HostMount[] {
+  const mounts = Object.values(treeAt(containerOf(staticPod), "volumeMounts")).filter(isTree);
+  return mounts.flatMap(({ name, mountPath, readOnly, ...options }) => {
+    const volume = treeAt(staticPod.pod, "spec.volumes")[String(name)];
+    const { path, type } = treeAt(volume, "hostPath");
+    if (typeof path !== "string") return [];
+    const { subPath } = options;
+    return {
+      name: String(name),
+      hostPath: typeof subPath === "string" ? posix.join(path, subPath) : path,
+      mountPath: String(mountPath),
+      readOnly: readOnly === true,
+      pathType: typeof type === "string" ? type : "",
+      isPlain:
+        Object.keys(options).length === 0 &&
+        mounts.filter((other) => other["name"] === name).length === 1,
+    };
+  });
+}
+
+/** The mount that has a path of the container, and where that path is on the host; `undefined` if it is not there. */
+export function onHost(
+  staticPod: StaticPod,
+  path: string,
+): { readonly mount: HostMount; readonly path: string } | undefined {
+  if (!posix.isAbsolute(path)) return undefined;
+  const mount = hostMountsOf(staticPod)
+    .filter(({ mountPath }) => !posix.relative(mountPath, path).startsWith("../"))
+    .filter(({ mountPath }) => posix.relative(mountPath, path) !== "..")
+    .toSorted((a, b) => b.mountPath.length - a.mountPath.length)[0];
+  if (mount === undefined) return undefined;
+  return { mount, path: posix.resolve(mount.hostPath, posix.relative(mount.mountPath, path)) };
+}

@@ -1,0 +1,94 @@
+import { posix } from "node:path";
+
+import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
+import { valueAt } from "../../../../config/tree";
+import type { Moved } from "./files";
+import type { Report } from "./findings";
+import { changed, type Intent } from "./intent";
+import { pathsIn } from "./namedFiles";
+import {
+  containerOf,
+  flagOf,
+  hostMountsOf,
+  onHost,
+  treeAt,
+  type HostMount,
+  type StaticPod,
+} from "./staticPod";
+
+/** The types of a volume with which a pod also starts on a host that lacks the path. */
+const creating: Readonly<Record<string, string>> = {
+  Directory: "DirectoryOrCreate",
+  File: "FileOrCreate",
+};
+
+/**
+ * Drops the volumes that only brought files which have moved, and makes the others fit a new host.
+ *
+ * @param running the component as it runs.
+ * @param plain what kubeadm renders without any setting for it.
+ */
+export function withPortableVolumes(
+  { intent, inUse, sources }: Moved,
+  running: StaticPod,
+  plain: StaticPod,
+  report: Report,
+): Intent {
+  const mountsOf = (paths: readonly string[]): ReadonlySet<string | undefined> =>
+    new Set(paths.map((path) => onHost(intent, path)?.mount.name));
+  const variables = pathsIn(JSON.stringify(containerOf(intent)["env"] ?? {}));
+  const needed = mountsOf(
+    [...inUse, ...variables].filter((path) => !path.startsWith(`${controlPlaneFilesPath}/`)),
+  );
+  const named = mountsOf([...running.flags.values()].flat().flatMap(pathsIn));
+  const written = mountsOf(
+    ["audit-log-path", "log-file"].flatMap((name) => flagOf(intent, name) ?? []),
+  );
+  const brought = ({ name, hostPath }: HostMount): boolean =>
+    named.has(name) || sources.some((path) => !posix.relative(hostPath, path).startsWith(".."));
+
+  return hostMountsOf(intent)
+    .filter(({ name }) => !(name in treeAt(plain.pod, "spec.volumes")))
+    .reduce((result, mount) => {
+      const { name, hostPath, mountPath, pathType } = mount;
+      // The product mounts this folder itself.
+      const isReplaced =
+        posix.resolve(mountPath) === controlPlaneFilesPath || (brought(mount) && !needed.has(name));
+      if (isReplaced) {
+        const rest = changed(result, { volumeMounts: { [mountPath]: null } });
+        return isMounted(rest, name) ? rest : changed(rest, {}, { [name]: null });
+      }
+      if (!written.has(name) && name !== "flexvolume-dir") {
+        report(
+          "note",
+          `${intent.component} keeps its volume ${hostPath}, whose contents you still manage: provide them on each new control plane before that joins`,
+        );
+      }
+      // An empty file would hide that the right one is missing.
+      const type = pathType === "File" && !written.has(name) ? undefined : creating[pathType];
+      if (type === undefined) return result;
+      const reasons = [...result.reasons, `its volume ${name} becomes ${type}`];
+      return { ...changed(result, {}, { [name]: { hostPath: { type } } }), reasons };
+    }, intent);
+}
+
+/** Whether any container of the pod mounts a volume. */
+function isMounted({ pod }: StaticPod, volume: string): boolean {
+  return Object.values({
+    ...treeAt(pod, "spec.containers"),
+    ...treeAt(pod, "spec.initContainers"),
+  })
+    .flatMap((container) => Object.values(treeAt(container, "volumeMounts")))
+    .some((mount) => valueAt(mount, "name") === volume);
+}
+
+/** The product mounts the stack's files where a flag names one. */
+export function withFilesVolume(intent: Intent, rendered: StaticPod): Intent {
+  const name = hostMountsOf(rendered).find(
+    ({ mountPath }) => mountPath === controlPlaneFilesPath,
+  )?.name;
+  if (name === undefined) return intent;
+  const mount = treeAt(containerOf(rendered), "volumeMounts")[controlPlaneFilesPath];
+  const volume = treeAt(rendered.pod, "spec.volumes")[name];
+  return changed(intent, { volumeMounts: { [controlPlaneFilesPath]: mount } }, { [name]: volume });
+}

@@ -1,0 +1,105 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, type Tree } from "../../../config/tree";
+import { forAll } from "../../shared/hosts/forAll";
+import type { Overrides } from "../../shared/setup/overrides";
+import { withProgress } from "../../shared/terminal/progress";
+import { describeBasics } from "./basics";
+import { describeControlPlanes } from "./controlPlanes/describe";
+import { describeCredentials } from "./credentials";
+import type { Describer, Description } from "./description";
+import { describeDualStack } from "./dualStack";
+import { describeEtcd } from "./etcd/describe";
+import { obstacleOf } from "./findings";
+import { describeFormerStack } from "./formerStack";
+import type { FoundCluster } from "./foundCluster";
+import { describeIdentity, digestOf } from "./identity";
+import { describeKeys } from "./keys";
+import { describeLocalClients } from "./localClients";
+import { describeLocalProxy } from "./localProxy";
+import { describeNodes } from "./nodes/describe";
+import { describePodSubnet, withPodSubnet } from "./podSubnet";
+import { describeStackedMembers } from "./stackedMembers";
+import { describeStaticPods } from "./staticPods/describe";
+import { describeWayToApi } from "./wayToApi";
+
+/** The describers that read only the nodes. */
+const describers: readonly Describer[] = [
+  describeWayToApi,
+  describeLocalProxy,
+  describeLocalClients,
+  describeCredentials,
+  describeKeys,
+  describeStackedMembers,
+  describeControlPlanes,
+  describeStaticPods,
+  describeNodes,
+];
+
+/** All subjects of a cluster in one description. Its hosts include the nodes. */
+export interface WholeDescription extends Required<Description> {
+  /** Whether every subject could be read. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * Runs all describers. One that fails gives an obstacle, and the others go on.
+ *
+ * @param etcdCaKey the option `--etcd-ca-key`.
+ * @throws Failure if root's commands do not run on all nodes, or the user's pod subnet is invalid.
+ */
+export async function describeCluster(
+  cluster: FoundCluster,
+  overrides: Overrides,
+  etcdCaKey: string | undefined,
+): Promise<WholeDescription> {
+  const nodes = [...cluster.controlPlanes, ...cluster.workers];
+  const parts: Description[] = [describeBasics(cluster), describeDualStack(cluster)];
+  const planned = withPodSubnet(cluster, overrides);
+  let isComplete = true;
+  const add = async (work: Promise<Description>): Promise<void> => {
+    try {
+      parts.push(await work);
+    } catch (error) {
+      isComplete = false;
+      parts.push({ settings: {}, findings: [obstacleOf(error)] });
+    }
+  };
+  const asking = forAll(nodes, async (host) => [host.address, await digestOf(host)] as const);
+  const digests = new Map(await withProgress("asking the nodes for their settings", asking));
+  const readNodes = async (): Promise<void> => {
+    await add(describeFormerStack(cluster, overrides));
+    await add(describePodSubnet(cluster, overrides));
+    for (const describe of describers) await add(describe(planned));
+  };
+  await withProgress("reading the nodes", readNodes());
+  // It may log in to further hosts, and ask whether to trust them.
+  await add(describeEtcd(cluster, { overrides, caKeyFile: etcdCaKey }));
+  const hosts = [...nodes, ...parts.flatMap((part) => part.hosts ?? [])];
+  await add(describeIdentity(hosts, digests));
+
+  const all = <T extends Tree>(pick: (part: Description) => T | undefined): T =>
+    parts.map((part) => pick(part) ?? {}).reduce(combined, {}) as T;
+  return {
+    ...{ hosts, isComplete },
+    settings: all((part) => part.settings),
+    entries: all((part) => part.entries),
+    secrets: all((part) => part.secrets),
+    files: all((part) => part.files),
+    findings: parts.flatMap((part) => part.findings),
+  };
+}
+
+/** Unlike `merge`, it keeps a `null`, which removes a generated key later, and the entries of both lists. */
+function combined(one: Tree, other: Tree): Tree {
+  const both = (first: unknown, second: unknown): unknown => {
+    if (isTree(first) && isTree(second)) return combined(first, second);
+    if (!Array.isArray(first) || !Array.isArray(second)) return second;
+    const isNew = (entry: unknown): boolean => !first.some((old) => isDeepStrictEqual(old, entry));
+    return [...(first as unknown[]), ...(second as unknown[]).filter(isNew)];
+  };
+  const entries = Object.entries(other).map(
+    ([key, value]) => [key, both(one[key], value)] as const,
+  );
+  return { ...one, ...Object.fromEntries(entries) };
+}

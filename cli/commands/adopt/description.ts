@@ -1,0 +1,36 @@
+import type { Tree } from "../../../config/tree";
+import type { FoundCluster, FoundHost } from "./foundCluster";
+
+/** Something that the user has to know before the takeover. It never quotes a secret. */
+export interface Finding {
+  /**
+   * - `obstacle`: the cluster cannot be taken over like this.
+   * - `loss`: no setting expresses it, and the takeover would end it. The user must accept that.
+   * - `restart`: the first `pulumi up` restarts it.
+   * - `note`: it stays as it is and remains the user's, or it changes in another way than by a restart.
+   */
+  readonly kind: "obstacle" | "loss" | "restart" | "note";
+  /** The names of the hosts that it concerns; none for the whole cluster. */
+  readonly hosts: readonly string[];
+  readonly what: string;
+  /** What to do. Every obstacle and every loss has one. */
+  readonly fix?: string;
+}
+
+/** One subject of a running cluster, in the words of a stack file. */
+export interface Description {
+  /** A part of the stack file, with only what differs from the defaults. It has no lists of hosts. */
+  readonly settings: Tree;
+  /** Further keys of hosts' entries, by their names. */
+  readonly entries?: Readonly<Record<string, Tree>>;
+  /** Hosts of the stack that are no nodes. Their roles say which list gets them. */
+  readonly hosts?: readonly FoundHost[];
+  /** Entries of the stack's secrets, such as `pki` and `secretFiles`: by the secret's name, and then by their own. */
+  readonly secrets?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** Files of the project that the settings name, by their relative paths. None is secret. */
+  readonly files?: Readonly<Record<string, string>>;
+  readonly findings: readonly Finding[];
+}
+
+/** Reads one subject of a cluster, and changes nothing. */
+export type Describer = (cluster: FoundCluster) => Promise<Description>;

@@ -1,0 +1,108 @@
+// kubeadm's record has the networks of both families in one list, and a stack file has those of IPv6 in a section of their own.
+import { isIPv6 } from "node:net";
+
+import { merge } from "../../../components/text/merge";
+import type { Subnets } from "../../../config/facts/dualStack";
+import { canonicalAddress, canonicalList } from "../../../config/schema/ipv6";
+import { listAt, type Tree } from "../../../config/tree";
+import type { Description, Finding } from "./description";
+import { obstacle } from "./findings";
+import { moveWorkloads, setKubeletArgument } from "./fixes";
+import type { FoundCluster, FoundNode } from "./foundCluster";
+import { endpointIn, textAt } from "./record";
+
+const keys = ["podSubnet", "serviceSubnet"] as const;
+
+/** The record with its IPv6 networks as the stack file will spell them, so that whatever the takeover renders differently is noticed. */
+export function withCanonicalSubnets(configuration: Tree): Tree {
+  const lists = keys
+    .map((key) => [key, textAt(configuration, `networking.${key}`)] as const)
+    .filter(([, text]) => text.includes(":"))
+    .map(([key, text]) => [key, canonicalList(text)] as const);
+  if (lists.length === 0) return configuration;
+  return merge(configuration, { networking: Object.fromEntries(lists) });
+}
+
+/** The IPv4 network in the record; empty if it has none. */
+export function ipv4SubnetIn(configuration: Tree, key: keyof Subnets): string {
+  return subnetsIn(configuration, key)[0] ?? "";
+}
+
+/** The IPv6 network in the record; empty if it has none. */
+export function ipv6SubnetIn(configuration: Tree, key: keyof Subnets): string {
+  return subnetsIn(configuration, key)[1] ?? "";
+}
+
+/** Whether the cluster has IPv6 beside IPv4. The Services decide, because a record may lack the pods' networks. */
+export function isDualStack(configuration: Tree): boolean {
+  return ipv6SubnetIn(configuration, "serviceSubnet") !== "";
+}
+
+/** Why the families of the cluster rule it out. */
+export function familyRefusals(
+  configuration: Tree,
+  nodes: readonly Pick<FoundNode, "name" | "node">[],
+): Finding[] {
+  const first = [
+    ...keys.map((key) => ipv4SubnetIn(configuration, key)),
+    endpointIn(configuration).host,
+  ];
+  if (first.some((text) => text.includes(":"))) {
+    const what =
+      "the cluster has only IPv6, or IPv6 as its first family; kubeadm-ha needs an IPv4 endpoint, and IPv4 first in podSubnet and serviceSubnet";
+    return [obstacle([], what, moveWorkloads)];
+  }
+  const pods = subnetsIn(configuration, "podSubnet");
+  const isDual = isDualStack(configuration);
+  if (pods.length === 0 || pods.length > 1 === isDual)
+    return isDual ? nodes.flatMap(addressRefusals) : [];
+  const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
+  return [obstacle([], what, moveWorkloads)];
+}
+
+function addressRefusals(node: Pick<FoundNode, "name" | "node">): Finding[] {
+  if (ipv6AddressIn(node) !== undefined) return [];
+  const what = "the cluster has dual stack, but the Node has no IPv6 address as an InternalIP";
+  return [obstacle([node.name], what, setKubeletArgument("node-ip", "IPV4-ADDRESS,IPV6-ADDRESS"))];
+}
+
+/** A Node's internal IPv6 address; `undefined` if it has none. */
+export function ipv6AddressIn({ node }: Pick<FoundNode, "node">): string | undefined {
+  const found = listAt(node, "status.addresses")
+    .filter((one) => textAt(one, "type") === "InternalIP")
+    .map((one) => textAt(one, "address"))
+    .find((address) => isIPv6(address));
+  return found && canonicalAddress(found);
+}
+
+/** Describes the IPv6 networks, and the nodes' IPv6 addresses. */
+export function describeDualStack({
+  configuration,
+  controlPlanes,
+  workers,
+}: FoundCluster): Description {
+  if (!isDualStack(configuration)) return { settings: {}, findings: [] };
+  const nodes = [...controlPlanes, ...workers].map((host) => ({
+    name: host.name,
+    ipv6Address: ipv6AddressIn(host),
+  }));
+  const subnets = keys
+    .map((key) => [key, ipv6SubnetIn(configuration, key)] as const)
+    .filter(([, subnet]) => subnet !== "");
+  const note: Finding = {
+    kind: "note",
+    hosts: [],
+    what: "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/dual-stack.md)",
+  };
+  return {
+    settings: { network: { ipv6: Object.fromEntries(subnets) } },
+    entries: Object.fromEntries(
+      nodes.flatMap(({ name, ipv6Address }) => (ipv6Address ? [[name, { ipv6Address }]] : [])),
+    ),
+    findings: [note],
+  };
+}
+
+function subnetsIn(configuration: Tree, key: keyof Subnets): string[] {
+  return textAt(configuration, `networking.${key}`).split(",").filter(Boolean);
+}

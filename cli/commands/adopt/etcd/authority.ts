@@ -1,0 +1,117 @@
+// The CA of the user's etcd. While members of both services run side by side, each must accept the certificates of the others.
+import type { X509Certificate } from "node:crypto";
+import { posix } from "node:path";
+
+import { certificatesIn, privateKeyIn, privateKeyText } from "../../../../config/sources/pem";
+import { forAll } from "../../../shared/hosts/forAll";
+import { readUsersFile } from "../../../shared/setup/usersFile";
+import { Failure } from "../../../shared/terminal/failure";
+import type { Description, Finding } from "../description";
+import type { Client } from "./clients";
+import type { Member } from "./member";
+import { pathIn } from "./service";
+import { Unmanageable } from "./unmanageable";
+
+/**
+ * Describes `etcd/ca` of the secret `pki`.
+ *
+ * @param keyFile the option `--etcd-ca-key`.
+ * @throws Unmanageable if there is not one CA for all, or its key is nowhere.
+ * @throws Failure if that file is not its key.
+ */
+export async function describeAuthority(
+  members: readonly Member[],
+  clients: readonly Client[],
+  keyFile: string | undefined,
+): Promise<Pick<Description, "secrets" | "findings">> {
+  const leaves = [
+    ...members.flatMap(({ server, peer }) => [server, peer]),
+    ...clients.flatMap(({ certificate }) => allIn(certificate.text).slice(0, 1)),
+  ];
+  const bundles = [
+    ...members.flatMap(({ trusted }) => trusted),
+    ...clients.map(({ authorities }) => allIn(authorities.text)),
+  ];
+  const authority = bundles[0]?.find(
+    (one) =>
+      leaves.every((leaf) => leaf.verify(one.publicKey)) &&
+      bundles.every((bundle) => bundle.some((other) => isSame(one, other))),
+  );
+  if (authority === undefined) {
+    throw new Unmanageable([
+      "the certificates of its members and of the API servers are not all from one CA that is in all their CA files",
+    ]);
+  }
+  const key =
+    keyFile === undefined
+      ? await foundKey(authority, members, clients)
+      : givenKey(authority, keyFile);
+  const findings = members
+    .filter(({ trusted }) => trusted.flat().some((one) => !isSame(one, authority)))
+    .map(({ host }): Finding => ({
+      kind: "loss",
+      hosts: [host.name],
+      what: "etcd accepts the clients of further CAs, and will only accept those of its own",
+      fix: "give these clients certificates of etcd's own CA",
+    }));
+  return {
+    secrets: { pki: { "etcd/ca.crt": authority.toString(), "etcd/ca.key": key } },
+    findings,
+  };
+}
+
+function allIn(text: string): readonly X509Certificate[] {
+  const parsed = certificatesIn(text);
+  return "value" in parsed ? parsed.value : [];
+}
+
+/** A CA stays the same when its certificate is renewed. */
+function isSame(one: X509Certificate, other: X509Certificate): boolean {
+  return one.subject === other.subject && one.publicKey.equals(other.publicKey);
+}
+
+function keyOf(authority: X509Certificate, text: string): string | undefined {
+  const key = privateKeyIn(text);
+  return "value" in key && authority.checkPrivateKey(key.value)
+    ? privateKeyText(key.value)
+    : undefined;
+}
+
+function givenKey(authority: X509Certificate, file: string): string {
+  const text = readUsersFile(file);
+  const key = keyOf(authority, text);
+  if (key !== undefined) return key;
+  const parsed = privateKeyIn(text);
+  const [mistake] =
+    "mistake" in parsed
+      ? parsed.mistake.split("; ")
+      : [`is not the key of etcd's CA, ${authority.subject.replaceAll("\n", ", ")}`];
+  throw new Failure(
+    `--etcd-ca-key: ${file} ${mistake}\n  fix: name the CA's key, in PEM and without a passphrase`,
+  );
+}
+
+/** Looks for the names that openssl's and cfssl's guides give it, beside each copy of the certificate. */
+async function foundKey(
+  authority: X509Certificate,
+  members: readonly Member[],
+  clients: readonly Client[],
+): Promise<string> {
+  const places = [
+    ...members.map(({ host, service }) => ({ host, path: pathIn(service, "trusted-ca-file") })),
+    ...clients.map(({ host, authorities: { path } }) => ({ host, path })),
+  ];
+  const read = await forAll(places, ({ host, path }) => {
+    const { dir, name } = posix.parse(path);
+    const stem = name.replace(/[-.](cert|crt)$/, "");
+    return host.readFiles([path, `${dir}/${stem}*key*`, `${dir}/ca.key`]);
+  });
+  const key = read
+    .flatMap((files) => [...files.values()])
+    .map((text) => keyOf(authority, text))
+    .find((one) => one !== undefined);
+  if (key !== undefined) return key;
+  throw new Unmanageable([
+    "no host has the key of its CA beside the certificate, and --etcd-ca-key FILE was not given",
+  ]);
+}

@@ -1,0 +1,77 @@
+// How the API servers use an external etcd.
+import { isIPv4 } from "node:net";
+
+import { httpsAddress } from "../../../../config/schema/values";
+import { forAll } from "../../../shared/hosts/forAll";
+import { Failure } from "../../../shared/terminal/failure";
+import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";
+import type { FoundHost } from "../foundCluster";
+
+const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+
+/** A file of a host. */
+export interface HostFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** An API server as a client of etcd. */
+export interface Client {
+  readonly host: FoundHost;
+  /** In the order of its manifest. */
+  readonly endpoints: readonly string[];
+  readonly authorities: HostFile;
+  readonly certificate: HostFile;
+  readonly key: HostFile;
+}
+
+/** Reads the API servers' manifests, because kubeadm's record may be older. @throws Failure if one does not use TLS with a certificate. */
+export function readClients(controlPlanes: readonly FoundHost[]): Promise<Client[]> {
+  return forAll(controlPlanes, readClient);
+}
+
+async function readClient(host: FoundHost): Promise<Client> {
+  const pod = staticPodIn("kube-apiserver", (await host.readFiles([manifest])).get(manifest) ?? "");
+  const written = (pod?.flags.get("etcd-servers") ?? []).flatMap((list) => list.split(","));
+  const endpoints = written.map((url) => url.trim().toLowerCase().replace(/\/$/, ""));
+  const fits = (url: string): boolean => httpsAddress.safeParse(url).success;
+  if (pod === undefined || endpoints.length === 0 || !endpoints.every(fits)) {
+    throw new Failure(
+      `${host.name}: the API server's --etcd-servers are not all like https://HOST:PORT, with an IPv4 address or a name\n  fix: let etcd serve TLS at such addresses, and put them into ${manifest}`,
+    );
+  }
+  const read = async (flag: string): Promise<HostFile> => {
+    const path = onHost(pod, flagOf(pod, flag) ?? "")?.path ?? "";
+    const text = (await host.readFiles([path])).get(path);
+    if (text !== undefined) return { path, text };
+    throw new Failure(
+      `${host.name}: the API server has no file of the host as its --${flag}\n  fix: give it etcd's CA, and a client certificate with its key, in ${manifest}`,
+    );
+  };
+  const [authorities, certificate, key] = await Promise.all([
+    read("etcd-cafile"),
+    read("etcd-certfile"),
+    read("etcd-keyfile"),
+  ]);
+  return { host, endpoints, authorities, certificate, key };
+}
+
+/** The endpoints of all API servers, each once. */
+export function endpointsOf(clients: readonly Client[]): string[] {
+  return [...new Set(clients.flatMap(({ endpoints }) => endpoints))];
+}
+
+/** The addresses behind each API server's endpoints, as its host resolves them. A name without an address stays as it is. */
+export async function addressesBehind(clients: readonly Client[]): Promise<string[]> {
+  const all = await forAll(clients, async ({ host, endpoints }) => {
+    const hosts = endpoints.map((url) => new URL(url).hostname);
+    const names = hosts.filter((one) => !isIPv4(one)).join(" ");
+    const printed = names === "" ? "" : await host.inspect("resolve-names", { NAMES: names });
+    const lines = printed.split("\n").map((line) => line.split(" "));
+    return hosts.flatMap((one) => {
+      const found = lines.flatMap(([name, address = ""]) => (name === one ? [address] : []));
+      return found.length > 0 ? found : [one];
+    });
+  });
+  return [...new Set(all.flat())];
+}

@@ -1,0 +1,179 @@
+import { z } from "zod";
+
+import { etcdReleases } from "../../../../components/render/hosts/packages";
+import { etcdPorts } from "../../../../config/facts/ports";
+import { etcdAccessFiles, externalEtcdFiles } from "../../../../config/facts/topology";
+import type { Tree } from "../../../../config/tree";
+import type { Overrides } from "../../../shared/setup/overrides";
+import { Failure } from "../../../shared/terminal/failure";
+import type { Description, Finding } from "../description";
+import { obstacle, obstacleOf } from "../findings";
+import type { FoundCluster } from "../foundCluster";
+import { isStacked } from "../record";
+import { describeAuthority } from "./authority";
+import { endpointsOf, readClients, type Client } from "./clients";
+import type { Member } from "./member";
+import { findMembers } from "./members";
+import { describeSettings } from "./settings";
+import { Unmanageable } from "./unmanageable";
+
+/** What the user has said about etcd. */
+export interface EtcdChoices {
+  readonly overrides: Overrides;
+  /** The option `--etcd-ca-key`. */
+  readonly caKeyFile?: string | undefined;
+}
+
+const keepIt = "keep etcd yours with --set etcd.topology=existing";
+
+/**
+ * Describes an external etcd: as ours if our service can take the place of the user's, else as an existing one. A stacked one is part of
+ * the control planes.
+ *
+ * @throws Failure if the API servers could not go on with it in either way.
+ */
+export async function describeEtcd(
+  cluster: FoundCluster,
+  choices: EtcdChoices,
+): Promise<Description> {
+  const wanted = choices.overrides.get("etcd.topology", z.string());
+  const isLeftAlone = isStacked(cluster.configuration) || wanted === "existing";
+  if (isLeftAlone && choices.caKeyFile !== undefined) {
+    throw new Failure(
+      "--etcd-ca-key is only for an external etcd that kubeadm-ha is to manage\n  fix: leave it out",
+    );
+  }
+  if (isStacked(cluster.configuration)) return { settings: {}, findings: [] };
+  const clients = await readClients(cluster.controlPlanes);
+  if (wanted === "existing") return asExisting(clients, staysYours("as you have chosen"));
+  try {
+    return await asOurs(cluster, clients, choices);
+  } catch (error) {
+    if (!(error instanceof Unmanageable)) {
+      const { what, fix } = obstacleOf(error);
+      throw new Failure(`etcd cannot be taken over: ${what}\n  fix: ${fix}; or ${keepIt}`);
+    }
+    const why = `because kubeadm-ha cannot manage it:${error.reasons.map((one) => `\n- ${one}`).join("")}`;
+    if (wanted !== undefined || choices.overrides.has("etcd")) {
+      throw new Failure(
+        `etcd cannot be taken over, ${why}\n  fix: change that, or ${keepIt}, and without other settings of etcd`,
+      );
+    }
+    const fix =
+      "if kubeadm-ha is to manage it, change that and run this command again; etcd.topology cannot change after `pulumi up`";
+    return asExisting(clients, { ...staysYours(why), fix });
+  }
+}
+
+async function asOurs(
+  cluster: FoundCluster,
+  clients: readonly Client[],
+  { overrides, caKeyFile }: EtcdChoices,
+): Promise<Description> {
+  const etcd = await findMembers(cluster, clients);
+  const { members, version } = etcd;
+  const authority = await describeAuthority(members, clients, caKeyFile);
+  const { settings, findings } = describeSettings(etcd);
+  const hosts = members.map(({ host }) => host);
+  const endpoints = hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
+  const download = `curl -fLo etcd-SHA256SUMS ${etcdReleases}/v${version}/SHA256SUMS`;
+  const checksums = obstacle(
+    [],
+    `kubeadm-ha installs etcd ${version} from its release, and needs that release's checksums`,
+    `run \`${download}\`, and add --set etcd.checksumsFile=etcd-SHA256SUMS; or ${keepIt}`,
+  );
+  const pause = members.length === 1 ? ", and the API is unavailable meanwhile" : "";
+  return {
+    ...{ ...authority, hosts, settings: { etcd: settings } },
+    findings: [
+      ...(overrides.has("etcd.checksumsFile") ? [] : [checksums]),
+      ...[...authority.findings, ...findings],
+      {
+        kind: "restart",
+        hosts: hosts.map(({ name }) => name),
+        what: `etcd, as our service${pause}`,
+      },
+      ...members.flatMap(changesOf),
+      ...restartsOf(clients, endpoints),
+      note(
+        clients.map(({ host }) => host.name),
+        `the API server gets a new certificate for etcd in ${externalEtcdFiles.certFile}, which \`pulumi up\` renews`,
+      ),
+    ],
+  };
+}
+
+function changesOf({ host: { name }, service: { unit, data, options } }: Member): Finding[] {
+  const masked = unit === "etcd.service" ? "" : `, and ${unit} is masked`;
+  return [
+    `etcd.service becomes ours, without its drop-ins${masked}. It runs as the user etcd, who gets all of /var/lib/etcd, and has new certificates of the same CA; those that clients have stay valid`,
+    "etcd, etcdctl and etcdutl in /usr/local/bin, /etc/etcd/etcd.env, and ca.crt, server.*, peer.* and client.* in /etc/etcd/pki are replaced, and kept in /var/lib/kubeadm-ha/before-adoption/etcd; stop whatever else manages them, such as a package",
+    ...(data === "/var/lib/etcd" ? [] : [`etcd's data move from ${data} to /var/lib/etcd`]),
+    ...((options.get("name") ?? "default") === name
+      ? []
+      : [`the member ${options.get("name") ?? "default"} gets this name, and keeps its id`]),
+  ].map((what) => note([name], what));
+}
+
+function staysYours(why: string): Finding {
+  return note(
+    [],
+    `you still manage etcd, with its backups, its upgrades and the API servers' certificate for it, ${why}`,
+  );
+}
+
+function asExisting(clients: readonly Client[], why: Finding): Description {
+  const [first] = clients as readonly [Client];
+  const endpoints = endpointsOf(clients);
+  const etcd: Tree = { topology: "existing", endpoints };
+  const pki = {
+    [etcdAccessFiles.authorities]: [
+      ...new Set(clients.map(({ authorities }) => authorities.text)),
+    ].join("\n"),
+    [etcdAccessFiles.certificate]: first.certificate.text,
+    [etcdAccessFiles.key]: first.key.text,
+  };
+  const others = clients.filter(({ certificate }) => certificate.text !== first.certificate.text);
+  return {
+    ...{ settings: { etcd }, secrets: { pki } },
+    findings: [
+      why,
+      note(
+        clients.map(({ host }) => host.name),
+        `the API server's files for etcd are written to ${Object.values(externalEtcdFiles).join(", ")}, and kubeadm's etcd image is pulled for its etcdctl`,
+      ),
+      note(
+        [],
+        "removing or resetting a node empties its /etc/kubernetes and stops its pods: first move a member of your etcd away that runs there",
+      ),
+      ...others.map(({ host }) =>
+        note(
+          [host.name],
+          `the API server gets the certificate for etcd that ${first.host.name} has`,
+        ),
+      ),
+      ...restartsOf(clients, endpoints.toSorted()),
+    ],
+  };
+}
+
+/** An API server restarts if kubeadm renders other flags for etcd than it has. */
+function restartsOf(clients: readonly Client[], endpoints: readonly string[]): Finding[] {
+  const { caFile, certFile, keyFile } = externalEtcdFiles;
+  const wanted = [...endpoints, caFile, certFile, keyFile].join(" ");
+  return clients
+    .filter(
+      (one) =>
+        [...one.endpoints, one.authorities.path, one.certificate.path, one.key.path].join(" ") !==
+        wanted,
+    )
+    .map(({ host }) => ({
+      kind: "restart",
+      hosts: [host.name],
+      what: `kube-apiserver, to reach etcd at ${endpoints.join(", ")} with the files at kubeadm's paths`,
+    }));
+}
+
+function note(hosts: readonly string[], what: string): Finding {
+  return { kind: "note", hosts, what };
+}

@@ -1,0 +1,58 @@
+// One member of the user's etcd, and whether our service can take its place.
+import type { X509Certificate } from "node:crypto";
+
+import { etcdPorts } from "../../../../config/facts/ports";
+import { certificatesIn } from "../../../../config/sources/pem";
+import type { FoundHost } from "../foundCluster";
+import { listIn, pathIn, serviceIn, type Service } from "./service";
+import { refuseFor, Unmanageable } from "./unmanageable";
+
+/** A member that our service can replace. */
+export interface Member {
+  readonly host: FoundHost;
+  readonly service: Service;
+  /** What it shows to clients, and to its peers. */
+  readonly server: X509Certificate;
+  readonly peer: X509Certificate;
+  /** The CAs whose certificates it accepts from clients, and from its peers. */
+  readonly trusted: readonly (readonly X509Certificate[])[];
+}
+
+/** With one of these, members of both services could not run side by side, or ours would not find all data. */
+const hindering =
+  /^(wal-dir|force-new-cluster|(peer-)?auto-tls|(peer-)?client-cert-file|.*cert-allowed-.*|.*peer-skip-client-san-verification)$/;
+
+/** Reads the service of a host. @throws Unmanageable */
+export async function readMember(host: FoundHost): Promise<Member> {
+  const { name, address } = host;
+  const service = serviceIn(await host.inspect("read-etcd-service", {}));
+  if (service === undefined) {
+    throw new Unmanageable([
+      `${name} has no etcd that is a systemd service outside of a container`,
+    ]);
+  }
+  const options = ["cert-file", "peer-cert-file", "trusted-ca-file", "peer-trusted-ca-file"];
+  const files = await host.readFiles(options.map((option) => pathIn(service, option)));
+  const certificates = options.map((option) => {
+    const parsed = certificatesIn(files.get(pathIn(service, option)) ?? "");
+    return "value" in parsed ? parsed.value : [];
+  });
+  const [[server] = [], [peer] = [], ...trusted] = certificates;
+  const urls = [address, "0.0.0.0"].map((one) => `https://${one}:${etcdPorts.clients}`);
+  const isHindering = ([option, value]: readonly [string, string]): boolean =>
+    hindering.test(option) && value !== "false";
+  const reasons = [
+    ...service.hindrances,
+    ...[...service.options].filter(isHindering).map(([option]) => `has the setting ${option}`),
+    ...options
+      .filter((_, i) => certificates[i]?.length === 0)
+      .map((option) => `has no certificate as its ${option}`),
+    !listIn(service, "listen-client-urls").some((url) => urls.includes(url)) &&
+      `does not serve clients at ${urls[0]}`,
+    server !== undefined &&
+      server.checkIP(address) === undefined &&
+      `has a server certificate without its address, ${address}`,
+  ].map((reason) => reason !== false && `${name} ${reason}`);
+  refuseFor(reasons);
+  return { host, service, trusted, ...({ server, peer } as Pick<Member, "server" | "peer">) };
+}

@@ -1,0 +1,188 @@
+// Finds the members of the user's etcd, beginning at the API servers' endpoints.
+import { lt } from "semver";
+
+import { badEtcdRelease, lowestEtcdVersion } from "../../../../config/facts/etcdReleases";
+import { etcdPorts } from "../../../../config/facts/ports";
+import { machineAddress } from "../../../../config/schema/values";
+import { sectionsIn } from "../../../shared/hosts/sections";
+import { Failure } from "../../../shared/terminal/failure";
+import { obstacleOf } from "../findings";
+import type { FoundCluster } from "../foundCluster";
+import { addressesBehind, endpointsOf, type Client } from "./clients";
+import { readMember, type Member } from "./member";
+import { pathIn } from "./service";
+import { refuseFor, Unmanageable } from "./unmanageable";
+
+/** An etcd whose members our service can replace. */
+export interface RunningEtcd {
+  readonly version: string;
+  /** In the order of their names. */
+  readonly members: readonly Member[];
+}
+
+/** A line of `etcdctl member list`. */
+interface Entry {
+  readonly name: string;
+  readonly peerUrls: string;
+  /** The address of the member's only peer URL, if that has the usual form; else empty. */
+  readonly address: string;
+  readonly isVoter: boolean;
+}
+
+/**
+ * Logs in to the members' hosts. The first one is reached by its address, and knows the names of all.
+ *
+ * @throws Unmanageable
+ * @throws Failure if a host cannot be reached, or a member is not healthy.
+ */
+export async function findMembers(
+  cluster: FoundCluster,
+  clients: readonly Client[],
+): Promise<RunningEtcd> {
+  const nodes = [...cluster.controlPlanes, ...cluster.workers];
+  const used = await addressesBehind(clients);
+  const isDedicated = (address: string): boolean =>
+    machineAddress.safeParse(address).success && !nodes.some((node) => node.address === address);
+  refuseFor([
+    ...endpointsOf(clients)
+      .filter((url) => !url.endsWith(`:${etcdPorts.clients}`))
+      .map((url) => `${url} does not have the port ${etcdPorts.clients}`),
+    ...used.map((one) => !isDedicated(one) && `the endpoint ${one} is no dedicated host`),
+  ]);
+
+  const [address = ""] = used;
+  const [first] = await readMembers(cluster, [{ name: address, address }]);
+  const answers = await ask(first as Member);
+  const entries = entriesIn(answers.get("members") ?? "");
+  const addresses = entries.map((entry) => entry.address);
+  refuseFor([
+    ...entries.map(
+      ({ name, peerUrls, address }) =>
+        !isDedicated(address) &&
+        `the member ${name} has the peer URL ${peerUrls}, and not https://ADDRESS:${etcdPorts.peers} of a dedicated host`,
+    ),
+    ...used.map((one) => !addresses.includes(one) && `the endpoint ${one} is no member's address`),
+  ]);
+  const versions = healthyVersions(entries, answers);
+  refuseFor([
+    ![1, 3, 5, 7].includes(entries.length) && `it has ${entries.length} members, not 1, 3, 5 or 7`,
+    ...versionReasons(versions, cluster.version),
+  ]);
+  const taken = nodes.map(({ name }) => name);
+  return { version: versions[0] ?? "", members: await readMembers(cluster, named(entries, taken)) };
+}
+
+async function readMembers(
+  cluster: FoundCluster,
+  wanted: readonly Pick<Entry, "name" | "address">[],
+): Promise<Member[]> {
+  const hosts = await cluster
+    .reach(wanted.map((one) => ({ ...one, role: "etcd" })))
+    .catch((error: unknown) => {
+      const { what, fix } = obstacleOf(error);
+      const other =
+        "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
+      throw new Failure(`${what}\n  fix: ${fix}; ${other}`);
+    });
+  const results = await Promise.allSettled(hosts.map(readMember));
+  refuseFor(
+    results.flatMap((result) => {
+      if (result.status === "fulfilled") return [];
+      if (result.reason instanceof Unmanageable) return result.reason.reasons;
+      throw result.reason;
+    }),
+  );
+  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+}
+
+/** A member's certificate for its peers is also one for a client. */
+async function ask({ host, service }: Member): Promise<ReadonlyMap<string, string>> {
+  const answers = sectionsIn(
+    await host.inspect("ask-etcd", {
+      ADDRESS: host.address,
+      CA_FILE: pathIn(service, "trusted-ca-file"),
+      CERTIFICATE_FILE: pathIn(service, "peer-cert-file"),
+      KEY_FILE: pathIn(service, "peer-key-file"),
+    }),
+  );
+  const status = answers.get("authentication");
+  if (status === undefined) throw new Unmanageable([`${host.name} has no etcdctl`]);
+  refuseFor([
+    /Status: true|permission denied|user name (is empty|not found)/.test(status) &&
+      "its authentication with users and roles is enabled",
+    /unknown (command|flag|method)|Unimplemented|Incorrect Usage/.test(status) &&
+      `etcd or etcdctl on ${host.name} is older than 3.5`,
+    /x509|tls: /.test(status) &&
+      `${host.name} does not use one CA for its clients, its peers and itself`,
+  ]);
+  if (!status.includes("Status: false")) {
+    throw new Failure(
+      `${host.name}: etcd does not answer: ${status.trim().split("\n").at(-1)}\n  fix: make all its members healthy`,
+    );
+  }
+  return answers;
+}
+
+function entriesIn(list: string): Entry[] {
+  const usual = new RegExp(`^https://([\\d.]+):${etcdPorts.peers}$`);
+  return [...list.matchAll(/^[0-9a-f]+, (\w+), (.*), (\S*), \S*, (true|false)$/gm)].map(
+    ([, status, name = "", peerUrls = "", learner]) => ({
+      ...{ name, peerUrls, address: usual.exec(peerUrls)?.[1] ?? "" },
+      isVoter: status === "started" && learner === "false",
+    }),
+  );
+}
+
+/** The members' versions, each once. @throws Failure unless all are healthy voters. */
+function healthyVersions(
+  entries: readonly Entry[],
+  answers: ReadonlyMap<string, string>,
+): string[] {
+  const versionOf = ({ address }: Entry): string =>
+    /^"Version" : "(.+)"$/m.exec(answers.get(`status/${address}`) ?? "")?.[1] ?? "";
+  const faults = [
+    ...entries.flatMap((entry) => {
+      if (!entry.isVoter) return `the member at ${entry.address} has not finished its join`;
+      return versionOf(entry) === "" ? `the member at ${entry.address} does not answer` : [];
+    }),
+    ...(/^Error: /m.test(answers.get("alarms") ?? "") ? ["it does not list its alarms"] : []),
+    ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((one) => `it has the ${one}`),
+  ];
+  if (faults.length === 0) return [...new Set(entries.map(versionOf))];
+  throw new Failure(
+    `etcd is not healthy: ${[...new Set(faults)].join(", ")}\n  fix: repair that; the members must also reach each other's port ${etcdPorts.clients}`,
+  );
+}
+
+function versionReasons(versions: readonly string[], kubernetes: string): string[] {
+  const [version = ""] = versions;
+  if (versions.length > 1) return [`its members have different versions: ${versions.join(", ")}`];
+  const lowest = lowestEtcdVersion(kubernetes);
+  if (!/^3\.\d+\.\d+$/.test(version) || lt(version, lowest)) {
+    return [
+      `its version is ${version}, and Kubernetes ${kubernetes} needs a release from ${lowest} on`,
+    ];
+  }
+  const flaw = badEtcdRelease(version);
+  return flaw === undefined ? [] : [`its version, ${version}, is not safe: ${flaw}`];
+}
+
+/** The members' names in the stack file: DNS labels that no other host has. */
+function named(
+  entries: readonly Entry[],
+  taken: readonly string[],
+): Pick<Entry, "name" | "address">[] {
+  const labelOf = (name: string): string =>
+    name
+      .toLowerCase()
+      .replace(/[^a-z0-9]+/g, "-")
+      .slice(0, 63)
+      .replace(/^-|-$/g, "");
+  const all = ["", ...taken, ...entries.map(({ name }) => labelOf(name))];
+  return entries
+    .map(({ name, address }) => {
+      const isFree = all.filter((one) => one === labelOf(name)).length === 1;
+      return { name: isFree ? labelOf(name) : `etcd-${labelOf(address)}`, address };
+    })
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+}

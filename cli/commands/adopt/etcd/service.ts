@@ -1,0 +1,121 @@
+// The etcd service of one host, from what the step `read-etcd-service` prints.
+import { posix } from "node:path";
+
+import { asTree } from "../../../../config/tree";
+import { parseYamlValue } from "../../../../config/yamlDocument";
+import { sectionsIn } from "../../../shared/hosts/sections";
+
+/** An etcd that systemd runs. */
+export interface Service {
+  readonly unit: string;
+  /** The last value of each directive of the unit and its drop-ins, by `Section.Name`. */
+  readonly directives: ReadonlyMap<string, string>;
+  /** etcd's settings by the names of their flags, wherever they come from. Empty ones are left out. */
+  readonly options: ReadonlyMap<string, string>;
+  /** The variables for Go's runtime, such as `GOGC=50`. */
+  readonly runtime: readonly string[];
+  /** The process's working directory. */
+  readonly folder: string;
+  /** The folder that has `member/`. */
+  readonly data: string;
+  /** All addresses of its host, except local ones. */
+  readonly addresses: readonly string[];
+  /** What on the host keeps our service from taking its place. */
+  readonly hindrances: readonly string[];
+}
+
+/** @returns `undefined` if the host has no such service. */
+export function serviceIn(printed: string): Service | undefined {
+  const sections = sectionsIn(printed);
+  const text = (name: string): string => sections.get(name)?.trim() ?? "";
+  const lines = (name: string): string[] => (text(name) === "" ? [] : text(name).split("\n"));
+  if (text("unit") === "") return undefined;
+  const variables = lines("variables");
+  // With a configuration file, etcd ignores its flags and its variables.
+  const options = sections.has("configuration")
+    ? optionsInFile(text("configuration"))
+    : [...optionsInVariables(variables), ...optionsInArguments(lines("arguments").slice(1))];
+  return {
+    unit: text("unit"),
+    directives: directivesIn(text("definition")),
+    options: new Map([...new Map(options)].filter(([, value]) => value !== "")),
+    runtime: variables.filter((line) => line.startsWith("GO")).sort(),
+    folder: text("folder"),
+    data: text("data"),
+    addresses: text("addresses").split(/\s+/),
+    hindrances: lines("hindrances"),
+  };
+}
+
+/** The absolute path in an option; empty if the service does not have it. */
+export function pathIn({ options, folder }: Service, option: string): string {
+  const path = options.get(option);
+  return path === undefined ? "" : posix.resolve(folder, path);
+}
+
+/** The entries of an option that is a list. */
+export function listIn({ options }: Service, option: string): string[] {
+  return (
+    options
+      .get(option)
+      ?.split(",")
+      .map((one) => one.trim()) ?? []
+  );
+}
+
+type Option = readonly [name: string, value: string];
+
+function optionsInVariables(lines: readonly string[]): Option[] {
+  return lines.flatMap((line) => {
+    const [, name, value = ""] = /^ETCD_(\w+)=(.*)$/.exec(line) ?? [];
+    return name === undefined ? [] : [[name.toLowerCase().replaceAll("_", "-"), value] as const];
+  });
+}
+
+function optionsInArguments(words: readonly string[]): Option[] {
+  const flag = /^--?([a-z][^=]*)(?:=(.*))?$/;
+  return words.flatMap((word, i) => {
+    const [, name, inline] = flag.exec(word) ?? [];
+    if (name === undefined) return [];
+    const next = words[i + 1];
+    return [[name, inline ?? (next === undefined || flag.test(next) ? "true" : next)] as const];
+  });
+}
+
+/** The file has the names of the flags, except that those for TLS are in two sections. */
+function optionsInFile(text: string): Option[] {
+  const prefixes = new Map([
+    ["client-transport-security", ""],
+    ["peer-transport-security", "peer-"],
+  ]);
+  const flatten = (tree: unknown, prefix: string): Option[] =>
+    Object.entries(asTree(tree)).flatMap(([key, value]) => {
+      const section = prefixes.get(key);
+      if (section !== undefined) return flatten(value, section);
+      const name = key.startsWith("allowed-") ? `${prefix || "client-"}cert-${key}` : prefix + key;
+      return [[name, [value].flat().join(",")] as const];
+    });
+  try {
+    return flatten(
+      parseYamlValue(text, { version: "1.1", uniqueKeys: false, logLevel: "error" }),
+      "",
+    );
+  } catch {
+    // It has changed since etcd read it. Without options, the service is one that cannot be taken over.
+    return [];
+  }
+}
+
+function directivesIn(definition: string): Map<string, string> {
+  const directives = new Map<string, string>();
+  let section = "";
+  const joined = definition.replace(/^\s*[#;].*\n?/gm, "").replaceAll("\\\n", " ");
+  for (const line of joined.split("\n").map((one) => one.trim())) {
+    section = /^\[(.+)\]$/.exec(line)?.[1] ?? section;
+    const [, name, value = ""] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
+    if (name === undefined) continue;
+    if (value === "") directives.delete(`${section}.${name}`);
+    else directives.set(`${section}.${name}`, value);
+  }
+  return directives;
+}

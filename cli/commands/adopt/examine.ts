@@ -1,0 +1,65 @@
+import type { Connections } from "../../shared/setup/connections";
+import type { NewStack } from "../../shared/setup/newStack";
+import type { Overrides } from "../../shared/setup/overrides";
+import { plannedStackFile } from "../../shared/setup/stackText";
+import { check } from "./checks";
+import { describeCluster, type WholeDescription } from "./describeCluster";
+import type { Finding } from "./description";
+import { merged, obstacle } from "./findings";
+import type { FoundCluster } from "./foundCluster";
+import type { Logins } from "./logins";
+import { readCluster, type View } from "./readCluster";
+import { stackFileText } from "./stackFileText";
+
+/** What the examination of a cluster depends on, besides its logins. */
+export interface Examiner {
+  readonly connections: Connections;
+  readonly overrides: Overrides;
+  readonly stack: Pick<NewStack, "fileName" | "name">;
+  /** The option `--etcd-ca-key`. */
+  readonly etcdCaKey?: string | undefined;
+  /** Default: the hosts as they are. */
+  readonly view?: View;
+}
+
+/** What `kubeadm-ha adopt` finds out about a cluster. */
+export interface Examination {
+  readonly findings: readonly Finding[];
+  /** Whether all checks could run. */
+  readonly isChecked: boolean;
+  /** Missing if the obstacles prevent a closer look. `text` is the stack file without its secrets. */
+  readonly found?: {
+    readonly cluster: FoundCluster;
+    readonly description: WholeDescription;
+    readonly text: string;
+  };
+}
+
+/** Reads a cluster, and checks the stack file that describes it. It changes and writes nothing. @throws Failure */
+export async function examine(
+  logins: Logins,
+  { connections, overrides, stack, etcdCaKey, view }: Examiner,
+): Promise<Examination> {
+  const { cluster, isDescribable, findings: ofNodes } = await readCluster(logins, view);
+  const obstacles = ofNodes.filter(({ kind }) => kind === "obstacle");
+  if (cluster === undefined) return { findings: merged(obstacles), isChecked: false };
+  const description = await describeCluster(cluster, overrides, etcdCaKey);
+  const text = stackFileText(description, logins, overrides);
+  const file = plannedStackFile(text, stack, description.secrets);
+  const isChecked = isDescribable && description.isComplete;
+  const findings = merged([
+    ...ofNodes,
+    ...description.findings,
+    ...(isChecked ? await check(file, cluster, description, [logins.access, connections]) : []),
+    ...(obstacles.length === 0 && isChecked ? logins.unusedNames.map(unknownName) : []),
+  ]);
+  return { findings, isChecked, found: { cluster, description, text } };
+}
+
+function unknownName(name: string): Finding {
+  return obstacle(
+    [],
+    `--ssh names ${name}, which is no Node or address of this cluster`,
+    "use a Node's name or an address from the table above, or leave it out",
+  );
+}

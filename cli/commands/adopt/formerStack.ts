@@ -1,0 +1,115 @@
+import type { Overrides } from "../../shared/setup/overrides";
+import type { Description, Finding } from "./description";
+import { obstacle } from "./findings";
+import type { FoundCluster, FoundNode } from "./foundCluster";
+import { ownerOf } from "./identity";
+import { textAt } from "./record";
+
+const fetchFile =
+  "fetch Pulumi.STACK.yaml from git, or from the copy that `kubeadm-ha backup` has made, and run `kubeadm-ha adopt --stack STACK`";
+
+const files = {
+  balancers: ["/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"],
+  backup: "/var/lib/kubeadm-ha/backup.env",
+  firstFormat: "/usr/local/lib/kubeadm-ha/run",
+  monitoring: "/etc/kubeadm-ha-metrics.nft",
+} as const;
+
+/** Describes what is special about a cluster of kubeadm-ha whose state and stack file are both lost. Any other cluster has nothing. */
+export async function describeFormerStack(
+  cluster: FoundCluster,
+  overrides: Overrides,
+): Promise<Description> {
+  const [first] = cluster.controlPlanes;
+  const id = first && (await ownerOf(first));
+  if (first === undefined || id === undefined) return { settings: {}, findings: [] };
+  const record = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kubeadm-ha");
+  const data = (record?.["data"] ?? {}) as Readonly<Record<string, string | undefined>>;
+  const has = (owner: string): boolean => (data[`objects.${owner}`] ?? "").trim() !== "";
+  const own = await first.readFiles([files.backup, files.monitoring, files.firstFormat]);
+  if (own.has(files.firstFormat)) {
+    const what =
+      "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
+    return {
+      settings: {},
+      findings: [obstacle([], what, "follow kubeadm-ha/docs/operate/updating.md")],
+    };
+  }
+  const lost = (setting: string, isThere: boolean, what: string): Finding[] =>
+    isThere && !overrides.has(setting)
+      ? [
+          {
+            kind: "loss",
+            hosts: [],
+            what,
+            fix: `use the former stack file, or give \`${setting}\` again with --settings or before \`pulumi up\``,
+          },
+        ]
+      : [];
+  const findings: Finding[] = [
+    {
+      kind: "loss",
+      hosts: [],
+      what: `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
+      fix: `if you can, ${fetchFile}`,
+    },
+    ...(await Promise.all(cluster.controlPlanes.map(installedBalancer))).flat(),
+    ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
+      ? [
+          obstacle(
+            [],
+            "kubeadm-ha has installed the external etcd, whose settings only the stack file has",
+            fetchFile,
+          ),
+        ]
+      : []),
+    ...(has("pod-network") && !overrides.has("network.cni.plugin")
+      ? [
+          obstacle(
+            [],
+            "kubeadm-ha has installed the pod network, whose settings only the stack file has",
+            "use the former stack file, or give `network.cni` as it was, such as --set network.cni.plugin=flannel",
+          ),
+        ]
+      : []),
+    ...lost(
+      "backup.repository",
+      /^(export )?RESTIC_REPOSITORY=/m.test(own.get(files.backup) ?? ""),
+      "backups are no longer copied to their repository",
+    ),
+    ...lost(
+      "monitoring",
+      own.has(files.monitoring),
+      "the settings of monitoring are unknown, so Prometheus may lose its access",
+    ),
+    ...lost(
+      "metricsServer",
+      has("metrics-server"),
+      "metrics-server keeps running, but its certificate is no longer renewed",
+    ),
+    ...lost(
+      "addons",
+      has("addons"),
+      "the add-ons keep running unmanaged, and are deleted as soon as the stack has other ones",
+    ),
+  ];
+  return { settings: {}, entries: generationsIn(textAt(record, "data.members")), findings };
+}
+
+async function installedBalancer(host: FoundNode): Promise<Finding[]> {
+  const texts = [...(await host.readFiles(files.balancers)).values()];
+  if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
+  const what =
+    "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";
+  return [obstacle([host.name], what, fetchFile)];
+}
+
+/** With another generation, a node would count as a new machine, and be removed from the cluster. */
+function generationsIn(members: string): NonNullable<Description["entries"]> {
+  const lines = [...members.matchAll(/^(\S+) \S+ \S+\/(\d+) /gm)];
+  return Object.fromEntries(
+    lines.flatMap(([, name = "", number]) =>
+      number === "1" ? [] : [[name, { generation: Number(number) }]],
+    ),
+  );
+}

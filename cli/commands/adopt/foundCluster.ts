@@ -1,0 +1,44 @@
+import type { InspectionStep, Values } from "../../../components/steps/steps";
+import type { Role } from "../../../config/facts/topology";
+import type { Tree } from "../../../config/tree";
+
+/** A host of a running cluster. Nothing that can be asked of it changes it. */
+export interface FoundHost {
+  /** Its name in the stack file, which is that of its Node or of its etcd member. */
+  readonly name: string;
+  /** The address that the other hosts use. */
+  readonly address: string;
+  readonly role: Role;
+  /**
+   * Reads files as root, with one login.
+   *
+   * @param patterns absolute paths, in which `*` stands for any part of a name.
+   * @returns the texts of those that exist, by path.
+   */
+  readFiles(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  /** Runs a step that only reads, as root. @returns what it has printed. @throws Failure */
+  inspect<S extends InspectionStep>(step: S, parameters: Values<S>): Promise<string>;
+}
+
+/** A control plane or a worker. */
+export interface FoundNode extends FoundHost {
+  /** Its Node, as the API has it. */
+  readonly node: Tree;
+}
+
+/** A running cluster of kubeadm. */
+export interface FoundCluster {
+  /** The version in kubeadm's record, without a leading v. */
+  readonly version: string;
+  /** The ClusterConfiguration in kubeadm's record. */
+  readonly configuration: Tree;
+  /** The first is the one that the user has named. */
+  readonly controlPlanes: readonly FoundNode[];
+  readonly workers: readonly FoundNode[];
+  /** Asks the API for a path such as `/api/v1/nodes`. @returns `undefined` if it has no such object. */
+  get(path: string): Promise<Tree | undefined>;
+  /** Logs in to further hosts, such as those of an external etcd. @throws Failure if one cannot be reached. */
+  reach(
+    hosts: readonly Pick<FoundHost, "name" | "address" | "role">[],
+  ): Promise<readonly FoundHost[]>;
+}

@@ -1,0 +1,131 @@
+import { createPublicKey, type KeyObject } from "node:crypto";
+
+import { authorityNames, filesOf } from "../../../config/sources/ownKeys";
+import { certificatesIn, privateKeyIn } from "../../../config/sources/pem";
+import type { Describer, Finding } from "./description";
+import { obstacle } from "./findings";
+import { isStacked } from "./record";
+
+const folder = "/etc/kubernetes/pki";
+
+/** A file of that folder on one control plane. */
+interface Copy {
+  readonly host: string;
+  readonly text: string | undefined;
+}
+
+/** Takes the CAs and the key of the service accounts into the secret `pki`. Those of an external etcd are not among them. */
+export const describeKeys: Describer = async ({ configuration, controlPlanes }) => {
+  const authorities = authorityNames.filter(
+    (name) => name !== "etcd/ca" || isStacked(configuration),
+  );
+  const files = [...authorities.flatMap(filesOf), ...filesOf("sa")];
+  const paths = [...files, "sa.pub"].map((file) => `${folder}/${file}`);
+  const read = await Promise.all(controlPlanes.map((host) => host.readFiles(paths)));
+  const copiesOf = (file: string): Copy[] =>
+    controlPlanes.map(({ name }, i) => ({ host: name, text: read[i]?.get(`${folder}/${file}`) }));
+  const pki = Object.fromEntries(
+    files.flatMap((file) => {
+      const text = copiesOf(file).find((copy) => copy.text !== undefined)?.text;
+      return text === undefined ? [] : [[file, text] as const];
+    }),
+  );
+  const findings = [
+    ...files.flatMap((file) => [
+      ...absences(file, copiesOf(file)),
+      ...differences(file, copiesOf(file)),
+      ...bundles(file, copiesOf(file)),
+    ]),
+    ...otherPublicKeys(pki["sa.key"] ?? "", copiesOf("sa.pub")),
+  ];
+  return { settings: {}, secrets: { pki }, findings };
+};
+
+function absences(file: string, copies: readonly Copy[]): Finding[] {
+  const hosts = copies.filter(({ text }) => text === undefined).map(({ host }) => host);
+  if (hosts.length === 0) return [];
+  if (hosts.length < copies.length) {
+    return [
+      {
+        kind: "note",
+        hosts,
+        what: `the takeover adds ${folder}/${file}, which another control plane has`,
+      },
+    ];
+  }
+  const why = file.endsWith("ca.key")
+    ? ", as with an external CA; kubeadm-ha issues and renews certificates with that key"
+    : "";
+  return [
+    obstacle(
+      [],
+      `no control plane has ${folder}/${file}${why}`,
+      `bring the file to one control plane, and run \`install -m 0600 FILE ${folder}/${file}\` there; the takeover gives it to the others`,
+    ),
+  ];
+}
+
+function differences(file: string, copies: readonly Copy[]): Finding[] {
+  const [first, ...others] = copies.flatMap(({ host, text }) =>
+    text === undefined ? [] : [{ host, content: contentOf(file, text) }],
+  );
+  return others
+    .filter(({ content }) => content !== first?.content)
+    .map(({ host }) =>
+      obstacle(
+        [host],
+        `${folder}/${file} is not the same as on ${first?.host ?? ""}`,
+        `finish or undo the change of that key, until \`sha256sum ${folder}/${file}\` prints the same on all control planes`,
+      ),
+    );
+}
+
+/** What a file means, whatever its form is. */
+function contentOf(file: string, text: string): string {
+  if (file.endsWith(".crt")) {
+    const certificates = certificatesIn(text);
+    return "value" in certificates ? certificates.value.join("") : text;
+  }
+  const key = privateKeyIn(text);
+  return "value" in key ? publicText(key.value) : text;
+}
+
+function bundles(file: string, copies: readonly Copy[]): Finding[] {
+  return copies.flatMap(({ host, text = "" }) => {
+    const certificates = certificatesIn(text);
+    const count = "value" in certificates ? new Set(certificates.value.map(String)).size : 0;
+    if (!file.endsWith(".crt") || count < 2) return [];
+    return obstacle(
+      [host],
+      `${folder}/${file} has ${count} certificates; kubeadm-ha installs only the CA's own, so the clients of the others would be refused`,
+      `when nothing needs the others any more, keep only the first on all control planes: \`sed -i '/END CERTIFICATE/q' ${folder}/${file}\``,
+    );
+  });
+}
+
+function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[] {
+  const key = privateKeyIn(privateKey);
+  // The validation of the secret reports such a key.
+  if ("mistake" in key) return [];
+  const isOwn = (block: string): boolean => publicText(block) === publicText(key.value);
+  return copies
+    .filter(
+      ({ text = "" }) => !(text.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? []).every(isOwn),
+    )
+    .map(({ host }) =>
+      obstacle(
+        [host],
+        `${folder}/sa.pub has another key than the public half of sa.key; the takeover would make the tokens of that key invalid`,
+        `when no token needs it any more, run \`openssl pkey -in ${folder}/sa.key -pubout -out ${folder}/sa.pub\``,
+      ),
+    );
+}
+
+/** Empty for a damaged key. */
+function publicText(key: KeyObject | string): string {
+  try {
+    return createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,91 @@
+// A new worker has no proxy on localhost, so a pod network that asks the API there would never start on it.
+import { listAt, valueAt } from "../../../config/tree";
+import type { Describer, Finding } from "./description";
+import { unchecked } from "./findings";
+import { converting, withEndpoint } from "./fixes";
+import type { FoundCluster } from "./foundCluster";
+import { textAt } from "./record";
+import { isLoopback } from "./refusals";
+
+/** Calico takes the API's address from this ConfigMap. kubespray 2.30 and later put localhost there. */
+export const calicoEndpoint =
+  "/api/v1/namespaces/kube-system/configmaps/kubernetes-services-endpoint";
+
+/** Kubernetes' client libraries take the API's host from this variable. */
+export const apiVariable = "KUBERNETES_SERVICE_HOST";
+
+/** Where a container gets its API's host from. */
+interface Source {
+  readonly host: string;
+  /** The ConfigMap's name; empty if the container itself has the value. */
+  readonly map: string;
+}
+
+/** Refuses DaemonSets of workers that ask the API at localhost. No setting comes from it. */
+export const describeLocalClients: Describer = async (cluster) => {
+  try {
+    const findings: Finding[] = [];
+    for (const daemons of listAt(await cluster.get("/apis/apps/v1/daemonsets"), "items"))
+      findings.push(...(await findingsOf(cluster, daemons)));
+    return { settings: {}, findings };
+  } catch (error) {
+    return { settings: {}, findings: [unchecked("whether DaemonSets ask localhost", error)] };
+  }
+};
+
+async function findingsOf(cluster: FoundCluster, daemons: unknown): Promise<Finding[]> {
+  const [namespace, pod] = [
+    textAt(daemons, "metadata.namespace"),
+    valueAt(daemons, "spec.template.spec"),
+  ];
+  if (valueAt(pod, "hostNetwork") !== true || isForControlPlanes(pod)) return [];
+  const containers = [...listAt(pod, "initContainers"), ...listAt(pod, "containers")];
+  const sources = await Promise.all(containers.map((one) => sourceOf(cluster, namespace, one)));
+  const local = sources.find((source) => source !== undefined && isLoopback(source.host));
+  if (local === undefined) return [];
+  const place = local.map === "" ? "the DaemonSet" : `the ConfigMap ${local.map}`;
+  const byHand = `give ${apiVariable} and KUBERNETES_SERVICE_PORT in ${place} the cluster's endpoint, and restart the pods that use them`;
+  const isCalicos = mapPath(namespace, local.map) === calicoEndpoint;
+  return [
+    {
+      kind: cluster.workers.length > 0 ? "obstacle" : "note",
+      hosts: [],
+      what: `the DaemonSet ${namespace}/${textAt(daemons, "metadata.name")} asks the API at ${local.host}, where a new worker has no proxy`,
+      fix: isCalicos ? `${converting("A proxy on localhost", withEndpoint)}; or ${byHand}` : byHand,
+    },
+  ];
+}
+
+/** A control plane has its own API server on localhost, which kube-vip asks, for example. */
+function isForControlPlanes(pod: unknown): boolean {
+  const role = "node-role\\.kubernetes\\.io/(control-plane|master)";
+  const required = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
+  return new RegExp(`"${role}"(:|,"operator":"(Exists|In)")`).test(
+    JSON.stringify([valueAt(pod, "nodeSelector"), valueAt(pod, required)]),
+  );
+}
+
+/** As for the kubelet, `env` goes over `envFrom`, and a later entry over an earlier one. */
+async function sourceOf(
+  cluster: FoundCluster,
+  namespace: string,
+  container: unknown,
+): Promise<Source | undefined> {
+  const inMap = async (map: string, key: string): Promise<Source> => {
+    const data = map === "" ? {} : (await cluster.get(mapPath(namespace, map)))?.["data"];
+    return { map, host: (data as Record<string, string> | undefined)?.[key] ?? "" };
+  };
+  const own = listAt(container, "env").findLast((one) => textAt(one, "name") === apiVariable);
+  if (own !== undefined) {
+    const reference = valueAt(own, "valueFrom.configMapKeyRef");
+    if (reference === undefined) return { map: "", host: textAt(own, "value") };
+    return inMap(textAt(reference, "name"), textAt(reference, "key"));
+  }
+  const maps = listAt(container, "envFrom").map((one) => textAt(one, "configMapRef.name"));
+  const all = await Promise.all(maps.map((map) => inMap(map, apiVariable)));
+  return all.findLast(({ host }) => host !== "");
+}
+
+function mapPath(namespace: string, name: string): string {
+  return `/api/v1/namespaces/${namespace}/configmaps/${name}`;
+}

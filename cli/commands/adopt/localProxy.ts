@@ -1,0 +1,39 @@
+// A proxy on each node has a list of control planes that nobody would keep up to date, and a new node would lack it.
+import { isIPv4 } from "node:net";
+
+import { apiServerPort } from "../../../config/facts/ports";
+import { forAll } from "../../shared/hosts/forAll";
+import type { Describer } from "./description";
+import { obstacle } from "./findings";
+import type { FoundHost } from "./foundCluster";
+import { endpointIn } from "./record";
+import { isLoopback, replaceProxy } from "./refusals";
+
+/** Whether a name or an address leads a host to itself, as a line in its /etc/hosts may do. */
+export async function leadsToItself(host: FoundHost, name: string): Promise<boolean> {
+  if (name === "" || isIPv4(name) || isLoopback(name)) return isLoopback(name);
+  const printed = await host.inspect("resolve-names", { NAMES: name });
+  return printed.split("\n").some((line) => isLoopback(line.split(" ")[1] ?? ""));
+}
+
+/** Refuses an endpoint whose name stands for a proxy on localhost. No setting comes from it. */
+export const describeLocalProxy: Describer = async ({ configuration, controlPlanes, workers }) => {
+  const { host: name, port } = endpointIn(configuration);
+  // `endpointRefusals` reports that.
+  if (isLoopback(name)) return { settings: {}, findings: [] };
+  const nodes = [...controlPlanes, ...workers];
+  // Debian gives a host's own name the address 127.0.1.1.
+  const isLocal = await forAll(
+    nodes,
+    async (node) => node.name !== name && (await leadsToItself(node, name)),
+  );
+  const local = nodes.filter((_, i) => isLocal[i]);
+  // A control plane may ask its own API server, as is usual behind a load balancer that its own servers cannot reach.
+  const hasBalancer = port === apiServerPort && local.length < nodes.length;
+  const proxied = local.filter(({ role }) => role === "worker" || !hasBalancer);
+  const what = `the endpoint's name, ${name}, leads to the host itself (\`getent hosts ${name}\`), and so to no load balancer that a new node could use`;
+  return {
+    settings: {},
+    findings: proxied.map((node) => obstacle([node.name], what, replaceProxy)),
+  };
+};

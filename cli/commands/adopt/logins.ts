@@ -1,0 +1,149 @@
+import type { SshLogin } from "../../../config/facts/logins";
+import { ipv4 } from "../../../config/schema/values";
+import { loginsAtOnce } from "../../shared/hosts/sshClient";
+import { cannotConnect, type Access } from "../../shared/setup/connections";
+import { survey, surveyMore, type Context, type SurveyedHost } from "../../shared/setup/survey";
+import { parseTarget, targetText, type Target } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import type { FoundHost } from "./foundCluster";
+import { HostReader } from "./hostReader";
+
+type Wanted = Pick<FoundHost, "name" | "address" | "role">;
+
+/** Reads the values of `--ssh`: where to log in, by a host's name or cluster address. @throws Failure */
+export function parseTargets(values: readonly string[] = []): ReadonlyMap<string, Target> {
+  const targets = new Map<string, Target>();
+  for (const value of values) {
+    const [, name, target] = /^([^=]+)=(.+)$/.exec(value) ?? [];
+    if (name === undefined || target === undefined) {
+      throw new Failure(
+        `--ssh ${value}: a name and a host are expected\n  fix: write it like --ssh w1=admin@203.0.113.7:2222`,
+      );
+    }
+    if (targets.has(name)) throw new Failure(`--ssh has ${name} twice\n  fix: name each host once`);
+    targets.set(name, parseTarget(target));
+  }
+  return targets;
+}
+
+/** The logins to the hosts of a running cluster, with one key and one jump host. */
+export class Logins {
+  /** The host that the user has named, before its name is known. */
+  readonly first: FoundHost;
+  /** By cluster address. */
+  private readonly readers = new Map<string, HostReader>();
+  private readonly usedNames = new Set<string>();
+  /** The last work of each of the connections that may be open at once. */
+  private readonly lanes = Array.from({ length: loginsAtOnce }, () => Promise.resolve());
+  private turn = 0;
+
+  private constructor(
+    private readonly entry: SurveyedHost,
+    readonly access: Access,
+    private readonly targets: ReadonlyMap<string, Target>,
+    private readonly context: Context,
+  ) {
+    const { host, port } = entry.login;
+    const name = targetText({ host, port });
+    this.first = this.readerOf(entry.login).as({ name, address: host, role: "control-plane" });
+  }
+
+  /** Logs in to the first host. @throws Failure */
+  static async open(
+    target: Target,
+    jump: Target | undefined,
+    targets: ReadonlyMap<string, Target>,
+    context: Context,
+  ): Promise<Logins> {
+    const { hosts, access } = await survey([{ target, role: "control-plane" }], jump, context);
+    return new Logins(hosts[0] as SurveyedHost, access, targets, context);
+  }
+
+  /** How the first host was reached. */
+  get firstLogin(): SshLogin {
+    return this.entry.login;
+  }
+
+  /** The addresses that the first host has. */
+  get firstAddresses(): readonly string[] {
+    return this.entry.facts.addresses.map(({ address }) => address);
+  }
+
+  /** The names in `--ssh` that no host has had. */
+  get unusedNames(): readonly string[] {
+    return [...this.targets.keys()].filter((name) => !this.usedNames.has(name));
+  }
+
+  /**
+   * Keeps the first login for that host, unless `--ssh` has another one.
+   *
+   * @param endpoint the API's host. A login there leads to whichever control plane has that address at the moment.
+   */
+  identifyFirst(host: Wanted, endpoint: string): void {
+    const { target, login } = this.entry;
+    if (this.targetOf(host) !== undefined || [target.host, login.host].includes(endpoint)) return;
+    // A new reader has no file from before the digest of the settings was taken.
+    this.readers.set(host.address, this.readerOf(login));
+  }
+
+  /** Logs in to those of the hosts that are new. @throws Failure with the problems of all of them. */
+  async reach(hosts: readonly Wanted[]): Promise<FoundHost[]> {
+    const wanted = hosts
+      .map((host) => ({ ...host, target: this.targetOf(host) ?? { host: host.address } }))
+      .filter(({ address }) => !this.readers.has(address))
+      .map((host) => ({
+        ...host,
+        target: { ...host.target, user: host.target.user ?? this.entry.login.user },
+      }));
+    const found =
+      wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
+    const mistaken = found.flatMap(mistakeOf);
+    if (mistaken.length > 0) throw new Failure(mistaken.join("\n"));
+    for (const { address = "", login } of found) this.readers.set(address, this.readerOf(login));
+    return hosts.map((host) => this.known(host.address).as(host));
+  }
+
+  /** How a host was reached. */
+  loginOf({ address }: Wanted): SshLogin {
+    return this.known(address).login;
+  }
+
+  private known(address: string): HostReader {
+    const reader = this.readers.get(address);
+    if (reader === undefined) throw new Error(`${address} was not reached`);
+    return reader;
+  }
+
+  private targetOf({ name, address }: Wanted): Target | undefined {
+    this.usedNames.add(name).add(address);
+    return this.targets.get(name) ?? this.targets.get(address);
+  }
+
+  private readerOf(login: SshLogin): HostReader {
+    return new HostReader(login, async (script) => {
+      const result = await this.inTurn(() =>
+        this.context.connections.run(this.access, login, script),
+      );
+      if (result.code === 255) throw cannotConnect(this.access, login, result.stderr);
+      return result;
+    });
+  }
+
+  /** Describers ask all hosts at once. */
+  private inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const lane = this.turn++ % this.lanes.length;
+    const result = (this.lanes[lane] ?? Promise.resolve()).then(work);
+    const ignore = (): void => undefined;
+    this.lanes[lane] = result.then(ignore, ignore);
+    return result;
+  }
+}
+
+/** Another machine may answer at a private address, and `--ssh` may be mistyped. */
+function mistakeOf({ name = "", address = "", login, facts }: SurveyedHost): string[] {
+  const has = facts.addresses.map((one) => one.address);
+  if (has.includes(address) || !ipv4.safeParse(address).success) return [];
+  return [
+    `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}\n  fix: name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`,
+  ];
+}

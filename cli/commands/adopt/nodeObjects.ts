@@ -1,0 +1,60 @@
+import { z } from "zod";
+
+import { ipv4 } from "../../../config/schema/values";
+import type { Tree } from "../../../config/tree";
+import { Failure } from "../../shared/terminal/failure";
+import type { FoundNode } from "./foundCluster";
+
+const text = z.string().default("");
+
+const nodeObject = z.object({
+  metadata: z.object({ name: z.string(), labels: z.record(z.string(), z.string()).default({}) }),
+  status: z
+    .object({
+      addresses: z.array(z.object({ type: text, address: text })).default([]),
+      conditions: z.array(z.object({ type: text, status: text })).default([]),
+      nodeInfo: z
+        .object({ operatingSystem: text, containerRuntimeVersion: text, kubeletVersion: text })
+        .prefault({}),
+    })
+    .prefault({}),
+});
+
+/** What a Node says about its host. `address` is its internal IPv4 address, and empty if it has none. */
+export interface NodeFacts extends Pick<FoundNode, "name" | "address" | "role" | "node"> {
+  /** All its addresses and names. */
+  readonly addresses: readonly string[];
+  readonly isReady: boolean;
+  /** Its conditions of a shortage, such as `DiskPressure`. */
+  readonly pressures: readonly string[];
+  readonly system: string;
+  /** Such as `containerd://2.1.4`. */
+  readonly runtime: string;
+  /** The kubelet's, without a leading v. */
+  readonly version: string;
+}
+
+/** Reads the API's list of Nodes. @throws Failure if it is something else. */
+export function nodesIn(list: Tree | undefined): NodeFacts[] {
+  const parsed = z.array(nodeObject).safeParse(list?.["items"]);
+  if (!parsed.success) {
+    throw new Failure("the API has no list of Nodes\n  fix: check `kubectl get nodes`");
+  }
+  return parsed.data.map(({ metadata, status: { addresses, conditions, nodeInfo } }, i) => ({
+    name: metadata.name,
+    address:
+      addresses.find(
+        ({ type, address }) => type === "InternalIP" && ipv4.safeParse(address).success,
+      )?.address ?? "",
+    role: "node-role.kubernetes.io/control-plane" in metadata.labels ? "control-plane" : "worker",
+    node: (list?.["items"] as readonly Tree[])[i] ?? {},
+    addresses: addresses.map(({ address }) => address),
+    isReady: conditions.some(({ type, status }) => type === "Ready" && status === "True"),
+    pressures: conditions.flatMap(({ type, status }) =>
+      /^(Disk|Memory|PID)Pressure$/.test(type) && status === "True" ? [type] : [],
+    ),
+    system: nodeInfo.operatingSystem,
+    runtime: nodeInfo.containerRuntimeVersion,
+    version: nodeInfo.kubeletVersion.replace(/^v/, ""),
+  }));
+}

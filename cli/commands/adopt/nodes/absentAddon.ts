@@ -1,0 +1,19 @@
+import { kubeadmApi } from "../../../../config/facts/versions";
+import type { Description } from "../description";
+import type { FoundCluster } from "../foundCluster";
+import { about, note } from "./remarks";
+
+/** kubeadm's add-ons, by their keys in its ClusterConfiguration. */
+const names = { proxy: "kube-proxy", dns: "CoreDNS" };
+
+/** A cluster that does without one of kubeadm's add-ons. */
+export function describeAbsent(addon: keyof typeof names, { version }: FoundCluster): Description {
+  if (kubeadmApi(version) !== "v1beta3") {
+    return { settings: { kubernetes: { cluster: { [addon]: { disabled: true } } } }, findings: [] };
+  }
+  const remark = note(
+    `the cluster stays without kubeadm's ${names[addon]}`,
+    `from Kubernetes 1.31 on, say so with kubernetes.cluster.${addon}.disabled`,
+  );
+  return { settings: {}, findings: about([], [remark]) };
+}

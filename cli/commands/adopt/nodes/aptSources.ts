@@ -1,0 +1,91 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { mirror } from "../../../../config/schema/mirror";
+import type { Description } from "../description";
+import { filesIn, linesOf, type Inventory } from "./inventory";
+import { about, note } from "./remarks";
+
+const keyFile = "apt-mirror.asc";
+
+/** One repository in a host's sources. */
+interface Source {
+  readonly url: string;
+  readonly suite: string;
+  readonly components: readonly string[];
+  /** The path of its key, or the key itself. */
+  readonly signedBy: string;
+}
+
+/** `mirror.apt` takes the place of all sources, so it only means the same if all nodes have a single one, which has Kubernetes. */
+export function describeAptSources(nodes: readonly Inventory[]): Description {
+  const elsewhere = nodes.filter(
+    (node) => !sourcesOf(node).some(({ url }) => url.includes("//pkgs.k8s.io/")),
+  );
+  const [first, ...others] = nodes.map(onlySourceOf);
+  if (first !== undefined && others.every((one) => isDeepStrictEqual(one, first))) {
+    const { key, ...apt } = first;
+    return { settings: { mirror: { apt } }, files: { [keyFile]: key }, findings: [] };
+  }
+  const remark = note(
+    "apt has no source at pkgs.k8s.io, where upgrades and new nodes get the packages of Kubernetes",
+    "let the nodes reach it, or set mirror.apt to a repository that also has the distribution's packages",
+  );
+  const findings = elsewhere.flatMap(({ host }) => about([host.name], [remark]));
+  return { settings: {}, findings };
+}
+
+function onlySourceOf(node: Inventory): { readonly key: string } | undefined {
+  const [source, ...others] = sourcesOf(node);
+  if (source === undefined || others.length > 0) return undefined;
+  const { url, suite, components, signedBy } = source;
+  const apt = {
+    url: url.replace(/\/+$/, ""),
+    ...(!["./", "/"].includes(suite) && { suite }),
+    ...(components.length > 0 && { components }),
+    keyFile,
+  };
+  const key = keyOf(node, signedBy);
+  const hasKubernetes = node.part("apt-origins").includes(apt.url);
+  return key && hasKubernetes && mirror.safeParse({ apt }).success ? { ...apt, key } : undefined;
+}
+
+/** The key in ASCII armor, which needs no checksum (RFC 9580). */
+function keyOf(node: Inventory, signedBy: string): string | undefined {
+  const begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
+  if (signedBy.startsWith(begin)) return `${signedBy.replace(/^[ \t]+\.?/gm, "")}\n`;
+  const line = linesOf(node.part("apt-keys")).find((one) => one.startsWith(`${signedBy} `));
+  const encoded = line?.slice(signedBy.length + 1);
+  if (!encoded) return undefined;
+  const text = Buffer.from(encoded, "base64").toString();
+  if (text.includes(begin)) return text;
+  return `${begin}\n\n${encoded.replace(/.{1,64}/g, "$&\n")}${begin.replace("BEGIN", "END")}\n`;
+}
+
+function sourcesOf(node: Inventory): Source[] {
+  return filesIn(node, "/etc/apt").flatMap((path) => {
+    const text = node.files.get(path) ?? "";
+    return path.endsWith(".sources") ? stanzasIn(text) : entriesIn(text);
+  });
+}
+
+function entriesIn(text: string): Source[] {
+  const found = text.matchAll(/^[ \t]*deb[ \t]+(\[.*?\][ \t]*)?([^#\n]+)/gm);
+  return [...found].map(([, options = "", rest = ""]) => {
+    const [url = "", suite = "", ...components] = rest.trim().split(/\s+/);
+    return { url, suite, components, signedBy: /signed-by=([^\s\]]+)/.exec(options)?.[1] ?? "" };
+  });
+}
+
+function stanzasIn(text: string): Source[] {
+  const stanzas = text.replace(/^#.*\n?/gm, "").split(/\n\s*\n/);
+  return stanzas.flatMap((stanza) => {
+    const field = (name: string): string =>
+      new RegExp(`^${name}:(.*(\n[ \t].*)*)`, "im").exec(stanza)?.[1]?.trim() ?? "";
+    const words = (name: string): string[] => field(name).split(/\s+/).filter(Boolean);
+    if (!words("Types").includes("deb") || /^(no|false)$/i.test(field("Enabled"))) return [];
+    const rest = { components: words("Components"), signedBy: field("Signed-By") };
+    return words("URIs").flatMap((url) =>
+      words("Suites").map((suite) => ({ url, suite, ...rest })),
+    );
+  });
+}

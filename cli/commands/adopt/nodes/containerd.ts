@@ -1,0 +1,270 @@
+import { isDeepStrictEqual } from "node:util";
+
+import {
+  containerd2Config,
+  containerdConfig,
+  registryConfigPath,
+  sandboxImagePlaceholder,
+} from "../../../../components/render/kubernetes/containerd";
+import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import { whileDrained } from "../fixes";
+import type { FoundCluster } from "../foundCluster";
+import { readDump, tomlTree, type Dump } from "./containerdDump";
+import { filesIn, linesOf, type Inventory } from "./inventory";
+import { isAmong, isAt, isZero, pathOf, treeOf, type Leaf } from "./leaves";
+import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+
+const file = "/etc/containerd/config.toml";
+const dropIns = "/etc/containerd/conf.d";
+const driver = "containerd.runtimes.runc.options.SystemdCgroup";
+const intoDropIn = `move them to a file in ${dropIns} that begins with the same version line`;
+
+/** The old way to configure registries, which containerd does not take beside our folder. */
+const registrySections = ["mirrors", "configs", "auths"].map((key) => `registry.${key}`);
+
+/** A node's containerd. */
+export interface Containerd extends Reading {
+  /** The settings of {@link registrySections}, which may have passwords. */
+  readonly ofRegistries: readonly Leaf[];
+  /** Whether it reads the same folder of registries as ours. */
+  readonly readsOurFolder: boolean;
+}
+
+/** What `containerd.settings` needs so that our configuration means the same as this node's. Its drop-ins stay, so they are left out. */
+export function readContainerd(inventory: Inventory, cluster: FoundCluster): Containerd {
+  // If the drop-ins cannot be read beside our file, `dropInObstacles` says why.
+  const [now, defaults, withDropIns] = ["now", "defaults", "drop-ins"].map((name) =>
+    readDump(inventory.part(`containerd-${name}`)),
+  );
+  if (now === undefined || defaults === undefined) {
+    const unread = obstacle(
+      `containerd is missing, or cannot read ${file} or what that imports`,
+      "`containerd config dump` on the host says why",
+    );
+    return { leaves: [], remarks: [unread], ofRegistries: [], readsOurFolder: false };
+  }
+  const kept = withDropIns
+    ? [...changed(withDropIns.cri, defaults.cri), ...changedOthers(withDropIns, defaults)]
+    : [];
+  const ours = readDump(containerdConfig({}))?.cri ?? [];
+  const usual = [...defaults.cri.filter((leaf) => !hasKeys(ours, leaf)), ...ours];
+  const own = now.cri.filter((leaf) => !isAmong(leaf, usual) && !isAmong(leaf, kept));
+  const isOfRegistries = (leaf: Leaf): boolean => registrySections.some((one) => isAt(leaf, one));
+  const sandbox = sandboxOf(now, defaults, cluster);
+  const folder = folderOf(inventory, now, now.cri.some(isOfRegistries));
+  const special = ["sandbox_image", "registry.config_path", driver];
+  const plain = own.filter(
+    (leaf) => !isOfRegistries(leaf) && !isSecret(leaf) && !special.includes(pathOf(leaf)),
+  );
+  return {
+    leaves: [...plain, ...sandbox.leaves, ...folder.leaves],
+    ofRegistries: own.filter(isOfRegistries),
+    readsOurFolder: folder.isOurs,
+    remarks: [
+      ...serviceRemarks(inventory, now),
+      ...dropInRemarks(inventory, now, kept),
+      ...otherRemarks(
+        inventory,
+        changedOthers(now, defaults).filter((leaf) => !isAmong(leaf, kept)),
+      ),
+      ...naming(own.filter(isSecret).map(pathOf), (list) =>
+        loss(
+          `containerd's ${list} ends: it may be secret, and the stack file is not`,
+          `move it to the registry's hosts.toml in ${registryConfigPath}`,
+        ),
+      ),
+      ...sandbox.remarks,
+      ...folder.remarks,
+    ],
+  };
+}
+
+/** Asks the node whether its preparation would accept its drop-ins beside these settings. */
+export async function dropInObstacles(
+  inventory: Inventory,
+  leaves: readonly Leaf[],
+  cluster: FoundCluster,
+): Promise<Remark[]> {
+  if (filesIn(inventory, dropIns).length === 0) return [];
+  const rendered = (config: typeof containerdConfig): string =>
+    config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
+  const parameters = {
+    CONTAINERD_CONFIG: rendered(containerdConfig),
+    CONTAINERD_2_CONFIG: rendered(containerd2Config),
+  };
+  const said = (await inventory.host.inspect("try-drop-ins", parameters)).trim();
+  const fix = `correct that file, or move its settings to ${file}; then restart containerd`;
+  return said === "" ? [] : [obstacle(said, fix)];
+}
+
+/** The node's pause image after the takeover. */
+export function sandboxImageOf({ leaves }: Containerd, cluster: FoundCluster): string {
+  const own = valueIn(leaves, "sandbox_image");
+  return typeof own === "string" ? own : pauseImageOf(cluster);
+}
+
+function hasKeys(leaves: readonly Leaf[], { keys }: Leaf): boolean {
+  return leaves.some((one) => isDeepStrictEqual(one.keys, keys));
+}
+
+function valueIn(leaves: readonly Leaf[], path: string): unknown {
+  return leaves.find((leaf) => pathOf(leaf) === path)?.value;
+}
+
+function changed(leaves: readonly Leaf[], defaults: readonly Leaf[]): Leaf[] {
+  return leaves.filter(
+    (leaf) => !isAmong(leaf, defaults) && (hasKeys(defaults, leaf) || !isZero(leaf.value)),
+  );
+}
+
+/** A file that an older containerd has generated has sections of plugins that are gone. Those have no defaults, and no effect. */
+function changedOthers({ others }: Dump, defaults: Dump): Leaf[] {
+  return changed(others, defaults.others).filter(
+    ({ keys: [top, plugin] }) =>
+      top !== "plugins" || defaults.others.some(({ keys }) => keys[1] === plugin),
+  );
+}
+
+function isSecret(leaf: Leaf): boolean {
+  return isAt(leaf, "registry.headers") && !/^user-agent$/i.test(leaf.keys[2] ?? "");
+}
+
+function pauseImageOf({ version, configuration }: FoundCluster): string {
+  return kubeadmImages(version, configuration, false).at(-1) ?? "";
+}
+
+/** Another tag of kubeadm's image is not kept, because it would stay through all upgrades. */
+function sandboxOf(now: Dump, defaults: Dump, cluster: FoundCluster): Reading {
+  const [image, wanted] = [String(valueIn(now.cri, "sandbox_image")), pauseImageOf(cluster)];
+  if (image === wanted) return { leaves: [], remarks: [] };
+  const isUsual =
+    image === valueIn(defaults.cri, "sandbox_image") ||
+    image.startsWith(wanted.replace(/[^:]*$/, ""));
+  return isUsual
+    ? { leaves: [], remarks: [note(`new pods get kubeadm's pause image in place of ${image}`)] }
+    : { leaves: [{ keys: ["sandbox_image"], value: image }], remarks: [] };
+}
+
+/** The folders in which containerd looks for the files of registries. */
+function folderOf(
+  inventory: Inventory,
+  now: Dump,
+  hasSections: boolean,
+): Reading & { readonly isOurs: boolean } {
+  const docker = "/etc/docker/certs.d";
+  const both = `${registryConfigPath}:${docker}`;
+  const given = valueIn(now.cri, "registry.config_path");
+  const path = typeof given === "string" ? given : now.isSplit && !hasSections ? both : "";
+  const isOurs =
+    path.replace(/\/$/, "") === registryConfigPath ||
+    (path === both && filesIn(inventory, docker).length === 0);
+  if (isOurs) return { leaves: [], remarks: [], isOurs };
+  if (path === "") {
+    const remarks = naming(filesIn(inventory, registryConfigPath), (list) =>
+      loss(
+        `containerd ignores ${list}, and would begin to use that`,
+        "remove it, or try it first with registry.config_path",
+      ),
+    );
+    return { leaves: [], remarks, isOurs };
+  }
+  const remark = note(
+    `you still manage containerd's files of registries in ${path}; upgrades, registries and mirror.images only use ${registryConfigPath}`,
+  );
+  return {
+    leaves: [{ keys: ["registry", "config_path"], value: path }],
+    remarks: [remark],
+    isOurs,
+  };
+}
+
+function serviceRemarks(inventory: Inventory, now: Dump): Remark[] {
+  const [, ...args] = linesOf(inventory.part("containerd-command"));
+  const drivers = inventory.facts("driver");
+  const isSystemd =
+    valueIn(now.cri, driver) === true && (drivers.length === 0 || drivers.includes("systemd"));
+  const [, other = file] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
+  const checks: readonly (readonly [boolean, Remark])[] = [
+    [
+      !isSystemd,
+      obstacle(
+        "containerd runs its containers without SystemdCgroup, which must not change under running pods",
+        whileDrained(
+          `set \`SystemdCgroup = true\` in the options of the runtime runc in ${file} (\`containerd config dump\` shows the place)`,
+        ),
+      ),
+    ],
+    [
+      other !== file,
+      obstacle(
+        `containerd reads ${other}`,
+        `on the node, run \`cp ${other} ${file}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
+      ),
+    ],
+    [
+      !inventory.facts("kill-mode").some((mode) => ["process", "none"].includes(mode)),
+      obstacle(
+        "a restart of containerd would end its containers",
+        "on the node, run `mkdir -p /etc/systemd/system/containerd.service.d && printf '[Service]\\nKillMode=process\\n' >/etc/systemd/system/containerd.service.d/zz-kill-mode.conf && systemctl daemon-reload`",
+      ),
+    ],
+    [
+      inventory.facts("edited").includes("containerd"),
+      note(`${file} is newer than the running containerd; the stack file has the file's settings`),
+    ],
+  ];
+  return checks.flatMap(([holds, remark]) => (holds ? [remark] : []));
+}
+
+function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): Remark[] {
+  const asleep = kept.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
+  return [
+    ...naming(filesIn(inventory, dropIns), (list) =>
+      note(`you still manage containerd's drop-ins, and a new machine lacks them: ${list}`),
+    ),
+    ...naming(asleep.map(pathOf), (list) =>
+      loss(
+        `files in ${dropIns} that containerd does not use yet would change ${list}`,
+        `remove them, or try them first: add imports = ["${dropIns}/*.toml"] to ${file}`,
+      ),
+    ),
+  ];
+}
+
+/** About the settings outside the CRI's section, of which the preparation only keeps `root`. */
+function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Remark[] {
+  const root = tomlTree(inventory.files.get(file) ?? "")?.["root"];
+  const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
+  // Debian's file has it. Only `ctr install` puts anything there.
+  const isDebians = (leaf: Leaf): boolean =>
+    isAt(leaf, "plugins.io.containerd.internal.v1.opt") && leaf.value === "/var/lib/containerd/opt";
+  const isVital = (leaf: Leaf): boolean =>
+    ["root", "state", "grpc.address", "proxy_plugins"].some((path) => isAt(leaf, path)) ||
+    /^plugins\.io\.containerd\.snapshotter\..*\.(root_path|pool_name)$/.test(pathOf(leaf));
+  // containerd logs at this level if its file names none.
+  const isImplied = (leaf: Leaf): boolean => isAt(leaf, "debug.level") && leaf.value === "info";
+  const lost = leaves.filter((leaf) => !isRoot(leaf) && !isDebians(leaf) && !isImplied(leaf));
+  return [
+    ...naming(lost.filter(isVital).map(pathOf), (list) =>
+      obstacle(`containerd would lose ${list}, and with that its running containers`, intoDropIn),
+    ),
+    ...naming(lost.filter((leaf) => !isVital(leaf)).map(pathOf), (list) =>
+      loss(
+        `these settings of containerd end, because containerd.settings cannot have them: ${list}`,
+        intoDropIn,
+      ),
+    ),
+    ...naming(
+      leaves.filter(isRoot).map(({ value }) => String(value)),
+      (folder) =>
+        note(`containerd keeps its root ${folder}; a new machine needs that line in ${file}`),
+    ),
+    ...naming(
+      leaves.filter(isDebians).map(({ value }) => String(value)),
+      (folder) =>
+        note(
+          `containerd looks for programs of \`ctr install\` in /opt/containerd, not in ${folder}`,
+        ),
+    ),
+  ];
+}

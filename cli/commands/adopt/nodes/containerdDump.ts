@@ -1,0 +1,81 @@
+import { parse } from "smol-toml";
+
+import { criPlugins, imageKeys, snapshotKeys } from "../../../../config/facts/containerd";
+import { runcOptions } from "../../../../config/schema/fragments/choices";
+import { isTree, type Tree } from "../../../../config/tree";
+import { isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
+
+/** What `containerd config dump` has printed. */
+export interface Dump {
+  /** Whether it is of containerd 2 or later. */
+  readonly isSplit: boolean;
+  /** The CRI's settings, with the keys that `containerd.settings` has for them. */
+  readonly cri: readonly Leaf[];
+  /** All other settings, with their own keys. */
+  readonly others: readonly Leaf[];
+}
+
+/** Reads TOML. `undefined` if it is none; the reason is left out, because it would quote the text. */
+export function tomlTree(text: string): Tree | undefined {
+  try {
+    // The parser's tables have no prototype, and would differ from equal ones.
+    return JSON.parse(JSON.stringify(parse(text, { integersAsBigInt: "asNeeded" }), big)) as Tree;
+  } catch {
+    return undefined;
+  }
+}
+
+function big(_key: string, value: unknown): unknown {
+  return typeof value === "bigint" ? Number(value) : value;
+}
+
+/** `undefined` if containerd has printed nothing. */
+export function readDump(text: string): Dump | undefined {
+  const tree = tomlTree(text);
+  if (!isTree(tree?.["plugins"])) return undefined;
+  const all = leavesOf(tree).filter((leaf) => !isAt(leaf, "version") && !isAt(leaf, "imports"));
+  const cri = all.flatMap((leaf) => {
+    const keys = criKeys(leaf);
+    return keys === undefined ? [] : [{ keys, value: leaf.value }];
+  });
+  return {
+    isSplit: Number(tree["version"]) > 2,
+    cri: cri.filter((leaf) => !isUnset(leaf)).flatMap(usualForm),
+    others: all.filter((leaf) => criKeys(leaf) === undefined),
+  };
+}
+
+function criKeys({ keys: [top, plugin, ...keys] }: Leaf): readonly string[] | undefined {
+  if (top !== "plugins") return undefined;
+  if (plugin === criPlugins.server || plugin === criPlugins.runtime) return keys;
+  if (plugin !== criPlugins.images) return undefined;
+  const [first = ""] = keys;
+  if (keys.join(".") === "pinned_images.sandbox") return ["sandbox_image"];
+  if (snapshotKeys.includes(first)) return ["containerd", first];
+  return imageKeys.includes(first) ? keys : undefined;
+}
+
+/** A runtime or a registry that a file names is printed with all of its fields, and without the defaults of the built-in one. */
+function isUnset(leaf: Leaf): boolean {
+  const isOfRuntime = isAt(leaf, "containerd.runtimes");
+  if (isOfRuntime && leaf.value === "podsandbox") return true;
+  const isBinaries = /^cni\.bin_dirs?$/.test(pathOf(leaf));
+  return (isOfRuntime || isBinaries || isAt(leaf, "registry")) && isZero(leaf.value);
+}
+
+function usualForm(leaf: Leaf): Leaf[] {
+  const { keys, value } = leaf;
+  if (pathOf(leaf) === "cni.bin_dirs" && Array.isArray(value)) {
+    const single = {
+      keys: ["cni", "bin_dir"],
+      value: value.length === 1 ? String(value[0]) : null,
+    };
+    // containerd would use our `bin_dir` in place of the list.
+    return value.length === 1 ? [single] : [single, leaf];
+  }
+  if (!isAt(leaf, "containerd.runtimes") || keys[3] !== "options" || keys.length !== 5)
+    return [leaf];
+  // containerd also reads `systemdCgroup`.
+  const name = Object.keys(runcOptions).find((one) => one.toLowerCase() === keys[4]?.toLowerCase());
+  return [name === undefined ? leaf : { keys: keys.with(4, name), value }];
+}

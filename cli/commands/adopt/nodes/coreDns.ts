@@ -1,0 +1,67 @@
+import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import { kubeadmApi } from "../../../../config/facts/versions";
+import { listAt, valueAt, type Tree } from "../../../../config/tree";
+import type { Description } from "../description";
+import type { FoundCluster } from "../foundCluster";
+import { textAt } from "../record";
+import { describeAbsent } from "./absentAddon";
+import { about, loss, note, type Remark } from "./remarks";
+
+/** The step `addons` leaves CoreDNS and its Corefile alone as long as it has the image that kubeadm wants. */
+export async function describeCoreDns(cluster: FoundCluster): Promise<Description> {
+  const deployment = await cluster.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns");
+  if (deployment === undefined) return describeAbsent("dns", cluster);
+  const image = textAt(listAt(deployment, "spec.template.spec.containers")[0], "image");
+  // kubeadm's Service has this name. kubespray's is `coredns`.
+  const isKubeadms =
+    (await cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")) !== undefined;
+  const dns = settingsFor(image, isKubeadms, cluster);
+  const isSet = dns !== undefined && Object.keys(dns).length > 0;
+  const replaced = loss(
+    `no setting names CoreDNS's image ${image}, so kubeadm replaces its Deployment, with your edits of that; an edited Corefile stays`,
+    "give it an image of the form REPOSITORY/coredns:TAG",
+  );
+  const pinned = note(
+    `CoreDNS keeps ${image}, also through upgrades`,
+    isKubeadms
+      ? "remove kubernetes.cluster.dns.imageTag to let it follow kubeadm"
+      : "kubeadm has not installed it, and replaces it if its image differs from that setting; from Kubernetes 1.31 on, set kubernetes.cluster.dns.disabled: true",
+  );
+  return {
+    settings: isSet ? { kubernetes: { cluster: { dns } } } : {},
+    findings: about(
+      [],
+      dns === undefined
+        ? [replaced, { kind: "restart", what: "CoreDNS, one pod after the other" }]
+        : [...("imageTag" in dns ? [pinned] : []), ...(await spreading(cluster))],
+    ),
+  };
+}
+
+/** The least of kubeadm's `dns` with which it wants this image, or none at all. */
+function settingsFor(
+  image: string,
+  isKubeadms: boolean,
+  { version, configuration }: FoundCluster,
+): Tree | undefined {
+  if (valueAt(configuration, "dns.disabled") === true) return { disabled: true };
+  if (!isKubeadms && kubeadmApi(version) !== "v1beta3") return { disabled: true };
+  const [, imageRepository, imageTag] = /^(.+)\/coredns:([\w.-]+)$/.exec(image) ?? [];
+  if (imageTag === undefined) return undefined;
+  // Without the tag, the next upgrade would put kubeadm's CoreDNS in the place of another one.
+  return [{}, { imageTag }, { imageRepository }, { imageRepository, imageTag }]
+    .filter((dns) => isKubeadms || "imageTag" in dns)
+    .find((dns) => kubeadmImages(version, { ...configuration, dns }, false).includes(image));
+}
+
+/** See `spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh. */
+async function spreading(cluster: FoundCluster): Promise<Remark[]> {
+  const pods = await cluster.get(
+    "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",
+  );
+  const nodes = listAt(pods, "items").flatMap((pod) => textAt(pod, "spec.nodeName") || []);
+  const hasOthers = cluster.controlPlanes.length + cluster.workers.length > 1;
+  return hasOthers && nodes.length > 1 && new Set(nodes).size === 1
+    ? [{ kind: "restart", what: `one pod of CoreDNS, because all of them are on ${nodes[0]}` }]
+    : [];
+}

@@ -1,0 +1,201 @@
+import { minor } from "semver";
+
+import { listAt, type Tree } from "../../../../config/tree";
+import { forAll } from "../../../shared/hosts/forAll";
+import type { Describer, Description } from "../description";
+import { isDualStack } from "../dualStack";
+import { merged } from "../findings";
+import type { FoundCluster } from "../foundCluster";
+import { admissionFindings } from "./admission";
+import { describeAptSources } from "./aptSources";
+import { dropInObstacles, readContainerd, sandboxImageOf, type Containerd } from "./containerd";
+import { describeCoreDns } from "./coreDns";
+import { imageRemarks } from "./images";
+import { inventoryOf, type Inventory } from "./inventory";
+import { readKubelet } from "./kubelet";
+import { readKubeletArguments } from "./kubeletArguments";
+import { describeKubeProxy } from "./kubeProxy";
+import { commonOf, isAmong, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
+import { readMetadata } from "./metadata";
+import { describePackages } from "./packages";
+import { accepted, type Accepted } from "./refused";
+import { describeRegistries } from "./registries";
+import { about, naming, note, type Remark } from "./remarks";
+import { withoutRuntimeSpec } from "./runtimeSpec";
+import { preparationRemarks, systemRemarks } from "./system";
+
+/** The keys of a node's entry, each with the setting that holds for all nodes. */
+const sharedKeys = {
+  kubelet: ["kubernetes", "kubelet"],
+  kubeletArguments: ["kubernetes", "kubeletArguments"],
+  containerdSettings: ["containerd", "settings"],
+} as const;
+type Key = keyof typeof sharedKeys;
+const keys = Object.keys(sharedKeys) as readonly Key[];
+
+/** Whether a setting only works on one machine, even if all nodes have it. containerd does not start without a runtime's spec. */
+function isOfOneMachine(leaf: Leaf): boolean {
+  if (pathOf(leaf) === "address") return !/^(0\.0\.0\.0|::1?|127\..*)$/.test(String(leaf.value));
+  return /^(providerID|provider-id|podCIDR|pod-cidr|.*\.base_runtime_spec)$/.test(pathOf(leaf));
+}
+
+interface ReadNode extends Readonly<Record<Key, Accepted>> {
+  readonly inventory: Inventory;
+  readonly containerd: Containerd & { readonly openFiles?: number };
+  readonly metadata: Tree;
+  readonly remarks: readonly Remark[];
+}
+
+/** Describes the kubelets, containerd, their packages, the Nodes, kube-proxy and CoreDNS. */
+export const describeNodes: Describer = async (cluster) => {
+  const hosts = [...cluster.controlPlanes, ...cluster.workers];
+  const inventories = await forAll(hosts, inventoryOf);
+  const keepsV1 =
+    minor(cluster.version) >= 35 && inventories.some((one) => one.facts("cgroup").includes("v1"));
+  const nodes = await forAll(inventories, (one) => readNode(one, cluster, keepsV1));
+  const restart: Remark = {
+    kind: "restart",
+    what: "the kubelet and containerd, one node after the other; containers keep running",
+  };
+  const addons = [await describeKubeProxy(cluster), await describeCoreDns(cluster)];
+  const ofAddons = addons.map(({ settings }) => settings);
+  const [first] = nodes;
+  return combined([
+    describeSettings(nodes),
+    {
+      settings: keepsV1 ? { kubernetes: { ignorePreflightErrors: ["SystemVerification"] } } : {},
+      findings: [
+        ...about(
+          hosts.map(({ name }) => name),
+          [restart],
+        ),
+        ...about([], preparationRemarks),
+        ...nodes.flatMap(({ inventory, containerd }) =>
+          about([inventory.host.name], imageRemarks(inventory, containerd, cluster, ofAddons)),
+        ),
+        ...(first
+          ? await admissionFindings(first.inventory.host, sandboxImageOf(first.containerd, cluster))
+          : []),
+      ],
+    },
+    describePackages(inventories),
+    describeAptSources(inventories),
+    await describeRegistries(nodes.map(({ inventory, containerd }) => [inventory, containerd])),
+    ...addons,
+  ]);
+};
+
+/** @param keepsV1 whether a node has cgroup v1, which the preflight only accepts if the settings of all nodes do. */
+async function readNode(
+  inventory: Inventory,
+  cluster: FoundCluster,
+  keepsV1: boolean,
+): Promise<ReadNode> {
+  const { version } = cluster;
+  const found = readKubelet(inventory, cluster);
+  const leaves = leavesOf({ ...treeOf(found.leaves), ...(keepsV1 && { failCgroupV1: false }) });
+  const containerd = await withoutRuntimeSpec(inventory, readContainerd(inventory, cluster));
+  const read = {
+    kubelet: accepted("kubernetes.kubelet", { ...found, leaves }, version),
+    kubeletArguments: accepted(
+      "kubernetes.kubeletArguments",
+      readKubeletArguments(inventory, isDualStack(cluster.configuration)),
+      version,
+    ),
+    containerdSettings: accepted("containerd.settings", containerd, version),
+  };
+  const { entry, remarks } = readMetadata(inventory.host);
+  return {
+    ...read,
+    inventory,
+    containerd,
+    metadata: entry,
+    remarks: [
+      ...keys.flatMap((key) => read[key].remarks),
+      ...(await dropInObstacles(inventory, read.containerdSettings.leaves, cluster)),
+      ...machineRemarks(keys.flatMap((key) => read[key].leaves)),
+      ...systemRemarks(inventory),
+      ...remarks,
+    ],
+  };
+}
+
+/** About settings that are not enough for a machine that replaces this one. */
+function machineRemarks(leaves: readonly Leaf[]): Remark[] {
+  const paths = leaves.flatMap(({ value }) =>
+    typeof value === "string" && /^\/./.test(value) && value !== "/etc/resolv.conf" ? [value] : [],
+  );
+  return [
+    ...naming(paths, (list) =>
+      note(`settings of the kubelet or containerd name ${list}, which a new machine needs too`),
+    ),
+    ...naming(leaves.filter(isOfOneMachine).map(pathOf), (list) =>
+      note(
+        `the node's entry has ${list}, which a new node does not get; correct that when you replace the machine`,
+      ),
+    ),
+  ];
+}
+
+/** What all nodes have goes into the shared settings, and the rest into their entries. */
+function describeSettings(nodes: readonly ReadNode[]): Description {
+  const shared = new Map(
+    keys.map((key) => [key, shareable(commonOf(nodes.map((node) => node[key].leaves)))]),
+  );
+  const entries = nodes.flatMap((node) => {
+    const own = keys.flatMap((key) =>
+      node[key].leaves
+        .filter((leaf) => !isAmong(leaf, shared.get(key) ?? []))
+        .map((leaf) => below([key], leaf)),
+    );
+    const entry = { ...node.metadata, ...treeOf(own) };
+    return Object.keys(entry).length > 0 ? [[node.inventory.host.name, entry] as const] : [];
+  });
+  const unknown = nodes.flatMap((node) => keys.flatMap((key) => node[key].unknown));
+  const allowed = ["kubernetes", "containerd"].flatMap((section) => {
+    const value = [...new Set(unknown.filter((path) => path.startsWith(`${section}.`)))];
+    return value.length > 0 ? [{ keys: [section, "allowUnknownKeys"], value }] : [];
+  });
+  const common = [...shared].flatMap(([key, all]) => all.map((one) => below(sharedKeys[key], one)));
+  // The setting holds for all nodes, so none gets a lower limit than it has.
+  const limits = nodes.map(({ containerd }) => containerd.openFiles ?? Infinity);
+  const openFiles = [Math.max(...limits)]
+    .filter(Number.isFinite)
+    .map((value) => ({ keys: ["containerd", "openFiles"], value }));
+  return {
+    settings: treeOf([...common, ...allowed, ...openFiles]),
+    entries: Object.fromEntries(entries),
+    findings: nodes.flatMap(({ inventory, remarks }) => about([inventory.host.name], remarks)),
+  };
+}
+
+/** The shared settings must be valid by themselves, so a runtime whose type differs stays in the entries. */
+function shareable(common: readonly Leaf[]): Leaf[] {
+  const hasType = (name: string): boolean =>
+    name === "runc" || common.some(({ keys }) => keys[2] === name && keys[3] === "runtime_type");
+  return common.filter((leaf) => {
+    const [, section, name = ""] = leaf.keys;
+    return !isOfOneMachine(leaf) && (section !== "runtimes" || hasType(name));
+  });
+}
+
+function below(parents: readonly string[], { keys, value }: Leaf): Leaf {
+  return { keys: [...parents, ...keys], value };
+}
+
+/** The parts have different settings, except for `kubernetes.allowUnknownKeys`. */
+function combined(parts: readonly Description[]): Description {
+  const value = parts.flatMap(({ settings }) => listAt(settings, "kubernetes.allowUnknownKeys"));
+  const all = <T>(pick: (part: Description) => Readonly<Record<string, T>> | undefined) =>
+    Object.fromEntries(parts.flatMap((part) => Object.entries(pick(part) ?? {})));
+  return {
+    settings: treeOf([
+      ...parts.flatMap(({ settings }) => leavesOf(settings)),
+      ...(value.length > 0 ? [{ keys: ["kubernetes", "allowUnknownKeys"], value }] : []),
+    ]),
+    entries: all(({ entries }) => entries),
+    secrets: all(({ secrets }) => secrets),
+    files: all(({ files }) => files),
+    findings: merged(parts.flatMap(({ findings }) => findings)),
+  };
+}

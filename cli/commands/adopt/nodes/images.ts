@@ -1,0 +1,66 @@
+import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import { valueAt, type Tree } from "../../../../config/tree";
+import type { FoundCluster } from "../foundCluster";
+import { isStacked } from "../record";
+import type { Containerd } from "./containerd";
+import { linesOf, type Inventory } from "./inventory";
+import { pathOf } from "./leaves";
+import { naming, note, obstacle, type Remark } from "./remarks";
+
+/**
+ * The preparation pulls kubeadm's missing images with ctr, which lacks some of the kubelet's ways to a registry.
+ *
+ * @param addons the settings for kube-proxy and CoreDNS.
+ */
+export function imageRemarks(
+  inventory: Inventory,
+  containerd: Containerd,
+  cluster: FoundCluster,
+  addons: readonly Tree[],
+): Remark[] {
+  const [proxies, logins] = [inventory.facts("proxy"), inventory.facts("logins")];
+  const unused = [
+    ...(proxies.includes("containerd") && !proxies.includes("host")
+      ? ["containerd's HTTP proxy"]
+      : []),
+    ...logins.map((file) => `the logins in ${file}`),
+    ...containerd.leaves
+      .filter((leaf) => pathOf(leaf) === "registry.config_path")
+      .map(({ value }) => `the files in ${String(value)}`),
+  ].join(" and ");
+  if (unused === "") return [];
+  const present = linesOf(inventory.part("images"));
+  if (present.length === 0) {
+    return [
+      note(
+        `not checked: whether the node has kubeadm's images, which are pulled without ${unused}`,
+      ),
+    ];
+  }
+  const missing = wantedImages(inventory, cluster, addons).filter((one) => !present.includes(one));
+  // Without a configuration, crictl does not know containerd's socket.
+  const crictl = "crictl -r unix:///run/containerd/containerd.sock";
+  const pulls = missing.map((image) => `${crictl} pull ${image}`).join(" && ");
+  const login = logins.length > 0 ? "; if the registry needs a login, add -u USER after pull" : "";
+  return naming(missing, (list) =>
+    obstacle(
+      `the node lacks ${list}, which kubeadm-ha would pull without ${unused}`,
+      `run \`apt-get install cri-tools\` there, because kubeadm's package no longer brings crictl, and then \`${pulls}\`${login}`,
+    ),
+  );
+}
+
+/** See `nodeParameters` in components/render/hosts/preparation.ts. A stacked member has its image; an etcd that stays the user's needs the etcdctl in it. */
+function wantedImages(
+  { host }: Inventory,
+  { version, configuration }: FoundCluster,
+  addons: readonly Tree[],
+): readonly string[] {
+  const setting = (key: string): unknown =>
+    addons.map((one) => valueAt(one, `kubernetes.cluster.${key}`)).find(Boolean);
+  const planned = { ...configuration, dns: setting("dns"), proxy: setting("proxy") };
+  const all = kubeadmImages(version, planned, !isStacked(configuration));
+  return host.role === "worker"
+    ? all.filter((image) => /\/(coredns|kube-proxy|pause):/.test(image))
+    : all;
+}

@@ -1,0 +1,48 @@
+import { sectionsIn } from "../../../shared/hosts/sections";
+import type { FoundNode } from "../foundCluster";
+
+/** The kinds of facts that components/scripts/inspection/steps/read-node.sh prints. */
+type Fact =
+  | ("package" | "program" | "unit" | "kill-mode" | "swap" | "cgroup")
+  | ("logins" | "resolver" | "proxy" | "driver" | "edited");
+
+/** What a node has said about itself. */
+export interface Inventory {
+  readonly host: FoundNode;
+  readonly files: ReadonlyMap<string, string>;
+  /** The values of the facts of one kind. */
+  facts(kind: Fact): readonly string[];
+  /** Another part of the step's output; empty if its command has failed. */
+  part(name: string): string;
+}
+
+const files = [
+  ...["/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet"],
+  ...["/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml"],
+  // These folders may also have a client's key, which is not needed.
+  ...["containerd", "docker"].flatMap((one) =>
+    ["hosts.toml", "*.crt", "*.cert"].map((name) => `/etc/${one}/certs.d/*/${name}`),
+  ),
+  ...["", ".d/*.list", ".d/*.sources"].map((end) => `/etc/apt/sources.list${end}`),
+];
+
+/** Reads a node. */
+export async function inventoryOf(host: FoundNode): Promise<Inventory> {
+  const parts = sectionsIn(await host.inspect("read-node", {}));
+  const part = (name: string): string => parts.get(name) ?? "";
+  const facts = (kind: Fact): string[] =>
+    linesOf(part("facts")).flatMap((line) =>
+      line.startsWith(`${kind} `) ? [line.slice(kind.length + 1)] : [],
+    );
+  return { host, files: await host.readFiles(files), facts, part };
+}
+
+/** The lines of a text that are not empty. */
+export function linesOf(text: string): string[] {
+  return text.split("\n").filter((line) => line !== "");
+}
+
+/** The paths of a node's files below a folder. */
+export function filesIn({ files }: Inventory, folder: string): string[] {
+  return [...files.keys()].filter((path) => path.startsWith(`${folder}/`));
+}

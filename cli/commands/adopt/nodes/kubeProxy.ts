@@ -1,0 +1,134 @@
+import { minor } from "semver";
+
+import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import { apiServerPort } from "../../../../config/facts/ports";
+import { isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
+import type { Description } from "../description";
+import { editRecord } from "../fixes";
+import type { FoundCluster } from "../foundCluster";
+import { textAt } from "../record";
+import { describeAbsent } from "./absentAddon";
+import { editsOf } from "./kubeProxyPod";
+import { isAmong, isAt, isZero, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
+import { accepted } from "./refused";
+import { about, loss, naming, obstacle, type Remark } from "./remarks";
+import { yamlTree } from "./yamlTree";
+
+/** The settings for which 0 or false is not the same as no value. */
+const optional =
+  /^(oomScoreAdj|.*\.masqueradeBit|iptables\.localhostNodePorts|conntrack\.(maxPerCore|min|tcp(Established|CloseWait)Timeout))$/;
+
+/** What `kubernetes.kubeProxy` needs, and what kubeadm would undo when the step `addons` runs it. */
+export async function describeKubeProxy(cluster: FoundCluster): Promise<Description> {
+  const daemons = await cluster.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy");
+  if (daemons === undefined) return describeAbsent("proxy", cluster);
+  if (valueAt(cluster.configuration, "proxy.disabled") === true) {
+    const disabled = obstacle(
+      "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
+      `if it is kubeadm's, remove that key with ${editRecord}; otherwise give your DaemonSet another name`,
+    );
+    return { settings: {}, findings: about([], [disabled]) };
+  }
+  const map = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kube-proxy");
+  const data = isTree(map?.["data"]) ? map["data"] : {};
+  const found = yamlTree(typeof data["config.conf"] === "string" ? data["config.conf"] : "");
+  if (found === undefined) {
+    const foreign = obstacle(
+      "kube-proxy is not kubeadm's: the ConfigMap kube-proxy has no config.conf in YAML",
+      "install kubeadm's (kubeadm init phase addon kube-proxy), or give your DaemonSet another name",
+    );
+    return { settings: {}, findings: about([], [foreign]) };
+  }
+  const usual = leavesOf(kubeadmDefaults(cluster));
+  const own = leavesOf(found).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, usual));
+  const { leaves, remarks, unknown } = accepted(
+    "kubernetes.kubeProxy",
+    { leaves: own, remarks: [] },
+    cluster.version,
+  );
+  const image = kubeadmImages(cluster.version, cluster.configuration, false)[3] ?? "";
+  const losses = [
+    ...remarks,
+    ...mapLosses(cluster, data, found),
+    ...naming(editsOf(daemons, image), (list) =>
+      loss(
+        `kubeadm replaces the DaemonSet kube-proxy, and these edits end: ${list}`,
+        "move arguments to the ConfigMap kube-proxy; make other edits again after the takeover and after each upgrade",
+      ),
+    ),
+  ];
+  const podSubnet = textAt(cluster.configuration, "networking.podSubnet");
+  const reason =
+    podSubnet !== "" && isZero(found["clusterCIDR"])
+      ? `because it gets the clusterCIDR ${podSubnet}`
+      : "if kubeadm writes its edited objects differently";
+  const restart: Remark = {
+    kind: "restart",
+    what: `kube-proxy, ${reason}; its rules stay in the meantime`,
+  };
+  const isEdited = losses.length > 0 || [map, daemons].some(hasOtherAuthor);
+  return {
+    settings: {
+      kubernetes: {
+        ...(leaves.length > 0 && { kubeProxy: treeOf(leaves) }),
+        ...(unknown.length > 0 && { allowUnknownKeys: unknown }),
+      },
+    },
+    findings: about([], [...losses, ...(isEdited ? [restart] : [])]),
+  };
+}
+
+function kubeadmDefaults({ version, configuration }: FoundCluster): Tree {
+  return {
+    apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+    kind: "KubeProxyConfiguration",
+    bindAddress: "0.0.0.0",
+    clientConnection: { kubeconfig: "/var/lib/kube-proxy/kubeconfig.conf" },
+    clusterCIDR: textAt(configuration, "networking.podSubnet"),
+    ...(minor(version) >= 37 && { mode: "iptables" }),
+  };
+}
+
+function isUnset(leaf: Leaf): boolean {
+  // kubespray writes one node's name there. The argument in kubeadm's DaemonSet goes over it.
+  if (leaf.value === null || isAt(leaf, "hostnameOverride")) return true;
+  return isZero(leaf.value) && !optional.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
+}
+
+function mapLosses({ configuration }: FoundCluster, data: Tree, found: Tree): Remark[] {
+  const kubeconfig = yamlTree(String(data["kubeconfig.conf"]));
+  const server = textAt(listAt(kubeconfig, "clusters")[0], "cluster.server");
+  const endpoint = textAt(configuration, "controlPlaneEndpoint");
+  const isEndpoint = [endpoint, `${endpoint}:${apiServerPort}`].includes(server.slice(8));
+  const podSubnet = textAt(configuration, "networking.podSubnet");
+  return [
+    ...naming(isEndpoint || server === "" || endpoint === "" ? [] : [server], (url) =>
+      loss(
+        `kube-proxy asks the API at ${url}, and will ask the cluster's endpoint, ${endpoint}`,
+        "see that all nodes reach the endpoint",
+      ),
+    ),
+    ...naming(podSubnet !== "" && isZero(found["clusterCIDR"]) ? [podSubnet] : [], (network) =>
+      loss(
+        `kube-proxy has no clusterCIDR, and kubeadm sets ${network}: what others send to a Service is then masqueraded`,
+        "try that value in the ConfigMap kube-proxy first",
+      ),
+    ),
+    ...naming(
+      Object.keys(data).filter((key) => !["config.conf", "kubeconfig.conf"].includes(key)),
+      (list) =>
+        loss(
+          `kubeadm replaces the ConfigMap kube-proxy, and its entries ${list} end`,
+          "move them to another ConfigMap",
+        ),
+    ),
+  ];
+}
+
+/** What only kubeadm has written, it writes the same again. */
+function hasOtherAuthor(object: Tree | undefined): boolean {
+  const authors = listAt(object, "metadata.managedFields").filter(
+    (entry) => valueAt(entry, "subresource") !== "status",
+  );
+  return authors.length === 0 || authors.some((entry) => textAt(entry, "manager") !== "kubeadm");
+}

@@ -1,0 +1,82 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import { isAmong, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
+
+/** kubeadm's DaemonSet, with the defaults that the API adds. */
+function kubeadmSpec(image: string): Tree {
+  const labels = { "k8s-app": "kube-proxy" };
+  const container = {
+    name: "kube-proxy",
+    image,
+    imagePullPolicy: "IfNotPresent",
+    command: [
+      "/usr/local/bin/kube-proxy",
+      "--config=/var/lib/kube-proxy/config.conf",
+      "--hostname-override=$(NODE_NAME)",
+    ],
+    env: [
+      {
+        name: "NODE_NAME",
+        valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "spec.nodeName" } },
+      },
+    ],
+    securityContext: { privileged: true },
+    terminationMessagePath: "/dev/termination-log",
+    terminationMessagePolicy: "File",
+    volumeMounts: [
+      { name: "kube-proxy", mountPath: "/var/lib/kube-proxy" },
+      { name: "xtables-lock", mountPath: "/run/xtables.lock" },
+      { name: "lib-modules", mountPath: "/lib/modules", readOnly: true },
+    ],
+  };
+  const spec = {
+    containers: [container],
+    dnsPolicy: "ClusterFirst",
+    hostNetwork: true,
+    nodeSelector: { "kubernetes.io/os": "linux" },
+    priorityClassName: "system-node-critical",
+    restartPolicy: "Always",
+    schedulerName: "default-scheduler",
+    serviceAccount: "kube-proxy",
+    serviceAccountName: "kube-proxy",
+    terminationGracePeriodSeconds: 30,
+    tolerations: [{ operator: "Exists" }],
+    volumes: [
+      { name: "kube-proxy", configMap: { name: "kube-proxy", defaultMode: 0o644 } },
+      { name: "xtables-lock", hostPath: { path: "/run/xtables.lock", type: "FileOrCreate" } },
+      { name: "lib-modules", hostPath: { path: "/lib/modules" } },
+    ],
+  };
+  return {
+    revisionHistoryLimit: 10,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec },
+    updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 1 } },
+  };
+}
+
+/** The fields in which kube-proxy's DaemonSet differs from kubeadm's. Their values are left out, because a variable may be secret. */
+export function editsOf(daemons: Tree, image: string): string[] {
+  const [now = [], usual = []] = [valueAt(daemons, "spec"), kubeadmSpec(image)].map((spec) =>
+    leavesOf(byNames(spec) as Tree).filter((leaf) => !isZero(leaf.value) && !isRestart(leaf)),
+  );
+  return [
+    ...now.filter((leaf) => !isAmong(leaf, usual)),
+    ...usual.filter((leaf) => !isAmong(leaf, now)),
+  ].map((leaf) => pathOf(leaf).replace(/^template\.(spec\.)?/, ""));
+}
+
+/** Makes a map of each list whose items have names, so that an edit has a short path. */
+function byNames(value: unknown): unknown {
+  const isNamed =
+    Array.isArray(value) && value.length > 0 && value.every((item) => valueAt(item, "name"));
+  const entries = isNamed
+    ? (value as Tree[]).map(({ name, ...rest }) => [String(name), rest] as const)
+    : isTree(value) && Object.entries(value);
+  return entries ? Object.fromEntries(entries.map(([key, one]) => [key, byNames(one)])) : value;
+}
+
+function isRestart({ keys }: Leaf): boolean {
+  return isDeepStrictEqual(keys.slice(-2), ["annotations", "kubectl.kubernetes.io/restartedAt"]);
+}

@@ -1,0 +1,175 @@
+import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
+import { addressIn, cidr } from "../../../../config/schema/values";
+import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import { ipv4SubnetIn } from "../dualStack";
+import { whileDrained } from "../fixes";
+import type { FoundCluster } from "../foundCluster";
+import { textAt } from "../record";
+import type { Inventory } from "./inventory";
+import { argumentsOf, thresholdArguments } from "./kubeletArguments";
+import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
+import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+import { yamlTree } from "./yamlTree";
+
+const file = "/var/lib/kubelet/config.yaml";
+
+/** The takeover cannot change these, or it has remarks of its own about them. */
+const decided = [
+  ...["apiVersion", "kind", "cgroupDriver", "containerRuntimeEndpoint", "staticPodPath"],
+  ...["rotateCertificates", "failSwapOn", "memorySwap", "staticPodURLHeader"],
+];
+
+/** What kubeadm adds to a configuration that lacks it, and the kubelet does not. */
+const added = [
+  ...["staticPodPath", "clusterDNS", "clusterDomain", "rotateCertificates"],
+  "authentication.x509.clientCAFile",
+];
+
+/** What `kubelet` needs so that kubeadm writes a file with the meaning of this node's. */
+export function readKubelet(inventory: Inventory, cluster: FoundCluster): Reading {
+  const found = yamlTree(inventory.files.get(file));
+  if (found === undefined) {
+    const fix = "correct it, or let kubeadm write it: kubeadm upgrade node phase kubelet-config";
+    return { leaves: [], remarks: [obstacle(`${file} is missing, or is not YAML`, fix)] };
+  }
+  const args = argumentsOf(inventory);
+  const configuration = {
+    // Ours is another file only where systemd-resolved runs.
+    ...(inventory.facts("resolver").length > 0 && { resolvConf: "/etc/resolv.conf" }),
+    ...found,
+    ...emptied(found),
+    ...thresholds(args),
+  };
+  // In a stack file, the host's own address would keep the kubelet of any other machine from starting.
+  const bound = { keys: ["address"], value: inventory.host.address };
+  const usual = [...leavesOf(kubeletConfiguration(kubeadmDefaults(cluster))), bound];
+  const leaves = leavesOf(configuration).filter(
+    (leaf) => !isUnset(leaf) && !isAmong(leaf, usual) && !decided.some((one) => isAt(leaf, one)),
+  );
+  const unbound = note(
+    "the kubelet listens only on its Node's address, and will listen on all of the host's, as with kubeadm",
+    "to keep that, set kubelet.address in each node's entry",
+  );
+  const ofAddress = found["address"] === bound.value ? [unbound] : [];
+  return { leaves, remarks: [...obstacles(found, args), ...remarks(found, args), ...ofAddress] };
+}
+
+function kubeadmDefaults({ configuration }: FoundCluster): Tree {
+  const services = ipv4SubnetIn(configuration, "serviceSubnet") || "10.96.0.0/12";
+  return {
+    authentication: {
+      anonymous: { enabled: false },
+      webhook: { enabled: true },
+      x509: { clientCAFile: "/etc/kubernetes/pki/ca.crt" },
+    },
+    authorization: { mode: "Webhook" },
+    clusterDNS: cidr.safeParse(services).success ? [addressIn(services, 10)] : [],
+    clusterDomain: textAt(configuration, "networking.dnsDomain") || "cluster.local",
+    healthzBindAddress: "127.0.0.1",
+    healthzPort: 10248,
+  };
+}
+
+/** kubeadm writes each duration and the settings of the log, even if nobody has set them. Elsewhere, false and 0 have a meaning. */
+function isUnset(leaf: Leaf): boolean {
+  const { keys, value } = leaf;
+  if (value === null) return true;
+  if (isAt(leaf, "logging")) return isZero(value);
+  // An empty name turns the pods' name servers off.
+  if (value === "") return pathOf(leaf) !== "resolvConf";
+  return value === "0s" && (keys.length === 1 || keys[1] === "webhook");
+}
+
+/** An empty value turns the defaults of these two off, but kubeadm would leave it out. */
+function emptied({ evictionHard, enforceNodeAllocatable: enforced }: Tree): Tree {
+  return {
+    ...(isTree(evictionHard) &&
+      Object.keys(evictionHard).length === 0 && { evictionHard: { "memory.available": "0%" } }),
+    ...(Array.isArray(enforced) && enforced.length === 0 && { enforceNodeAllocatable: ["none"] }),
+  };
+}
+
+function thresholds(args: ReadonlyMap<string, string>): Tree {
+  const maps = Object.entries(thresholdArguments).flatMap(([name, key]) => {
+    const value = args.get(name);
+    if (value === undefined) return [];
+    const pairs = value.split(",").flatMap((pair) => {
+      const [signal = "", amount] = pair.split("<").map((part) => part.trim());
+      return amount === undefined ? [] : [[signal, amount] as const];
+    });
+    return [[key, Object.fromEntries(pairs)] as const];
+  });
+  const tree = Object.fromEntries(maps);
+  return { ...tree, ...emptied(tree) };
+}
+
+function obstacles(found: Tree, args: ReadonlyMap<string, string>): Remark[] {
+  const driver = args.get("cgroup-driver") ?? textAt(found, "cgroupDriver");
+  const socket =
+    args.get("container-runtime-endpoint") ?? textAt(found, "containerRuntimeEndpoint");
+  const pods = textAt(found, "staticPodPath");
+  return [
+    ...(driver === "systemd"
+      ? []
+      : [
+          obstacle(
+            "the kubelet's cgroup driver is not systemd, and it must not change under running pods",
+            whileDrained(
+              `set \`cgroupDriver: systemd\` in ${file} and \`SystemdCgroup = true\` in /etc/containerd/config.toml, remove the kubelet's --cgroup-driver if it has one`,
+            ),
+          ),
+        ]),
+    ...(/^((unix:\/\/)?(\/var)?\/run\/containerd\/containerd\.sock)?$/.test(socket)
+      ? []
+      : [
+          obstacle(
+            `the kubelet uses the container runtime at ${socket}`,
+            whileDrained(
+              "let containerd listen at /run/containerd/containerd.sock, put that into the files that `grep -ril 'runtime-\\?endpoint' /var/lib/kubelet/*.{yaml,env} /etc/default/kubelet` lists",
+            ),
+          ),
+        ]),
+    ...(/^(\/etc\/kubernetes\/manifests\/?)?$/.test(pods)
+      ? []
+      : [
+          obstacle(
+            `the kubelet's static pods are in ${pods}`,
+            `on the node, run \`cp -rT ${pods} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${file} && systemctl restart kubelet\``,
+          ),
+        ]),
+  ];
+}
+
+function remarks(found: Tree, args: ReadonlyMap<string, string>): Remark[] {
+  const forSwap = [
+    ...(found["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
+    ...(textAt(found, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),
+  ];
+  const asks =
+    (args.get("rotate-server-certificates") ?? String(found["serverTLSBootstrap"])) === "true";
+  return [
+    ...naming(
+      added.filter((path) => isZero(valueAt(found, path))),
+      (list) =>
+        loss(
+          `the kubelet does without ${list}, which kubeadm always sets`,
+          `try kubeadm's values in ${file} first`,
+        ),
+    ),
+    ...naming(isTree(found["staticPodURLHeader"]) ? ["staticPodURLHeader"] : [], (name) =>
+      loss(
+        `the kubelet's ${name} ends: it may be secret, and the stack file is not`,
+        "move it to a file in the kubelet's --config-dir",
+      ),
+    ),
+    ...naming(forSwap, (list) => note(`the kubelet's ${list} ends, because no node has swap`)),
+    ...(asks
+      ? [
+          note(
+            "the kubelet requests a serving certificate, and approving that stays your job, also for new nodes",
+            "after the takeover, set kubernetes.kubeletServingCertificates: true to leave it to the control planes",
+          ),
+        ]
+      : []),
+  ];
+}

@@ -1,0 +1,192 @@
+import { canonicalList } from "../../../../config/schema/ipv6";
+import { kubernetes } from "../../../../config/schema/kubernetes";
+import { listAt } from "../../../../config/tree";
+import { ipv6AddressIn } from "../dualStack";
+import { setKubeletArgument } from "../fixes";
+import { textAt } from "../record";
+import { linesOf, type Inventory } from "./inventory";
+import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+
+const kubeadmFile = "/var/lib/kubelet/kubeadm-flags.env";
+const usersFile = "/etc/default/kubelet";
+
+/** The arguments that the steps on hosts need as kubeadm gives them. */
+const fixed: Readonly<Record<string, RegExp>> = {
+  config: /^\/var\/lib\/kubelet\/config\.yaml$/,
+  kubeconfig: /^\/etc\/kubernetes\/kubelet\.conf$/,
+  "bootstrap-kubeconfig": /^\/etc\/kubernetes\/bootstrap-kubelet\.conf$/,
+  "pod-manifest-path": /^\/etc\/kubernetes\/manifests\/?$/,
+};
+
+/** A stack file has these in other words. The takeover gives the first two to kubeadm's file (components/scripts/host/adopted-node.sh). */
+const identity = ["node-ip", "hostname-override"];
+const elsewhere = [
+  ...[...identity, "node-labels", "register-with-taints", "pod-infra-container-image"],
+  ...["cgroup-driver", "container-runtime-endpoint", "fail-swap-on"],
+];
+
+/** Their values have a `<`, which `kubeletArguments` does not take, so they go into the configuration. */
+export const thresholdArguments = {
+  "eviction-hard": "evictionHard",
+  "eviction-soft": "evictionSoft",
+};
+
+/** Lists and maps, to which each repetition of the argument adds. */
+const additive =
+  /^(feature-gates|cluster-dns|tls-cipher-suites|allowed-unsafe-sysctls|enforce-node-allocatable|(kube|system|qos)-reserved|eviction-(hard|soft|soft-grace-period|minimum-reclaim)|.*-policy-options)$/;
+
+/** The arguments of the running kubelet, wherever they come from, and those that only its files have yet. */
+export function argumentsOf(inventory: Inventory): ReadonlyMap<string, string> {
+  return new Map([...argumentsIn(inventory, kubeadmFile, usersFile), ...running(inventory)]);
+}
+
+/** What `kubeletArguments` needs so that this node, and a machine that replaces it, have these arguments. */
+export function readKubeletArguments(inventory: Inventory, isDualStack = false): Reading {
+  const all = argumentsOf(inventory);
+  const { host } = inventory;
+  const ipv6 = isDualStack ? ipv6AddressIn(host) : undefined;
+  const addresses = ipv6 === undefined ? [host.address] : [host.address, ipv6];
+  const own = [...all].filter(
+    ([name]) => !(elsewhere.includes(name) || name in fixed || name in thresholdArguments),
+  );
+  const isPlain = ([name, value]: readonly [string, string]): boolean =>
+    kubernetes.shape.kubeletArguments.safeParse({ [name]: value }).success;
+  const leaves = own.filter(isPlain).map(([name, value]) => ({ keys: [name], value }));
+  const others = own.filter((one) => !isPlain(one)).map(([name]) => `--${name}`);
+  return {
+    leaves,
+    remarks: [
+      ...obstacles(inventory, all),
+      ...naming(others, (list) =>
+        loss(
+          `kubeletArguments cannot have the values of the kubelet's ${list}; they end when ${usersFile} or the machine is replaced`,
+          "move them to /var/lib/kubelet/config.yaml, and restart the kubelet",
+        ),
+      ),
+      ...naming(changedAddress(inventory, all, addresses.join()), (address) =>
+        loss(
+          `the kubelet's --node-ip ${address} becomes ${addresses.join()}`,
+          `to keep it, move it to ${kubeadmFile}`,
+        ),
+      ),
+      ...addressRemarks(inventory, all, addresses.length),
+      ...pendingRemarks(inventory),
+      ...variableRemarks(inventory, leaves.length > 0),
+    ],
+  };
+}
+
+function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Remark[] {
+  if (running(inventory).size === 0) {
+    return [obstacle("the kubelet does not run as the service kubelet", "systemctl start kubelet")];
+  }
+  const moved = Object.entries(fixed).flatMap(([name, usual]) => {
+    const value = all.get(name);
+    return value === undefined || usual.test(value) ? [] : [`--${name}=${value}`];
+  });
+  const ofKubeadm = argumentsIn(inventory, kubeadmFile);
+  const twice = identity.filter(
+    (name) => ofKubeadm.has(name) && ofKubeadm.get(name) !== all.get(name),
+  );
+  return [
+    ...naming(moved, (list) =>
+      obstacle(
+        `the kubelet has other paths than kubeadm's: ${list}`,
+        "copy these files to kubeadm's paths (/var/lib/kubelet/config.yaml, and kubelet.conf, bootstrap-kubelet.conf and manifests in /etc/kubernetes); correct the arguments in the files that `systemctl cat kubelet` names; then run `systemctl daemon-reload && systemctl restart kubelet`",
+      ),
+    ),
+    ...twice.map((name) =>
+      obstacle(
+        `the kubelet runs with another ${name} than ${kubeadmFile} has, which would count after the takeover`,
+        setKubeletArgument(name, all.get(name) ?? ""),
+      ),
+    ),
+  ];
+}
+
+function changedAddress(
+  inventory: Inventory,
+  all: ReadonlyMap<string, string>,
+  wanted: string,
+): string[] {
+  const address = all.get("node-ip") ?? wanted;
+  const stays =
+    canonicalList(address) === wanted || argumentsIn(inventory, kubeadmFile).has("node-ip");
+  return stays ? [] : [address];
+}
+
+/** Without --node-ip, the kubelet or a cloud provider chooses the Node's addresses. */
+function addressRemarks(
+  { host }: Inventory,
+  all: ReadonlyMap<string, string>,
+  families: number,
+): Remark[] {
+  const internal = listAt(host.node, "status.addresses").filter(
+    (one) => textAt(one, "type") === "InternalIP",
+  );
+  const isChosen = internal.length > families || all.get("cloud-provider") === "external";
+  if (all.has("node-ip") || !isChosen) return [];
+  return [
+    note(
+      `the kubelet gets --node-ip with the host's address, which becomes the Node's only InternalIP${families > 1 ? ", in each family" : ""}`,
+      `to choose otherwise, put your own --node-ip into ${kubeadmFile} first`,
+    ),
+  ];
+}
+
+/** About files that were edited after the kubelet's last start. */
+function pendingRemarks(inventory: Inventory): Remark[] {
+  const now = running(inventory);
+  const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(
+    (name) => now.size > 0 && !now.has(name),
+  );
+  return naming(waiting, (list) =>
+    note(`the kubelet's files have arguments that it only gets with its restart: ${list}`),
+  );
+}
+
+function variableRemarks(inventory: Inventory, isReplaced: boolean): Remark[] {
+  const names = [...variablesIn(inventory, usersFile).keys()];
+  const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
+  return naming(
+    names.filter((name) => name !== "KUBELET_EXTRA_ARGS"),
+    (list) =>
+      isReplaced
+        ? loss(`${usersFile} is replaced, and its variables ${list} end`, fix)
+        : note(
+            `the variables ${list} in ${usersFile} end as soon as you set kubeletArguments`,
+            fix,
+          ),
+  );
+}
+
+function running(inventory: Inventory): Map<string, string> {
+  return parseArguments(linesOf(inventory.part("kubelet-command")).slice(1));
+}
+
+function argumentsIn(inventory: Inventory, ...files: readonly string[]): Map<string, string> {
+  const variables = new Map(files.flatMap((file) => [...variablesIn(inventory, file)]));
+  const text = ["KUBELET_KUBEADM_ARGS", "KUBELET_EXTRA_ARGS"].map((name) => variables.get(name));
+  return parseArguments(text.join(" ").replace(/["']/g, "").split(/\s+/).filter(Boolean));
+}
+
+/** The variables of one of systemd's environment files. A value goes on after a backslash, and up to its closing quote. */
+function variablesIn({ files }: Inventory, file: string): Map<string, string> {
+  const text = (files.get(file) ?? "").replace(/^\s*[#;].*$/gm, "").replaceAll("\\\n", "");
+  const found = text.matchAll(/^[ \t]*(\w+)[ \t]*=[ \t]*("[^"]*"|'[^']*'|.*)/gm);
+  return new Map([...found].map(([, name = "", value = ""]) => [name, value]));
+}
+
+function parseArguments(words: readonly string[]): Map<string, string> {
+  const all = new Map<string, string>();
+  for (const [i, word] of words.entries()) {
+    const [, given, attached] = /^--?([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
+    if (given === undefined) continue;
+    const name = given.replaceAll("_", "-");
+    const next = words[i + 1];
+    const value = attached ?? (next === undefined || /^--?[a-z]/.test(next) ? "true" : next);
+    const before = additive.test(name) ? all.get(name) : undefined;
+    all.set(name, before ? [...new Set(`${before},${value}`.split(","))].join(",") : value);
+  }
+  return all;
+}

@@ -1,0 +1,57 @@
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, type Tree } from "../../../../config/tree";
+
+/** One setting. Its keys may have dots, as `memory.available` does. A list is a single value. */
+export interface Leaf {
+  readonly keys: readonly string[];
+  readonly value: unknown;
+}
+
+/** The settings in a tree. An empty map has none. */
+export function leavesOf(tree: Tree): Leaf[] {
+  return Object.entries(tree).flatMap(([key, value]) =>
+    isTree(value)
+      ? leavesOf(value).map((leaf) => ({ ...leaf, keys: [key, ...leaf.keys] }))
+      : [{ keys: [key], value }],
+  );
+}
+
+/** The tree with these settings. Of two with the same keys, the last one counts. */
+export function treeOf(leaves: readonly Leaf[]): Tree {
+  const names = new Set(leaves.map(({ keys }) => keys[0]));
+  return Object.fromEntries(
+    [...names].map((name) => {
+      const inner = leaves.flatMap(({ keys: [first, ...keys], value }) =>
+        first === name ? [{ keys, value }] : [],
+      );
+      const last = inner.at(-1);
+      return [name, last?.keys.length === 0 ? last.value : treeOf(inner)];
+    }),
+  ) as Tree;
+}
+
+/** A setting's path with dots. */
+export function pathOf({ keys }: Leaf): string {
+  return keys.join(".");
+}
+
+/** Whether a setting is at this path or below it. */
+export function isAt(leaf: Leaf, path: string): boolean {
+  return `${pathOf(leaf)}.`.startsWith(`${path}.`);
+}
+
+/** Whether a list has this setting with the same value. */
+export function isAmong(leaf: Leaf, leaves: readonly Leaf[]): boolean {
+  return leaves.some((one) => isDeepStrictEqual(one, leaf));
+}
+
+/** Whether a value is what Go writes for a field that nobody has set. */
+export function isZero(value: unknown): boolean {
+  return !value || value === "0" || value === "0s" || isDeepStrictEqual(value, []);
+}
+
+/** The settings that all of these lists have. */
+export function commonOf([first = [], ...others]: readonly (readonly Leaf[])[]): Leaf[] {
+  return first.filter((leaf) => others.every((leaves) => isAmong(leaf, leaves)));
+}

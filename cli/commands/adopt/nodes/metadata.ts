@@ -1,0 +1,63 @@
+import { zoneLabel } from "../../../../config/facts/pools";
+import { asTree, listAt, valueAt, type Tree } from "../../../../config/tree";
+import type { FoundNode } from "../foundCluster";
+import { textAt } from "../record";
+import { naming, note, type Remark } from "./remarks";
+
+const role = "node-role.kubernetes.io/control-plane";
+const excluding = "node.kubernetes.io/exclude-from-external-load-balancers";
+
+const ofKubelet = /^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/;
+const ofCloud =
+  /^((beta|node)\.kubernetes\.io\/instance-type|failure-domain\.beta\.kubernetes\.io\/.*|topology\.kubernetes\.io\/region|k8s\.io\/cloud-provider-.*|topology\.k8s\.aws\/.*|instance\.hetzner\.cloud\/.*)$/;
+/** Programs that find out something about a machine, and say it in labels. For a new machine it may not be true. */
+const ofOperators =
+  /^([^/]*\.)?(feature\.node\.kubernetes\.io|nvidia\.com|kubevirt\.io|csi(\.[^/]+)?|cluster\.x-k8s\.io|karpenter\.sh)\/|^topology\.(?!kubernetes\.io\/)[^/]+\//;
+/** Taints that say in which state a node is. */
+const ofStates =
+  /^(node\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io|node\.cilium\.io|node\.cluster\.x-k8s\.io|karpenter\.sh|weave\.works)\/|ClusterAutoscaler$|not-ready$/;
+
+/** The keys of a node's entry that give a new machine this Node's labels and taints. */
+export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly Remark[] } {
+  const { node } = host;
+  const isControlPlane = host.role === "control-plane";
+  const allTaints = listAt(node, "spec.taints").map((taint) => ({
+    key: textAt(taint, "key"),
+    ...(textAt(taint, "value") !== "" && { value: textAt(taint, "value") }),
+    effect: textAt(taint, "effect"),
+  }));
+  const dedicating = allTaints.find(
+    ({ key, effect }) => isControlPlane && key === role && effect === "NoSchedule",
+  );
+  const taints = allTaints.filter((taint) => taint !== dedicating && !ofStates.test(taint.key));
+
+  const found = valueAt(node, "metadata.labels");
+  const all = asTree(found);
+  const ofKubeadm = [...(isControlPlane ? [role] : []), ...(dedicating ? [excluding] : [])];
+  const isForeign = (key: string): boolean =>
+    ofOperators.test(key) || (textAt(node, "spec.providerID") !== "" && ofCloud.test(key));
+  const labels = Object.entries(all).filter(
+    ([key]) =>
+      key !== zoneLabel && !ofKubeadm.includes(key) && !ofKubelet.test(key) && !isForeign(key),
+  );
+  const foreign = Object.keys(all)
+    .filter(isForeign)
+    .map((key) => key.replace(/\/.*/, "/…"));
+  return {
+    entry: {
+      ...(zoneLabel in all && { zone: all[zoneLabel] }),
+      ...(isControlPlane && dedicating === undefined && { schedulable: true }),
+      ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
+      ...(taints.length > 0 && { taints }),
+    },
+    remarks: [
+      ...naming(foreign, (list) =>
+        note(`the labels ${list} stay, and are left to the programs that have set them`),
+      ),
+      ...naming(dedicating && !(excluding in all) ? [excluding] : [], (label) =>
+        note(`the Node stays without the label ${label}, but a machine that replaces it gets it`),
+      ),
+      ...(valueAt(node, "spec.unschedulable") === true ? [note("the Node stays cordoned")] : []),
+    ],
+  };
+}

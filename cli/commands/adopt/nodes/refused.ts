@@ -1,0 +1,81 @@
+import type { Problem } from "../../../../config/checks/problem";
+import { argumentNameProblems } from "../../../../config/checks/rules/argumentNames";
+import { decidedSettingProblems } from "../../../../config/checks/rules/decidedSettings";
+import {
+  containerdProblems,
+  kubernetesFragmentProblems,
+} from "../../../../config/checks/rules/fragments";
+import { withoutIndexes } from "../../../../config/schema/fragments/readFragment";
+import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
+import { isAt, pathOf, treeOf, type Leaf } from "./leaves";
+import { loss, type Reading } from "./remarks";
+
+/** The settings that take another program's configuration, each with the name of that program. */
+const programs = {
+  "kubernetes.kubelet": "the kubelet's setting",
+  "kubernetes.kubeletArguments": "the kubelet's argument",
+  "kubernetes.kubeProxy": "kube-proxy's setting",
+  "containerd.settings": "containerd's setting",
+};
+
+/** Settings that a stack file can have. */
+export interface Accepted extends Reading {
+  /** The paths that `allowUnknownKeys` needs for them. */
+  readonly unknown: readonly string[];
+}
+
+/** Makes losses of the settings that a stack file cannot have. */
+export function accepted(
+  setting: keyof typeof programs,
+  { leaves, remarks }: Reading,
+  version: string,
+): Accepted {
+  const problemsWith = (allowed: readonly string[]): Problem[] =>
+    problemsOf(setting, leaves, version, allowed);
+  const unknown = problemsWith([])
+    .filter(isKnownToProgram)
+    .map(({ path }) => withoutIndexes(path));
+  const problems = problemsWith(unknown).map(({ path, message }) => ({
+    path: path.slice(setting.length + 1).replace(/\[.*/, ""),
+    reason: message.replace(/;.*/s, ""),
+  }));
+  const losses = problems.map(({ path, reason }) =>
+    loss(
+      `${programs[setting]} ${path} ends, because ${setting} does not take it (${reason})`,
+      "correct or remove it where it is set",
+    ),
+  );
+  const isRefused = (leaf: Leaf): boolean =>
+    problems.some(({ path }) => isAt(leaf, path) || path.startsWith(`${pathOf(leaf)}.`));
+  return {
+    leaves: leaves.filter((leaf) => !isRefused(leaf)),
+    remarks: [...remarks, ...losses],
+    unknown,
+  };
+}
+
+/**
+ * Kubernetes' programs do not start with an unknown argument or feature gate, and containerd has listed its keys itself. An unknown key
+ * in a file of Kubernetes is different: the program ignores it, and kubeadm would refuse it.
+ */
+function isKnownToProgram({ path, message }: Problem): boolean {
+  if (!/^[\w.[\]/-]+$/.test(path)) return false;
+  return path.startsWith("containerd.")
+    ? message.startsWith("unknown key")
+    : /^unknown (argument|feature gate)/.test(message);
+}
+
+function problemsOf(
+  setting: string,
+  leaves: readonly Leaf[],
+  version: string,
+  allowUnknownKeys: readonly string[],
+): Problem[] {
+  const [section, key = ""] = setting.split(".");
+  const given = { [key]: treeOf(leaves), allowUnknownKeys };
+  if (section === "containerd") return containerdProblems({ containerd: containerd.parse(given) });
+  const settings = { kubernetes: kubernetes.parse({ version, ...given }) };
+  return [decidedSettingProblems, kubernetesFragmentProblems, argumentNameProblems].flatMap(
+    (find) => find(settings),
+  );
+}

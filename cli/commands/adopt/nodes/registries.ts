@@ -1,0 +1,226 @@
+import { X509Certificate } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+
+import { kubeletLogins } from "../../../../components/render/hosts/registries";
+import { registryConfigPath } from "../../../../components/render/kubernetes/containerd";
+import { hostOf, splitUrl } from "../../../../config/facts/registries";
+import { registries as schema } from "../../../../config/schema/registries";
+import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
+import type { Description } from "../description";
+import { textAt } from "../record";
+import type { Containerd } from "./containerd";
+import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
+import { filesIn, type Inventory } from "./inventory";
+import { leavesOf, pathOf, treeOf } from "./leaves";
+import { about, loss, naming, note, obstacle } from "./remarks";
+
+/** How a node reaches a registry, as far as `registries` can say it. */
+interface Access {
+  readonly mirrors?: readonly string[];
+  readonly ca?: string;
+  readonly username?: string;
+  readonly password?: string;
+}
+
+/** A file in the folder of registries, or a section of containerd's configuration. */
+interface Source {
+  readonly registry: string;
+  readonly place: string;
+  /** A section ends with the takeover, and so does a file of an earlier stack. */
+  readonly kind: "file" | "former" | "section";
+  /** `undefined` if `registries` cannot say it. */
+  readonly access: Access | undefined;
+}
+
+/** `registries` and `mirror.images` hold for all nodes, so they only get what all nodes have. */
+export async function describeRegistries(
+  nodes: readonly (readonly [Inventory, Containerd])[],
+): Promise<Description> {
+  const sources = await Promise.all(
+    nodes.map(async ([inventory, containerd]) => [
+      ...(containerd.readsOurFolder ? folders(inventory) : []),
+      ...(await sections(inventory, containerd)),
+    ]),
+  );
+  const common = commonAccess(sources);
+  const hasLogin = [...common.values()].some(({ username }) => username !== undefined);
+  const findings = nodes.flatMap(([inventory], i) => {
+    const replaced = inventory.facts("logins").filter((file) => hasLogin && file === kubeletLogins);
+    const left = (sources[i] ?? []).filter(({ registry }) => !common.has(registry));
+    const places = (kind: Source["kind"]): string[] =>
+      left.filter((one) => one.kind === kind).map(({ place }) => place);
+    return about(
+      [inventory.host.name],
+      [
+        ...naming(replaced, (file) =>
+          obstacle(
+            `containerd's login moves to the setting registries, whose logins take the place of your ${file}`,
+            "move that file's logins to /var/lib/kubelet/config.json, and remove it",
+          ),
+        ),
+        ...naming(places("file"), (list) =>
+          note(`you still manage these files of registries, and a new machine lacks them: ${list}`),
+        ),
+        ...naming(places("former"), (list) =>
+          loss(
+            `an earlier stack has written ${list}, which this one may remove`,
+            "add its registries and mirror.images to the stack file before `pulumi up`",
+          ),
+        ),
+        ...naming(places("section"), (list) =>
+          loss(
+            `containerd's ${list} ends: it differs between the nodes, or the setting registries cannot say it`,
+            `move it to a hosts.toml in ${registryConfigPath}, set registry.config_path, and restart containerd`,
+          ),
+        ),
+      ],
+    );
+  });
+  const moved = [...common.keys()].map((one) => (one === anyRegistry ? "all registries" : one));
+  const rewritten = naming(moved, (list) =>
+    note(`the settings registries and mirror.images write containerd's files for ${list}`),
+  );
+  const hasOwnLogins = nodes.some(([inventory]) => inventory.facts("logins").length > 0);
+  const limited = naming(limitedLogins(common, hasOwnLogins), (list) =>
+    loss(
+      `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
+      'see "Who gets a login" in kubeadm-ha/docs/configure/registries.md, or give the pods imagePullSecrets',
+    ),
+  );
+  return {
+    ...settingsOf(common),
+    findings: [...findings, ...about([], [...rewritten, ...limited])],
+  };
+}
+
+/** The registries whose logins the kubelet does not get, or that collide with the user's file of logins. */
+function limitedLogins(common: ReadonlyMap<string, Access>, hasOwnLogins: boolean): string[] {
+  const mirrorHosts = [...common.values()].flatMap(({ mirrors = [] }) => mirrors.map(hostOf));
+  const isLimited = (host: string, { mirrors }: Access): boolean =>
+    hasOwnLogins || mirrors !== undefined || mirrorHosts.includes(host) || common.has(anyRegistry);
+  return [...common].flatMap(([host, access]) =>
+    access.username !== undefined && isLimited(host, access) ? [host] : [],
+  );
+}
+
+function commonAccess(sources: readonly (readonly Source[])[]): Map<string, Access> {
+  const names = new Set(sources.flat().map(({ registry }) => registry));
+  const common = new Map(
+    [...names].flatMap((name) => {
+      const [first, ...others] = sources.map((ofNode) => accessTo(name, ofNode));
+      const isCommon = first !== undefined && others.every((one) => isDeepStrictEqual(one, first));
+      return isCommon && fits(name, first) ? [[name, first] as const] : [];
+    }),
+  );
+  const plain = [...common.values()]
+    .flatMap(({ mirrors = [] }) => mirrors)
+    .filter((url) => url.startsWith("http:"));
+  for (const [name, { mirrors, username }] of common) {
+    // Our file for this registry would hide the user's for all.
+    const hides = mirrors === undefined && names.has(anyRegistry) && !common.has(anyRegistry);
+    const leaks = username !== undefined && plain.some((url) => hostOf(url) === name);
+    if (hides || leaks) common.delete(name);
+  }
+  return common;
+}
+
+function accessTo(registry: string, sources: readonly Source[]): Access | undefined {
+  const parts = sources.filter((one) => one.registry === registry).map(({ access }) => access);
+  if (parts.length === 0 || parts.includes(undefined)) return undefined;
+  return parts.reduce((all, one) => ({ ...all, ...one }));
+}
+
+function fits(host: string, { mirrors, username, ca }: Access): boolean {
+  if (host !== anyRegistry) return schema.safeParse([{ host, mirrors, username }]).success;
+  const [url = "", ...more] = mirrors ?? [];
+  return (username ?? ca) === undefined && more.length === 0 && /^$|\/v2$/.test(splitUrl(url)[1]);
+}
+
+function settingsOf(common: ReadonlyMap<string, Access>): Omit<Description, "findings"> {
+  const images = common.get(anyRegistry)?.mirrors?.[0];
+  const entries = [...common].filter(([host]) => host !== anyRegistry);
+  const caFile = (host: string): string => `${host.replace(":", "-")}-ca.crt`;
+  const registries = entries.map(([host, { mirrors, ca, username }]) => ({
+    host,
+    ...(mirrors && { mirrors }),
+    ...(ca !== undefined && { caFile: caFile(host) }),
+    ...(username !== undefined && { username }),
+  }));
+  const passwords = entries.flatMap(([host, { password }]) =>
+    password ? [[host, password] as const] : [],
+  );
+  return {
+    settings: { ...(images && { mirror: { images } }), ...(entries.length > 0 && { registries }) },
+    files: Object.fromEntries(
+      entries.flatMap(([host, { ca }]) => (ca ? [[caFile(host), ca]] : [])),
+    ),
+    ...(passwords.length > 0 && { secrets: { registryPasswords: Object.fromEntries(passwords) } }),
+  };
+}
+
+function folders(inventory: Inventory): Source[] {
+  return filesIn(inventory, registryConfigPath).map((place) => {
+    const [folder = "", name] = place.split("/").slice(-2);
+    const registry = folder.replace(/_(\d+)_$/, ":$1");
+    const text = inventory.files.get(place) ?? "";
+    const mirrors = name === "hosts.toml" ? mirrorsInFile(registry, text) : undefined;
+    const kind = text.startsWith("# Written by kubeadm-ha") ? "former" : "file";
+    return { registry, place, kind, access: mirrors && { mirrors } };
+  });
+}
+
+async function sections(inventory: Inventory, { ofRegistries }: Containerd): Promise<Source[]> {
+  const tree = treeOf(ofRegistries);
+  const tables = (section: string): [string, Tree][] => {
+    const all = valueAt(tree, `registry.${section}`);
+    return Object.entries(asTree(all)).filter((one): one is [string, Tree] => isTree(one[1]));
+  };
+  const source = (section: string, key: string, access: Access | undefined): Source => {
+    const name = key
+      .replace(/^https:\/\/|\/$/g, "")
+      .replace(/^registry-1\.docker\.io$/, "docker.io");
+    const place = `registry.${section}."${key}"`;
+    return { registry: name === "*" ? anyRegistry : name, place, kind: "section", access };
+  };
+  const cas = tables("configs").map(([, table]) => textAt(table, "tls.ca_file"));
+  const paths = cas.filter((path) => /^\/[^*\n]+$/.test(path));
+  const files =
+    paths.length > 0 ? await inventory.host.readFiles(paths) : new Map<string, string>();
+  return [
+    ...tables("mirrors").map(([key, table]) => {
+      const mirrors = mirrorsAt(listAt(table, "endpoint").map((url) => endpointApi(String(url))));
+      return source("mirrors", key, mirrors && { mirrors });
+    }),
+    ...tables("configs").map(([key, table]) => source("configs", key, configAccess(table, files))),
+    ...tables("auths").map(([key, auth]) => source("auths", key, configAccess({ auth }, files))),
+  ];
+}
+
+/** Unlike in a `hosts.toml`, a path is the root of the API as it is. */
+function endpointApi(url: string): string {
+  const root = url.replace(/\/+$/, "");
+  return splitUrl(root)[1] === "" ? `${root}/v2` : root;
+}
+
+function configAccess(table: Tree, files: ReadonlyMap<string, string>): Access | undefined {
+  const known = ["auth.username", "auth.password", "auth.auth", "tls.ca_file"];
+  if (!leavesOf(table).every((leaf) => known.includes(pathOf(leaf)))) return undefined;
+  const encoded = Buffer.from(textAt(table, "auth.auth"), "base64").toString();
+  const [, username = textAt(table, "auth.username"), password = textAt(table, "auth.password")] =
+    /^([^:]*):(.*)$/s.exec(encoded) ?? [];
+  const caFile = textAt(table, "tls.ca_file");
+  const ca = certificatesIn(files.get(caFile) ?? "");
+  if ((caFile !== "" && ca === "") || ("auth" in table && !(username && password)))
+    return undefined;
+  return { ...(ca && { ca }), ...(username && { username, password }) };
+}
+
+/** A CA's file may also have a key, which must not get into the project. */
+function certificatesIn(text: string): string {
+  try {
+    const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+    return found.map((pem) => new X509Certificate(pem).toString()).join("");
+  } catch {
+    return "";
+  }
+}

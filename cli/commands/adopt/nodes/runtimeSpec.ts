@@ -1,0 +1,54 @@
+// containerd does not start without the file that `base_runtime_spec` names, and a new machine lacks that file.
+import { isDeepStrictEqual } from "node:util";
+
+import { jsonIn } from "../../../../config/json";
+import { containerd } from "../../../../config/schema/kubernetes";
+import { isTree, listAt, valueAt, without, type Tree } from "../../../../config/tree";
+import type { Containerd } from "./containerd";
+import type { Inventory } from "./inventory";
+import { pathOf } from "./leaves";
+import { note } from "./remarks";
+
+const setting = "containerd.runtimes.runc.base_runtime_spec";
+
+/** The fields that differ between versions of containerd, or that the kubelet sets for each container. */
+const uncompared = [
+  ...["ociVersion", "process.rlimits"],
+  ...["linux.cgroupsPath", "linux.maskedPaths", "linux.readonlyPaths"],
+];
+
+/**
+ * Replaces a `base_runtime_spec` that only limits open files, as kubespray's does, by that limit.
+ *
+ * @returns the node's containerd, and the value for `containerd.openFiles` if the setting was replaced.
+ */
+export async function withoutRuntimeSpec(
+  inventory: Inventory,
+  found: Containerd,
+): Promise<Containerd & { readonly openFiles?: number }> {
+  const path = found.leaves.find((leaf) => pathOf(leaf) === setting)?.value;
+  if (typeof path !== "string") return found;
+  const own = jsonIn((await inventory.host.readFiles([path])).get(path) ?? "");
+  const openFiles = onlyLimitIn(own, jsonIn(inventory.part("runtime-spec")));
+  if (openFiles === undefined) return found;
+  const replaced = note(
+    `containerd.openFiles takes the place of containerd's base_runtime_spec ${path}, which only limits open files; keep that file until the takeover has ended`,
+  );
+  return {
+    ...{ ...found, openFiles },
+    leaves: found.leaves.filter((leaf) => pathOf(leaf) !== setting),
+    remarks: [...found.remarks, replaced],
+  };
+}
+
+/** The limit of open files, if the spec has nothing else that containerd's own lacks. */
+function onlyLimitIn(own: unknown, usual: unknown): number | undefined {
+  if (!isTree(own) || !isTree(usual)) return undefined;
+  const [has, gets] = [own, usual].map((spec) => uncompared.reduce<Tree>(without, spec));
+  const limits = listAt(own, "process.rlimits");
+  const hard = valueAt(limits[0], "hard");
+  const isPlain =
+    isDeepStrictEqual(has, gets) &&
+    isDeepStrictEqual(limits, [{ type: "RLIMIT_NOFILE", hard, soft: hard }]);
+  return isPlain ? containerd.safeParse({ openFiles: hard }).data?.openFiles : undefined;
+}

@@ -1,0 +1,162 @@
+import { writeFileSync } from "node:fs";
+
+import { isMap, isScalar, parseDocument, Scalar } from "yaml";
+
+import { hostEntriesOf } from "../../../../config/facts/topology";
+import type { StackFile } from "../../../../config/sources/stackFile";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../../../config/sources/stackSettings";
+import { settingOf } from "../../../../config/sources/stackText";
+import { readConfiguration } from "../../../shared/project/configuration";
+import type { StackOptions } from "../../../shared/project/stack";
+import { withSecrets, type Secrets } from "../../../shared/setup/secrets";
+import { Failure } from "../../../shared/terminal/failure";
+import { say } from "../../../shared/terminal/print";
+import { withProgress } from "../../../shared/terminal/progress";
+import type { Finding } from "../description";
+import { linesOf } from "../report";
+import { effectsOf } from "./effects";
+import { ensureEmptyStack, findStack, type LostStack } from "./emptyStack";
+import {
+  digestsOf,
+  etcdCaOf,
+  firstFormatFindings,
+  readFormerState,
+  withNewId,
+} from "./firstFormat";
+import { readIdentities } from "./hostIdentity";
+import { keysOf } from "./keys";
+import { clusterIdOf, ownerFindings, reinstalledFindings } from "./owner";
+
+/** The stack whose state is lost. */
+export type OwnClusterOptions = Pick<StackOptions, "stack" | "configFile">;
+
+/**
+ * Lets a stack without resources manage the cluster that its stack file describes again: adds the cluster's id and keys to that file. It
+ * changes nothing on the hosts.
+ *
+ * @throws Failure
+ */
+export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void> {
+  const stack = findStack(options);
+  const { reference, name, fileName } = stack;
+  const former =
+    (await ensureEmptyStack(stack)) === "first format"
+      ? await readFormerState(reference)
+      : undefined;
+  const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
+  const settings = validated(stackFile);
+  refuseMaintenance(settings);
+
+  const { sshPrivateKey } = stackFile;
+  const identities = readIdentities({ settings, sshPrivateKey });
+  const hosts = (await withProgress("reading the hosts", identities)).map(withNewId);
+  const clusterId = clusterIdOf(hosts);
+  if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
+    throw new Failure(
+      `no control plane of ${fileName} has the keys of a cluster of kubeadm-ha; nothing was changed\n` +
+        "  fix: check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",
+    );
+  }
+  const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
+  const ofState = etcdCaOf(former, settings.spec);
+  const found = keysOf(settings.spec, { ...ofState, ...given }, hosts);
+  const keys = { ...found, added: { ...ofState, ...found.added } };
+  const findings = [
+    ...ownerFindings(settings, clusterId, hosts),
+    ...firstFormatFindings(settings.spec, clusterId, former, hosts),
+    ...keys.findings,
+    ...(keys.lacksEtcdCa ? reinstalledFindings(hosts) : []),
+  ];
+  const obstacles = findings.filter(({ kind }) => kind === "obstacle");
+  if (obstacles.length > 0) {
+    const heading = `${fileName} does not fit the cluster; nothing was changed:`;
+    throw new Failure([heading, ...obstacles.flatMap(linesOf)].join("\n"));
+  }
+  validated({
+    ...stackFile,
+    values: { ...stackFile.values, adopt: { ...settings.spec.adopt, clusterId } },
+    pki: JSON.stringify({ ...given, ...keys.added }),
+    encryptedKeys: [...stackFile.encryptedKeys, "pki"],
+  });
+
+  const secrets: Secrets = Object.keys(keys.added).length > 0 ? { pki: keys.added } : {};
+  const whole = withSecrets(
+    withAdopt(text, stack, clusterId, digestsOf(hosts)),
+    reference,
+    secrets,
+  );
+  writeFileSync(fileName, await withProgress("encrypting the keys", whole));
+  report(stack, clusterId, [...findings, ...effectsOf(settings, keys, hosts)]);
+  sayNext(stack, former !== undefined);
+}
+
+function validated(file: StackFile): StackSettings {
+  try {
+    return resolveSettings(file);
+  } catch (error) {
+    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
+  }
+}
+
+/** Such a host keeps what the state has of it, and this state has nothing. */
+function refuseMaintenance({ spec }: StackSettings): void {
+  const names = hostEntriesOf(spec).flatMap(({ host }) => (host.maintenance ? host.name : []));
+  if (names.length === 0) return;
+  throw new Failure(
+    `a state cannot be rebuilt while hosts are in maintenance: ${names.join(", ")}; nothing was changed\n` +
+      "  fix: bring them back and remove `maintenance: true`, or switch them off for good and set `gone: true` instead",
+  );
+}
+
+function withAdopt(
+  text: string,
+  { project }: LostStack,
+  clusterId: string,
+  digests: ReadonlyMap<string, string>,
+): string {
+  const document = parseDocument(text);
+  const config = document.get("config");
+  const keys = isMap(config)
+    ? config.items.map(({ key }) => String(isScalar(key) && key.value))
+    : [];
+  const key = keys.find((one) => settingOf(one, project.name) === "adopt") ?? "adopt";
+  // Pulumi would take some ids and digests for numbers.
+  const quoted = (value: string): Scalar =>
+    Object.assign(new Scalar(value), { type: Scalar.QUOTE_DOUBLE });
+  document.setIn(["config", key, "clusterId"], quoted(clusterId));
+  for (const [name, digest] of digests) {
+    document.setIn(["config", key, "hosts", name], quoted(digest));
+  }
+  return document.toString({ lineWidth: 0 });
+}
+
+function report({ fileName }: LostStack, id: string, all: readonly Finding[]): void {
+  const listOf = (kind: Finding["kind"]): string[] =>
+    all.filter((one) => one.kind === kind).flatMap(linesOf);
+  const [restarts, notes] = [listOf("restart"), listOf("note")];
+  say(`${fileName} now has the id and the keys of the cluster ${id}. No host was changed.`);
+  say(
+    `The first \`pulumi up\` restarts${restarts.length > 0 ? ":" : " nothing."}`,
+    ...restarts,
+    "It also applies whatever the stack file, or this release of kubeadm-ha, has changed since the last run.",
+  );
+  if (notes.length > 0) say("Notes:", ...notes);
+}
+
+function sayNext({ reference }: LostStack, hasFormerState: boolean): void {
+  say(
+    hasFormerState
+      ? "Do not run `pulumi destroy` now: the stack still has its former state, which would erase the hosts. Save that state, and give it up."
+      : "Never use a copy of the former state again, should one turn up: it would manage the same hosts, and its `pulumi destroy` would erase them.",
+  );
+  const givingUp = ["pulumi stack export --file former-state.json", "pulumi state delete --all"];
+  const commands = [...(hasFormerState ? givingUp : []), "pulumi up", "kubeadm-ha backup"];
+  say("Next:", ...commands.map((command) => `  ${command} --stack ${reference}`));
+  say(
+    "When `pulumi up` has succeeded, remove the section adopt: with it, a run on any empty state would take the hosts.",
+  );
+}

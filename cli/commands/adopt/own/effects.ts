@@ -1,0 +1,135 @@
+// What the first `pulumi up` changes in a cluster whose stack had lost its state. Its preview cannot tell: there, every step is new.
+import { X509Certificate } from "node:crypto";
+
+import { coerce, minor } from "semver";
+
+import { groupBy } from "../../../../components/plan/groupBy";
+import { encryptionArgument } from "../../../../components/render/kubernetes/encryption";
+import { specOfHost } from "../../../../config/facts/ownSettings";
+import { etcdHostsOf, loadBalancerHostsOf } from "../../../../config/facts/topology";
+import { ownArguments } from "../../../../config/profile/withProfile";
+import type { Spec } from "../../../../config/schema/spec";
+import { encryptionFile } from "../../../../config/sources/controlPlaneFiles";
+import type { StackSettings } from "../../../../config/sources/stackSettings";
+import type { Finding } from "../description";
+import type { HostIdentity } from "./hostIdentity";
+import type { Keys } from "./keys";
+
+/** The restarts, and what else is not as it was. */
+export function effectsOf(
+  { spec, logins }: StackSettings,
+  keys: Keys,
+  hosts: readonly HostIdentity[],
+): Finding[] {
+  const controlPlanes = hosts.filter(({ texts }) => texts.has("api-server"));
+  const where = (test: (text: (section: string) => string) => boolean): string[] =>
+    controlPlanes
+      .filter(({ texts }) => test((section) => texts.get(section) ?? ""))
+      .map(({ host }) => host.name);
+  const { version } = spec.kubernetes;
+  const isKeyWanted = ownArguments(spec, "apiServer").every(([one]) => one !== encryptionArgument);
+  const reloads = spec.loadBalancer.kind === "haproxy" && "ca.crt" in keys.added;
+  return [
+    ...(keys.lacksEtcdCa ? etcdCaEffects(spec) : []),
+    ...on(
+      where((text) => !text("api-server").includes(`:v${version}\n`)),
+      "restart",
+      `the whole cluster changes to Kubernetes ${version}, which the stack file has and these API servers do not`,
+    ),
+    ...kubeletEffects(spec, hosts),
+    ...on(
+      where((text) => isRenewed(spec, text("pki/apiserver.crt"))),
+      "restart",
+      "the certificates are renewed, because the stack no longer knows when they are due: the controller manager, the scheduler, and up to Kubernetes 1.35 the API server",
+    ),
+    ...on(
+      where(
+        (text) =>
+          isKeyWanted &&
+          (text("encryption") !== "" || spec.profile === "hardened") &&
+          !text("api-server").includes(encryptionFile),
+      ),
+      "restart",
+      "the API server, twice, which begins to encrypt Secrets",
+    ),
+    ...(spec.metricsServer
+      ? [{ kind: "restart", hosts: [], what: "metrics-server, with a new certificate" } as const]
+      : []),
+    ...on(
+      reloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
+      "note",
+      "HAProxy reloads its settings, and keeps its connections for up to 15 minutes",
+    ),
+    ...on(
+      spec.ssh.trustOnFirstUse
+        ? [...logins].flatMap(([name, { hostKey }]) => (hostKey === undefined ? name : []))
+        : [],
+      "note",
+      "the SSH host key was pinned in the state; this command has not checked it, and `pulumi up` trusts the one that it sees",
+    ),
+  ];
+}
+
+function etcdCaEffects(spec: Spec): Finding[] {
+  const inTurn = (
+    hosts: readonly { readonly name: string }[],
+    enough: number,
+    what: string,
+  ): Finding[] =>
+    on(
+      hosts.map(({ name }) => name),
+      "restart",
+      hosts.length < enough
+        ? `${what}; the API is unavailable meanwhile`
+        : `${what}, one host after the other`,
+    );
+  const what =
+    "etcd gets a new CA, because the key of its former one was only in the state; clients of your own need the new files in /etc/etcd/pki";
+  return [
+    ...inTurn(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
+    ...inTurn(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
+    { kind: "note", hosts: [], what },
+  ];
+}
+
+/** The run renews those that would end before the new state's first renewal (components/resources/pki/renewal.ts). */
+function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
+  const { validityHours, earlyRenewalHours } = kubernetes.certificates;
+  // The run may follow a day later.
+  const limit = Date.now() + (validityHours - earlyRenewalHours + 24) * 3_600_000;
+  return certificate !== "" && Date.parse(new X509Certificate(certificate).validTo) < limit;
+}
+
+function on(hosts: readonly string[], kind: Finding["kind"], what: string): Finding[] {
+  return hosts.length === 0 ? [] : [{ kind, hosts, what }];
+}
+
+// Compares the workers' kubelets with the stack file, which is all that says which pools are held back once the state is lost.
+/** What the first run does to workers whose kubelets do not have the version that the stack file asks of them. */
+function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
+  const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
+    const running = coerce(texts.get("kubelet"))?.version;
+    const wanted = specOfHost(spec, host).kubernetes.version;
+    if (role !== "worker" || running === undefined || running === wanted) return [];
+    return [{ ...effectOf(running, wanted), hosts: [host.name] }];
+  });
+  return groupBy(effects, ({ what }) => what).flatMap(([, all]) =>
+    all.slice(0, 1).map((one) => ({ ...one, hosts: all.flatMap((each) => each.hosts) })),
+  );
+}
+
+function effectOf(running: string, wanted: string): Omit<Finding, "hosts"> {
+  if (minor(wanted) < minor(running)) {
+    return {
+      kind: "note",
+      what: `the kubelet has ${running} and cannot go back to ${wanted}, so the run will be refused`,
+      fix: `set kubernetes.version, and the pool's kubeletVersion if there is one, to ${running} or later`,
+    };
+  }
+  const drain = minor(wanted) === minor(running) ? "" : ", after a drain";
+  return {
+    kind: "restart",
+    what: `the kubelet, which changes from ${running} to ${wanted}${drain}`,
+    fix: `if these workers were held back, first give their pool \`kubeletVersion: ${running}\``,
+  };
+}

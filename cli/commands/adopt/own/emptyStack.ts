@@ -1,0 +1,110 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { isOfFirstFormat } from "../../../../components/state/urns";
+import {
+  fileOfStack,
+  projectAt,
+  selectedStack,
+  stackOfFile,
+  stacksOf,
+  type Project,
+} from "../../../shared/project/project";
+import { runPulumi } from "../../../shared/project/pulumi";
+import { readPulumiYaml } from "../../../shared/project/pulumiYaml";
+import type { StackOptions } from "../../../shared/project/stack";
+import { refuseNewerState } from "../../../shared/project/state";
+import { Failure } from "../../../shared/terminal/failure";
+
+/** A stack that has a stack file, and perhaps no state. */
+export interface LostStack {
+  readonly project: Project;
+  /** As Pulumi's commands take it, perhaps with an organization in front. */
+  readonly reference: string;
+  readonly name: string;
+  readonly fileName: string;
+}
+
+/**
+ * Finds the stack and its file, without Pulumi. Default: the selected stack, or else the only one with a file.
+ *
+ * @throws Failure
+ */
+export function findStack({ stack, configFile }: StackOptions): LostStack {
+  const project = projectAt(process.cwd());
+  const otherwise = "to take over a cluster that kubeadm-ha has not created, name a control plane";
+  if (project === undefined) {
+    throw new Failure(
+      `there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project of the stack whose state is lost; ${otherwise}`,
+    );
+  }
+  if (project.readsStackFile === false) {
+    throw new Failure(
+      'the program does not take its cluster from a stack file\n  fix: pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/lost-state.md, "Without a copy"',
+    );
+  }
+  const all = stacksOf(project);
+  const reference =
+    stack ??
+    stackOfFile(configFile ?? "") ??
+    selectedStack(project) ??
+    (all.length === 1 ? all[0] : undefined);
+  const name = path.basename(reference ?? "");
+  const fileName = configFile ?? fileOfStack(project, name);
+  if (reference !== undefined && existsSync(fileName))
+    return { project, reference, name, fileName };
+  const problem = reference === undefined ? "no stack is selected" : `there is no ${fileName}`;
+  const fix = all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "put its file here";
+  throw new Failure(`${problem}\n  fix: to rebuild a stack's state, ${fix}; ${otherwise}`);
+}
+
+/**
+ * Creates the stack if Pulumi does not know it, because only then it decrypts the file's secrets.
+ *
+ * @returns whether it has a state of format 1, which is of no use but for its keys.
+ * @throws Failure if it has other resources.
+ */
+export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "first format"> {
+  const { reference } = stack;
+  const exported = await runPulumi(["stack", "export", "--stack", reference]).catch(
+    (error: unknown) => {
+      if (error instanceof Failure && error.message.includes("no stack named")) return undefined;
+      throw error;
+    },
+  );
+  if (exported === undefined) return createStack(stack).then(() => "empty");
+  const resources = (JSON.parse(exported) as Exported).deployment?.resources ?? [];
+  refuseNewerState(resources);
+  if (resources.some(({ urn = "" }) => isOfFirstFormat(urn))) return "first format";
+  // A run that has failed at once leaves only Pulumi's own.
+  const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));
+  if (length === 0) return "empty";
+  throw new Failure(
+    `the stack ${reference} has a state with ${length} resources; nothing was changed\n` +
+      "  fix: if `pulumi up` works, there is nothing to rebuild. If the state is of no use, as that of a run whose hosts have all refused it,\n" +
+      "  save it and remove it, which touches no host, and then run this command again:\n" +
+      `    pulumi stack export --stack ${reference} --file former-state.json\n` +
+      `    pulumi stack rm ${reference} --force --preserve-config`,
+  );
+}
+
+interface Exported {
+  readonly deployment?: {
+    readonly resources?: readonly { readonly type: string; readonly urn?: string }[] | null;
+  } | null;
+}
+
+/** `pulumi stack init` writes the stack's usual file anew, without its comments. So that file is put back. */
+async function createStack({ project, reference, name, fileName }: LostStack): Promise<void> {
+  const { top } = readPulumiYaml(path.resolve(fileName), fileName);
+  const provider = top["secretsprovider"] ?? ("encryptionsalt" in top ? "passphrase" : undefined);
+  const options = typeof provider === "string" ? [`--secrets-provider=${provider}`] : [];
+  const usual = fileOfStack(project, name);
+  const former = existsSync(usual) ? readFileSync(usual) : undefined;
+  try {
+    await runPulumi(["stack", "init", reference, ...options]);
+  } finally {
+    if (former === undefined) rmSync(usual, { force: true });
+    else writeFileSync(usual, former);
+  }
+}

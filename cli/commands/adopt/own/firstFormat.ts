@@ -1,0 +1,125 @@
+// What is different for a cluster of version 0.1.0, whose state and hosts have format 1.
+import { isOfFirstFormat, nameIn } from "../../../../components/state/urns";
+import type { Role } from "../../../../config/facts/topology";
+import type { Spec } from "../../../../config/schema/spec";
+import { sha256Of } from "../../../../config/sha256";
+import { runPulumi } from "../../../shared/project/pulumi";
+import { revealed, type StateResource } from "../../../shared/project/state";
+import type { Finding } from "../description";
+import type { HostIdentity } from "./hostIdentity";
+
+/** The id that such a cluster gets. Hosts recognize their stack by it: see `is_former_id` in components/scripts/host/adoptee.sh. */
+export function idAfterFirstFormat(formerId: string): string {
+  return sha256Of(`after format 1: ${formerId}\n`).slice(0, 16);
+}
+
+/** A host of format 1 as if its marker had the new id already; any other as it is. */
+export function withNewId(host: HostIdentity): HostIdentity {
+  const { marker, texts } = host;
+  if (marker === undefined || !texts.has("first-format")) return host;
+  return { ...host, marker: { ...marker, cluster: idAfterFirstFormat(marker.cluster) } };
+}
+
+/** The entries of `adopt.hosts` for the hosts of format 1. */
+export function digestsOf(hosts: readonly HostIdentity[]): ReadonlyMap<string, string> {
+  return new Map(
+    hosts.flatMap(({ host, texts }) => {
+      const digest = texts.get("first-format")?.trim();
+      return digest === undefined ? [] : [[host.name, digest] as const];
+    }),
+  );
+}
+
+/** What a state of format 1 knows of its cluster. */
+export interface FormerState {
+  readonly clusterId: string | undefined;
+  /** The certificate and the key of etcd's CA, as entries of the secret `pki`; none if the state lacks one of them. */
+  readonly etcdCa: Readonly<Record<string, string>>;
+}
+
+/** Reads a stack's state of format 1. @throws Failure with Pulumi's message. */
+export async function readFormerState(stack: string): Promise<FormerState> {
+  return formerStateIn(await runPulumi(["stack", "export", "--show-secrets", "--stack", stack]));
+}
+
+/** Reads a state of format 1 from what `pulumi stack export --show-secrets` prints. */
+function formerStateIn(exported: string): FormerState {
+  const { deployment } = JSON.parse(exported) as {
+    deployment: { resources: Partial<StateResource>[] };
+  };
+  const own = deployment.resources.filter(({ urn = "" }) => isOfFirstFormat(urn));
+  const pki = own.find(({ type }) => type === "kubeadm-ha:index:ClusterPki");
+  const cluster = nameIn(pki?.urn ?? "").replace(/-pki$/, "");
+  const output = (type: string, name: string, key: string): string | undefined => {
+    const found = own.find(({ urn }) => urn?.endsWith(`:${type}::${cluster}-${name}`));
+    return revealed(found?.outputs?.[key]) as string | undefined;
+  };
+  const certificate = output("SelfSignedCert", "etcd-ca", "certPem");
+  const key = output("PrivateKey", "etcd-ca", "privateKeyPem");
+  return {
+    clusterId: output("RandomId", "id", "hex"),
+    etcdCa: certificate && key ? { "etcd/ca.crt": certificate, "etcd/ca.key": key } : {},
+  };
+}
+
+/** The entries of the secret `pki` that only the state has: no host has the key of an external etcd's CA. */
+export function etcdCaOf(state: FormerState | undefined, { etcd }: Spec): FormerState["etcdCa"] {
+  return state !== undefined && etcd.topology === "external" ? state.etcdCa : {};
+}
+
+/** What stands in the way of the conversion, and what it does. Nothing if neither the state nor a host has format 1. */
+export function firstFormatFindings(
+  spec: Spec,
+  clusterId: string,
+  state: FormerState | undefined,
+  all: readonly HostIdentity[],
+): Finding[] {
+  const hosts = all.filter(({ texts }) => texts.has("first-format"));
+  const on = (those: readonly HostIdentity[], finding: Omit<Finding, "hosts">): Finding[] =>
+    those.length === 0 ? [] : [{ ...finding, hosts: those.map(({ host }) => host.name) }];
+  const withRole = (...roles: Role[]): HostIdentity[] =>
+    hosts.filter(({ role }) => roles.includes(role));
+  const restart = (those: readonly HostIdentity[], what: string): Finding[] =>
+    on(those, { kind: "restart", what });
+  const inTurn = (those: readonly HostIdentity[], enough: number, what: string): Finding[] =>
+    restart(
+      those,
+      `${what}${those.length < enough ? "; the API is unavailable meanwhile" : ", one host after the other"}`,
+    );
+  const nodes = withRole("control-plane", "worker");
+  const isOfOthers = state !== undefined && idAfterFirstFormat(state.clusterId ?? "") !== clusterId;
+  return [
+    ...on(isOfOthers ? all.filter(({ role }) => role === "control-plane") : [], {
+      kind: "obstacle",
+      what: "the stack's state is that of another cluster than the one that runs here",
+      fix: "correct the addresses in the stack file, or choose the right stack",
+    }),
+    ...on(
+      [...nodes, ...withRole("etcd")].filter(({ texts }) => !texts.has("member")),
+      {
+        kind: "obstacle",
+        what: "has not finished its join",
+        fix: "let `pulumi up` succeed with your former version of kubeadm-ha first",
+      },
+    ),
+    ...nodes.flatMap((node) => {
+      const edited = node.texts.get("edited")?.trim().split("\n");
+      return on(edited === undefined ? [] : [node], {
+        kind: "note",
+        what: `changed after the join, and OVERWRITTEN by the first run: ${edited?.join(", ") ?? ""}`,
+        fix: "move your edits into the stack file first (kubeadm-ha/docs/operate/changing-settings.md)",
+      });
+    }),
+    ...inTurn(withRole("etcd"), 3, "etcd"),
+    ...inTurn(
+      withRole("control-plane"),
+      2,
+      `${spec.etcd.topology === "stacked" ? "etcd, " : ""}the API server, the controller manager and the scheduler`,
+    ),
+    ...restart(nodes, "containerd and the kubelet, but not your pods"),
+    ...restart(
+      spec.network.cni.plugin === "flannel" ? nodes : [],
+      "flannel, one node after the other; it then uses the interface with the node's address",
+    ),
+  ];
+}

@@ -1,0 +1,59 @@
+import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
+import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
+import { forAll } from "../../../shared/hosts/forAll";
+import { sectionsIn } from "../../../shared/hosts/sections";
+import { StackHosts } from "../../../shared/hosts/stackHosts";
+import type { Stack } from "../../../shared/project/stack";
+import { Failure, Unreachable } from "../../../shared/terminal/failure";
+
+/** Whose a host is. */
+export interface Marker {
+  readonly cluster: string;
+  readonly name: string;
+  readonly role: string;
+}
+
+/** What a host of the stack file knows of its cluster. */
+export interface HostIdentity extends HostEntry {
+  /** A new or reinstalled machine has none. */
+  readonly marker: Marker | undefined;
+  /** The sections of the step `read-identity`, by name. Some are secret. */
+  readonly texts: ReadonlyMap<string, string>;
+}
+
+/** Milliseconds for one host. */
+const timeLimit = 120_000;
+
+/**
+ * Asks all hosts of the stack file but the lost ones.
+ *
+ * @throws Failure if one does not answer.
+ */
+export function readIdentities(
+  stack: Pick<Stack, "settings" | "sshPrivateKey">,
+): Promise<readonly HostIdentity[]> {
+  const hosts = new StackHosts(stack);
+  return forAll(hostEntriesOf(stack.settings.spec), async (entry) => {
+    const { name, address } = entry.host;
+    const files =
+      entry.role === "control-plane" ? [...ownKeyNames.flatMap(filesOf), "apiserver.crt"] : [];
+    const parameters = { HOST_NAME: name, ADDRESS: address, FILES: files.join(" ") };
+    const printed = await hosts
+      .inspect(name, "read-identity", parameters, AbortSignal.timeout(timeLimit))
+      .catch((error: unknown) => {
+        if (!(error instanceof Unreachable)) throw error;
+        throw new Failure(
+          `${error.message}\n  fix: start the host, or correct its entry; if it is lost for good, set \`gone: true\` there`,
+        );
+      });
+    const texts = sectionsIn(printed);
+    return { ...entry, marker: markerIn(texts.get("marker")), texts };
+  });
+}
+
+function markerIn(text: string | undefined): Marker | undefined {
+  if (text === undefined) return undefined;
+  const field = (key: string): string =>
+    new RegExp(`^${key}=([\\w.-]+)$`, "m").exec(text)?.[1] ?? "";
+  return { cluster: field("cluster"), name: field("name"), role: field("role") };
+}

@@ -1,0 +1,79 @@
+import { encryptionKeysIn } from "../../../../components/render/kubernetes/encryption";
+import type { Spec } from "../../../../config/schema/spec";
+import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
+import { filesOf, ownKeyNames, parseOwnKeys, pathOf } from "../../../../config/sources/ownKeys";
+import type { Finding } from "../description";
+import type { HostIdentity } from "./hostIdentity";
+
+type Files = Readonly<Record<string, string>>;
+
+/** The cluster's keys. */
+export interface Keys {
+  /** The entries that the secret `pki` lacks. */
+  readonly added: Files;
+  /** The key of an external etcd's CA was only in the state. */
+  readonly lacksEtcdCa: boolean;
+  readonly findings: readonly Finding[];
+}
+
+/**
+ * Finds the keys that the control planes use.
+ *
+ * @param given the entries that the secret `pki` has already. They must be the same keys.
+ */
+export function keysOf(spec: Spec, given: Files, hosts: readonly HostIdentity[]): Keys {
+  const members = hosts.filter(({ texts }) => texts.has("pki/ca.key"));
+  const names = members.map(({ host }) => host.name);
+  const isStacked = spec.etcd.topology === "stacked";
+  const wanted = ownKeyNames.filter((name) => isStacked || name !== "etcd/ca");
+  const added: Record<string, string> = {};
+  const findings: Finding[] = [];
+  const obstacle = (what: string, fix: string): void =>
+    void findings.push({ kind: "obstacle", hosts: names, what, fix });
+
+  /** @returns the text that all control planes with this file have. */
+  const agreed = (file: string, texts: readonly (string | undefined)[]): string | undefined => {
+    const [text, ...others] = new Set(texts.filter((one) => one !== undefined));
+    if (others.length > 0) {
+      obstacle(`the control planes differ in ${file}`, "copy the right file to all of them");
+    }
+    return text;
+  };
+  const refuseGiven = (file: string): void =>
+    obstacle(
+      `${pathOf(file)} of the stack file is not the cluster's`,
+      `remove it, a CA with its certificate: pulumi config rm --path '${pathOf(file)}'`,
+    );
+
+  const found: Record<string, string> = {};
+  for (const file of wanted.flatMap(filesOf)) {
+    const path = `/etc/kubernetes/pki/${file}`;
+    const texts = members.map(({ texts }) => texts.get(`pki/${file}`));
+    const text = agreed(path, texts);
+    if (text !== undefined) found[file] = text;
+    else obstacle(`no control plane has ${path}`, "put a copy of the file there");
+  }
+  const [ofHosts, ofStack] = [found, given].map((files) => parseOwnKeys(JSON.stringify(files)));
+  for (const name of wanted) {
+    const own = ofStack?.get(name)?.publicPart;
+    if (own === undefined) for (const file of filesOf(name)) added[file] = found[file] ?? "";
+    else if (own !== ofHosts?.get(name)?.publicPart) refuseGiven(`${name}.key`);
+  }
+  const etcdCa = isStacked ? undefined : ofStack?.get("etcd/ca")?.publicPart.trim();
+  const lacksIt = ({ texts }: HostIdentity): boolean =>
+    texts.get("pki/etcd/ca.crt")?.includes(etcdCa ?? "") === false;
+  if (members.some(lacksIt)) refuseGiven("etcd/ca.key");
+
+  const encryptionKey = agreed(
+    "the key for Secrets",
+    members.map(({ texts }) => encryptionKeysIn(texts.get("encryption") ?? "")),
+  );
+  if (encryptionKey !== undefined) {
+    if (!(encryptionKeyFile in given)) added[encryptionKeyFile] = encryptionKey;
+    else if (encryptionKeyIn(given[encryptionKeyFile]) !== encryptionKey) {
+      refuseGiven(encryptionKeyFile);
+    }
+  }
+  const lacksEtcdCa = spec.etcd.topology === "external" && etcdCa === undefined;
+  return { added, lacksEtcdCa, findings };
+}

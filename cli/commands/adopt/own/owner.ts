@@ -1,0 +1,149 @@
+// Whether the hosts are one cluster, and the one that the stack file describes.
+import { restoreId } from "../../../../components/state/restoreProgress";
+import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
+import type { StackSettings } from "../../../../config/sources/stackSettings";
+import type { Finding } from "../description";
+import type { HostIdentity } from "./hostIdentity";
+
+/** The id in the marker of the first control plane that has one; `undefined` if none has. */
+export function clusterIdOf(hosts: readonly HostIdentity[]): string | undefined {
+  return hosts
+    .filter(({ role }) => role === "control-plane")
+    .map(({ marker }) => marker?.cluster)
+    .find((id) => /^[0-9a-f]{16}$/.test(id ?? ""));
+}
+
+/**
+ * The members and control planes that have been reinstalled. They can only join again with etcd's new CA, and until then the others must
+ * not wait for them.
+ */
+export function reinstalledFindings(hosts: readonly HostIdentity[]): Finding[] {
+  const recorded = [
+    ...recordedIn(hosts, "nodes").keys(),
+    ...recordedIn(hosts, "etcd-members").keys(),
+  ];
+  return hosts
+    .filter(({ role }) => role === "etcd" || role === "control-plane")
+    .filter(({ host, marker }) => marker === undefined && recorded.includes(host.name))
+    .map(({ host }) => ({
+      kind: "obstacle",
+      hosts: [host.name],
+      what: "has been reinstalled, and the replacement of etcd's CA would wait for it",
+      fix: "set `gone: true` in its entry, and remove that again after the first `pulumi up`",
+    }));
+}
+
+/** What the hosts say against the stack file. An older file would make the first run undo what has happened since. */
+export function ownerFindings(
+  settings: StackSettings,
+  clusterId: string,
+  hosts: readonly HostIdentity[],
+): Finding[] {
+  return [
+    ...hosts.flatMap((host) => markerFindings(settings, clusterId, host)),
+    ...memberFindings(settings, hosts, "nodes"),
+    ...(settings.spec.etcd.topology === "external"
+      ? memberFindings(settings, hosts, "etcd-members")
+      : []),
+    ...restoreFindings(settings, hosts),
+  ];
+}
+
+function markerFindings(
+  { spec }: StackSettings,
+  clusterId: string,
+  { host: { name }, role, marker }: HostIdentity,
+): Finding[] {
+  const hosts = [name];
+  const obstacle = (what: string, fix: string): Finding[] => [
+    { kind: "obstacle", hosts, what, fix },
+  ];
+  const isUnclaimed = marker === undefined || marker.cluster.startsWith("released-");
+  if (isUnclaimed && spec.adopt?.hosts[name] !== undefined) {
+    return [{ kind: "note", hosts, what: "is still to be taken over, as `adopt.hosts` says" }];
+  }
+  if (marker === undefined && name === firstControlPlaneOf(spec).name) {
+    return obstacle(
+      "is not of this cluster yet, and the first run starts from the first control plane",
+      "put a control plane of the cluster first in controlPlanes",
+    );
+  }
+  if (marker === undefined) {
+    return [{ kind: "note", hosts, what: "is not of this cluster yet, and joins as a new host" }];
+  }
+  if (marker.cluster !== clusterId) {
+    return obstacle(
+      isUnclaimed
+        ? "was released to plain kubeadm"
+        : `belongs to the cluster ${marker.cluster}, and the first control plane to ${clusterId}`,
+      "correct the host's address, or remove its entry from the stack file",
+    );
+  }
+  if (marker.name === name && marker.role === role) return [];
+  return obstacle(
+    `is ${marker.name} (${marker.role}) of the cluster, and ${name} (${role}) in the stack file`,
+    "give its entry that name and that role",
+  );
+}
+
+function memberFindings(
+  { spec, lostHosts }: StackSettings,
+  hosts: readonly HostIdentity[],
+  record: MemberRecord,
+): Finding[] {
+  const kind = record === "nodes" ? "node" : "etcd member";
+  const recorded = recordedIn(hosts, record);
+  if (recorded.size === 0) {
+    const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
+    return [{ kind: "note", hosts: [], what }];
+  }
+  const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
+  return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {
+    const entry = entries.find((one) => one.name === name);
+    if (entry !== undefined && entry.generation >= generation) return [];
+    const [what, fix] =
+      entry === undefined
+        ? [
+            `is missing in the stack file, so \`pulumi up\` would remove this ${kind} from the cluster`,
+            `add its entry, with the address ${address}; if the machine no longer exists, with \`gone: true\``,
+          ]
+        : [
+            "has a later generation than in the stack file, so `pulumi up` would take it for a replaced machine",
+            `set \`generation: ${generation}\` in its entry`,
+          ];
+    return [{ kind: "obstacle", hosts: [name], what, fix }];
+  });
+}
+
+type MemberRecord = "nodes" | "etcd-members";
+
+/** The members in a record of the cluster, by name. */
+function recordedIn(
+  hosts: readonly HostIdentity[],
+  record: MemberRecord,
+): ReadonlyMap<string, { readonly address: string; readonly generation: number }> {
+  const lines = hosts.flatMap(({ texts }) => texts.get(record)?.split("\n") ?? []);
+  return new Map(
+    lines.flatMap((line) => {
+      // Format 1 has the role before the address.
+      const [, name, address = "", generation = "1"] =
+        /^([a-z0-9.-]+) (?:[a-z-]+ )?([\d.]+)(?: \S*\/(\d+))?(?: |$)/.exec(line) ?? [];
+      return name === undefined
+        ? []
+        : [[name, { address, generation: Number(generation) }] as const];
+    }),
+  );
+}
+
+function restoreFindings({ spec }: StackSettings, hosts: readonly HostIdentity[]): Finding[] {
+  const id = restoreId(spec.restore);
+  if (id === "" || hosts.some(({ texts }) => texts.get("restored")?.trim() === id)) return [];
+  return [
+    {
+      kind: "obstacle",
+      hosts: [],
+      what: "the section `restore` is not that of the cluster's last restore, so `pulumi up` would replace etcd's data",
+      fix: "remove the section; if you want to restore, add it again after this command",
+    },
+  ];
+}

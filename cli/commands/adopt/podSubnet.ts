@@ -1,0 +1,78 @@
+// Calico and Cilium work without a podSubnet in kubeadm's record, but every stack has one.
+import { isIPv4, isIPv6 } from "node:net";
+
+import { Netmask } from "netmask";
+
+import { merge } from "../../../components/text/merge";
+import { ipv6Cidr } from "../../../config/schema/ipv6";
+import { cidr } from "../../../config/schema/values";
+import { listAt, valueAt } from "../../../config/tree";
+import type { Overrides } from "../../shared/setup/overrides";
+import type { Description, Finding } from "./description";
+import { isDualStack } from "./dualStack";
+import { obstacle, unchecked } from "./findings";
+import type { FoundCluster } from "./foundCluster";
+import { textAt } from "./record";
+
+const what = "the ConfigMap kubeadm-config has no podSubnet";
+const fix = "name the network that your pods have: --set network.podSubnet=10.244.0.0/16";
+const fixOfBoth = `${fix} --set network.ipv6.podSubnet=fd00:10:244::/56`;
+
+/** The cluster with the user's pod subnet, if its record has none. @throws Failure if that is invalid. */
+export function withPodSubnet(cluster: FoundCluster, overrides: Overrides): FoundCluster {
+  const podSubnet = hasPodSubnet(cluster) ? undefined : givenSubnets(cluster, overrides);
+  if (podSubnet === undefined) return cluster;
+  return { ...cluster, configuration: merge(cluster.configuration, { networking: { podSubnet } }) };
+}
+
+/** Checks the user's pod subnet, if the record has none. No setting comes from it. */
+export async function describePodSubnet(
+  cluster: FoundCluster,
+  overrides: Overrides,
+): Promise<Description> {
+  if (hasPodSubnet(cluster)) return { settings: {}, findings: [] };
+  const subnet = givenSubnets(cluster, overrides);
+  if (subnet === undefined)
+    return { settings: {}, findings: [obstacle([], what, fixFor(cluster))] };
+  const ofPods = await podsOutside(cluster, subnet).catch((error: unknown) => [
+    unchecked(`whether the pods' addresses are in ${subnet}`, error),
+  ]);
+  const change = `${what}, and gets ${subnet}; the pod network keeps its own settings`;
+  return { settings: {}, findings: [{ kind: "note", hosts: [], what: change }, ...ofPods] };
+}
+
+/** The user's pod subnet as kubeadm takes it; `undefined` unless the user has named one for each family of the cluster. */
+function givenSubnets({ configuration }: FoundCluster, overrides: Overrides): string | undefined {
+  const all = [
+    overrides.get("network.podSubnet", cidr),
+    ...(isDualStack(configuration) ? [overrides.get("network.ipv6.podSubnet", ipv6Cidr)] : []),
+  ];
+  return all.includes(undefined) ? undefined : all.join(",");
+}
+
+function fixFor({ configuration }: FoundCluster): string {
+  return isDualStack(configuration) ? fixOfBoth : fix;
+}
+
+function hasPodSubnet({ configuration }: FoundCluster): boolean {
+  return textAt(configuration, "networking.podSubnet") !== "";
+}
+
+async function podsOutside(cluster: FoundCluster, subnet: string): Promise<Finding[]> {
+  const pods = await cluster.get("/api/v1/pods?fieldSelector=status.phase%3DRunning");
+  const networks = subnet.split(",").map((one) => new Netmask(one));
+  const outside = listAt(pods, "items")
+    .filter((pod) => valueAt(pod, "spec.hostNetwork") !== true)
+    .flatMap((pod) => [textAt(pod, "status.podIP"), textAt(listAt(pod, "status.podIPs")[1], "ip")])
+    .filter((address) => isIPv4(address) || (networks.length > 1 && isIPv6(address)))
+    .filter((address) => !networks.some((network) => network.contains(address)));
+  if (outside.length === 0) return [];
+  const examples = outside.slice(0, 3).join(", ");
+  return [
+    obstacle(
+      [],
+      `running pods have addresses outside ${subnet}, such as ${examples}`,
+      fixFor(cluster),
+    ),
+  ];
+}

@@ -1,0 +1,155 @@
+import { jsonIn } from "../../../config/json";
+import { isTree, type Tree } from "../../../config/tree";
+import { Failure } from "../../shared/terminal/failure";
+import type { Finding } from "./description";
+import { withCanonicalSubnets } from "./dualStack";
+import { obstacle, obstacleOf } from "./findings";
+import { converting, moveWorkloads, withEndpoint } from "./fixes";
+import type { FoundCluster, FoundHost } from "./foundCluster";
+import type { Logins } from "./logins";
+import { nodesIn } from "./nodeObjects";
+import {
+  endpointIn,
+  isWithoutLoadBalancer,
+  readRecord,
+  versionIn,
+  withImpliedEndpoint,
+} from "./record";
+import {
+  endpointRefusals,
+  nodeRefusals,
+  pressureRefusals,
+  recordRefusals,
+  unfitNode,
+  versionDifferences,
+} from "./refusals";
+
+/** A cluster as far as it could be read. */
+export interface Reading {
+  /** `undefined` if the obstacles prevent a closer look. */
+  readonly cluster?: FoundCluster;
+  /** Whether a stack file could have its endpoint and its nodes. */
+  readonly isDescribable: boolean;
+  /** With the notes about the Nodes. */
+  readonly findings: readonly Finding[];
+}
+
+/** The static pod of a control plane's API server. */
+export const apiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+
+/** A host as the checks are to see it. */
+export type View = (host: FoundHost) => FoundHost;
+
+/** kubespray's file with the kubelet's arguments, which a conversion removes. */
+export const kubesprayVariables = "/etc/kubernetes/kubelet.env";
+
+/** Only kubespray writes both. */
+const ofKubespray = ["/etc/kubernetes/ssl/ca.crt", kubesprayVariables];
+
+/**
+ * Reads kubeadm's record and the Nodes from the first host, and logs in to all nodes.
+ *
+ * @throws Failure if that host or its API cannot be read.
+ */
+export async function readCluster(logins: Logins, view: View = (host) => host): Promise<Reading> {
+  const refused = (...findings: Finding[]): Reading => ({ isDescribable: false, findings });
+  const foreign = await foreignHost(view(logins.first));
+  if (foreign !== undefined) return refused(foreign);
+
+  const get = apiOf(view(logins.first));
+  const [record, list] = await Promise.all([readRecord(get), get("/api/v1/nodes")]);
+  const [nodes, version] = [nodesIn(list), versionIn(record)];
+  const configuration = withImpliedEndpoint(withCanonicalSubnets(record), nodes);
+  const fit = nodes.filter((node) => unfitNode(node).length === 0);
+  const ofRecord = recordRefusals(configuration, nodes);
+  const ofNodes = [
+    ...endpointRefusals(configuration, nodes),
+    ...nodeRefusals(configuration, nodes),
+  ];
+  const findings = [
+    ...[...ofRecord, ...nodes.flatMap(unfitNode), ...ofNodes],
+    ...versionDifferences(version, fit),
+    ...fit.flatMap(pressureRefusals),
+  ];
+  // Without one of the control planes, or with two nodes for one address, the describers would report what is not so.
+  const lacksControlPlane = nodes.some(
+    (node) => node.role === "control-plane" && !fit.includes(node),
+  );
+  const isAmbiguous = new Set(fit.map(({ address }) => address)).size < fit.length;
+  const lacksEndpoint = endpointIn(configuration).host === "";
+  if (ofRecord.length > 0 || lacksEndpoint || lacksControlPlane || isAmbiguous)
+    return refused(...findings);
+
+  const first = fit.find(
+    ({ role, address }) => role === "control-plane" && logins.firstAddresses.includes(address),
+  );
+  if (first === undefined) {
+    const what =
+      "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
+    const fix =
+      "name another control plane, or run `kubectl label node NODE node-role.kubernetes.io/control-plane=`";
+    return refused(...findings, obstacle([logins.first.name], what, fix));
+  }
+  const isDirect = isWithoutLoadBalancer(
+    configuration,
+    nodes.filter(({ role }) => role === "control-plane"),
+  );
+  logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
+  const ordered = [first, ...fit.filter((node) => node !== first)];
+  let hosts: readonly FoundHost[];
+  try {
+    hosts = (await logins.reach(ordered)).map(view);
+  } catch (error) {
+    const { what, fix = "" } = obstacleOf(error);
+    const other = fix.includes("--ssh ")
+      ? ""
+      : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
+    return refused(...findings, obstacle([], what, fix + other));
+  }
+  const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
+  const cluster: FoundCluster = {
+    ...{ version, configuration, get },
+    controlPlanes: found.filter(({ role }) => role === "control-plane"),
+    workers: found.filter(({ role }) => role === "worker"),
+    reach: (others) => logins.reach(others),
+  };
+  return { cluster, isDescribable: ofNodes.length === 0, findings };
+}
+
+async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
+  const needed = [apiServerManifest, "/etc/kubernetes/admin.conf"];
+  const files = await host.readFiles([...needed, ...ofKubespray]);
+  if (ofKubespray.every((file) => files.has(file))) {
+    return obstacle(
+      [host.name],
+      "kubespray has built this cluster: its keys, programs and proxies on localhost are not where kubeadm-ha manages them",
+      `${converting("A cluster of kubespray", withEndpoint)}; or ${moveWorkloads}`,
+    );
+  }
+  const missing = needed.filter((file) => !files.has(file));
+  if (missing.length === 0) return undefined;
+  return obstacle(
+    [host.name],
+    `is not a control plane of kubeadm: it has no ${missing.join(" and no ")}`,
+    `name a control plane; if kubeadm has not built the cluster, ${moveWorkloads}`,
+  );
+}
+
+/** The API as a control plane sees it. It is asked for each path once. */
+export function apiOf(host: FoundHost): FoundCluster["get"] {
+  const answers = new Map<string, Promise<Tree | undefined>>();
+  const ask = async (path: string): Promise<Tree | undefined> => {
+    const printed = await host.inspect("read-object", { API_PATH: path });
+    if (printed === "") return undefined;
+    const object = jsonIn(printed);
+    if (isTree(object)) return object;
+    throw new Failure(
+      `${host.name}: the API's answer for ${path} is no object\n  fix: check \`kubectl get --raw ${path}\` there`,
+    );
+  };
+  return (path) => {
+    const answer = answers.get(path) ?? ask(path);
+    answers.set(path, answer);
+    return answer;
+  };
+}

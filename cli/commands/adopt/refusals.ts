@@ -1,0 +1,189 @@
+import { parse } from "semver";
+
+import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+import { dottedName } from "../../../config/schema/values";
+import type { Tree } from "../../../config/tree";
+import type { Finding } from "./description";
+import { familyRefusals } from "./dualStack";
+import { obstacle } from "./findings";
+import {
+  converting,
+  installCommand,
+  joinControlPlane,
+  moveWorkloads,
+  removeNode,
+  setKubeletArgument,
+  whileDrained,
+  withEndpoint,
+} from "./fixes";
+import type { NodeFacts } from "./nodeObjects";
+import { endpointIn, isStacked, isWithoutLoadBalancer, otherKeysFolder, versionIn } from "./record";
+
+/** Why kubeadm's record rules the cluster out. */
+export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
+  const folder = otherKeysFolder(configuration);
+  return [
+    ...versionRefusals(versionIn(configuration)),
+    ...familyRefusals(configuration, nodes),
+    ...(folder === ""
+      ? []
+      : [
+          obstacle(
+            [],
+            `the cluster's keys are in ${folder} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
+            converting("Keys in another folder"),
+          ),
+        ]),
+  ];
+}
+
+function versionRefusals(version: string): Finding[] {
+  const { lowest, highest } = supportedMinors;
+  const { major = 0, minor = 0 } = parse(version) ?? {};
+  // The check of the new stack file refuses the unknown minor version, unless the user has allowed it.
+  if (major === 1 && minor >= lowest && minor <= unknownMinor) return [];
+  return [
+    obstacle(
+      [],
+      `the cluster has Kubernetes ${version || "of an unknown version"}, and kubeadm-ha supports 1.${lowest} to 1.${highest}`,
+      minor > highest
+        ? "update kubeadm-ha: `npm install PATH-OF-A-NEWER-TARBALL` (kubeadm-ha/docs/operate/updating.md)"
+        : `upgrade it to 1.${lowest} first, one minor version at a time. For each, put that version into apt's source of pkgs.k8s.io, and run \`apt-get update\`. Then on one node after the other, the control planes first: \`${installCommand("VERSION", "kubeadm")}\`; \`kubeadm upgrade apply vVERSION\` on the first and \`kubeadm upgrade node\` on the others; and while the node is drained, \`${installCommand("VERSION", "kubelet", "kubectl")} && systemctl restart kubelet\``,
+    ),
+  ];
+}
+
+/** Why no stack file can have the record's endpoint. */
+export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
+  const planes = nodes.filter(({ role }) => role === "control-plane");
+  if (isWithoutLoadBalancer(configuration, planes)) return [];
+  const { host } = endpointIn(configuration);
+  const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
+  const refusal = (why: string): Finding[] => [
+    obstacle([], `the cluster has no stable endpoint: ${why}`, fix),
+  ];
+  if (host === "") return refusal("the ConfigMap kubeadm-config has no controlPlaneEndpoint");
+  if (isLoopback(host)) {
+    return [
+      obstacle(
+        [],
+        `the cluster's controlPlaneEndpoint, ${host}, is each host itself`,
+        replaceProxy,
+      ),
+    ];
+  }
+  const single = planes.find(({ name, address, addresses }) =>
+    [name, address, ...addresses].includes(host),
+  );
+  return single === undefined
+    ? []
+    : refusal(`its controlPlaneEndpoint, ${host}, is the control plane ${single.name}`);
+}
+
+/** The fix for nodes that reach the API through themselves. */
+export const replaceProxy = `set up a load balancer, ${converting("A proxy on localhost", withEndpoint)}`;
+
+/** Whether a name or an address always means the host that uses it. */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127\.[\d.]+)$/.test(host);
+}
+
+/** Why a node's host is not even read. */
+export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts): Finding[] {
+  const refusal = (what: string, fix: string): Finding[] => [obstacle([name], what, fix)];
+  if (!isReady) {
+    return refusal(
+      "the Node is not Ready",
+      "repair what `kubectl describe node NODE` and `journalctl -u kubelet` on the node show; if the machine is gone, run `kubectl delete node NODE`",
+    );
+  }
+  if (system !== "linux")
+    return refusal(`runs ${system}, and kubeadm-ha only manages Linux`, removeNode);
+  if (address === "") {
+    return refusal(
+      "the Node has no IPv4 address as its InternalIP",
+      setKubeletArgument("node-ip", "ADDRESS"),
+    );
+  }
+  if (runtime.startsWith("containerd:")) return [];
+  return refusal(
+    `the container runtime is ${runtime.split(":")[0] ?? ""}, and kubeadm-ha only manages containerd`,
+    `${removeNode}; after the takeover, reinstall the machine and add it to the stack file, which gives it containerd`,
+  );
+}
+
+/** Such a node would fail the proof after its update (components/scripts/node/node-proof.sh). */
+export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
+  return pressures.map((pressure) =>
+    obstacle(
+      [name],
+      `the Node has ${pressure}, and so takes no test pod`,
+      "end that shortage (on the node: `df -h`, `free -m`, `ps -eL | wc -l`), and wait until `kubectl describe node NODE` no longer shows it",
+    ),
+  );
+}
+
+/** Why no stack file can have these nodes. */
+export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): Finding[] {
+  const misnamed = nodes.filter(({ name }) => !dottedName.safeParse(name).success);
+  const shared = nodes.filter(
+    ({ address }) =>
+      address !== "" && nodes.filter((other) => other.address === address).length > 1,
+  );
+  const { length: count } = nodes.filter(({ role }) => role === "control-plane");
+  return [
+    ...misnamed.map(({ name }) =>
+      obstacle(
+        [name],
+        "a stack file takes no Node's name that is an IP address, or has more than 63 characters",
+        `a Node cannot be renamed, so ${removeNode}. Then join it again: a worker with what \`kubeadm token create --print-join-command\` prints; for a control plane, ${joinControlPlane}. Add \`--node-name NAME\` to the join command`,
+      ),
+    ),
+    ...shared.map(({ name, address }) =>
+      obstacle(
+        [name],
+        `the Nodes have the same InternalIP, ${address}`,
+        `give each kubelet its host's own address: ${setKubeletArgument("node-ip", "ADDRESS")}`,
+      ),
+    ),
+    ...(isStacked(configuration) && count % 2 === 0
+      ? [
+          obstacle(
+            [],
+            `the cluster has ${count} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
+            `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
+          ),
+        ]
+      : []),
+  ];
+}
+
+/** Another minor version is an upgrade that is half done. Another patch release is replaced by the node's first update, without a drain. */
+export function versionDifferences(version: string, nodes: readonly NodeFacts[]): Finding[] {
+  const minorOf = (text: string): string => text.split(".", 2).join(".");
+  return nodes
+    .filter((node) => node.version !== version)
+    .map((node) => {
+      const what = `the kubelet has version ${node.version}, and the ConfigMap kubeadm-config has ${version}`;
+      const isNewer = node.version.localeCompare(version, "en", { numeric: true }) > 0;
+      const upgrade = `on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;
+      if (minorOf(node.version) === minorOf(version)) {
+        const fix = `to return to ${node.version}, raise kubernetes.version after the takeover`;
+        return {
+          kind: "note",
+          hosts: [node.name],
+          what: `${what}, which the takeover installs; containers keep running`,
+          ...(isNewer && { fix }),
+        };
+      }
+      const install = installCommand(version, "kubeadm", "kubelet", "kubectl");
+      const follow = whileDrained(
+        `put v${minorOf(version)} into apt's source of pkgs.k8s.io, run \`apt-get update && ${install} && kubeadm upgrade node\``,
+      );
+      return obstacle(
+        [node.name],
+        what,
+        isNewer ? `upgrade the control planes: ${upgrade}` : follow,
+      );
+    });
+}

@@ -1,0 +1,67 @@
+import { keyText } from "../../shared/setup/loginKeys";
+import { targetText } from "../../shared/setup/target";
+import { say } from "../../shared/terminal/print";
+import { indentedTable } from "../../shared/terminal/table";
+import type { Finding } from "./description";
+import type { FoundCluster, FoundHost } from "./foundCluster";
+import type { Logins } from "./logins";
+import { endpointIn, isStacked } from "./record";
+
+/** In the order of the report: what needs action is last, where the terminal still shows it. */
+const headings: Readonly<Record<Finding["kind"], string>> = {
+  restart: "The first `pulumi up` restarts, one host after the other:",
+  note: "Notes:",
+  loss: "Losses, which no setting expresses and the takeover would end:",
+  obstacle: "Obstacles:",
+};
+
+/** Shows the cluster and its hosts. */
+export function showCluster(
+  { version, configuration }: FoundCluster,
+  hosts: readonly FoundHost[],
+  logins: Logins,
+): void {
+  const { host, port } = endpointIn(configuration);
+  const { keyFile, bastion } = logins.access;
+  const rows = hosts.map((one) => [
+    one.name,
+    one.address,
+    one.role,
+    targetText(logins.loginOf(one)),
+  ]);
+  const through = bastion === undefined ? "" : `, through ${targetText(bastion)}`;
+  const facts = [
+    ["API", `https://${host}:${port}`],
+    ["etcd", isStacked(configuration) ? "stacked" : "external"],
+    ["login", `${keyText(keyFile)}${through}`],
+  ];
+  say(
+    ...[`Kubernetes ${version}:`, ...indentedTable(rows), "", ...indentedTable(facts)].map(
+      printable,
+    ),
+  );
+}
+
+/** Shows the findings by their kinds. */
+export function showFindings(findings: readonly Finding[]): void {
+  for (const [kind, heading] of Object.entries(headings)) {
+    const lines = findings.filter((finding) => finding.kind === kind).flatMap(linesOf);
+    if (lines.length > 0) say(heading, ...lines);
+  }
+}
+
+/** A finding as an entry of a list. */
+export function linesOf({ hosts, what, fix }: Finding): string[] {
+  const where = hosts.length === 0 ? "" : `${hosts.join(", ")}: `;
+  const text = `${where}${what}${fix === undefined ? "" : `\nfix: ${fix}`}`;
+  return text
+    .split("\n")
+    .map((line, i) =>
+      printable(`${i === 0 ? "  - " : "    "}${line.replace(/^ {2}fix: /, "fix: ")}`),
+    );
+}
+
+/** Findings quote hosts. Such a character would command the terminal, or end a comment in YAML. */
+function printable(line: string): string {
+  return line.replace(/[\p{Cc}\p{Zl}\p{Zp}\ufeff\ufffe\uffff]/gu, " ");
+}

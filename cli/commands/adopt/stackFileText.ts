@@ -1,0 +1,80 @@
+import { conflictWarnings } from "../../../config/checks/rules/all";
+import { validPartOf } from "../../../config/checks/validPart";
+import type { Role } from "../../../config/facts/topology";
+import { specSchema } from "../../../config/schema/spec";
+import { isTree, type Tree } from "../../../config/tree";
+import { commonLogin, withAccess } from "../../shared/setup/loginSettings";
+import type { Overrides } from "../../shared/setup/overrides";
+import { docsFolder } from "../../shared/setup/project";
+import { stackText } from "../../shared/setup/stackText";
+import type { WholeDescription } from "./describeCluster";
+import type { Finding } from "./description";
+import type { Logins } from "./logins";
+import { linesOf } from "./report";
+
+const comments = {
+  name: "kubeadm's clusterName. It cannot change.",
+  protect: "`pulumi destroy` refuses to erase the cluster.",
+  controlPlanes:
+    "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
+  staticPods: "Your static pods on all control planes: docs/configure/static-pods.md.",
+  loginUserKubeconfig:
+    "With true, ~/.kube/config of the login user on the control planes is replaced, and renewed from then on.",
+  adopt:
+    "What the first `pulumi up` takes over. Remove this section afterwards: docs/start/adopting.md.",
+};
+
+/** The text of the stack file without its secrets: the cluster as it is, with the user's settings over it. @throws Failure */
+export function stackFileText(
+  description: WholeDescription,
+  logins: Logins,
+  overrides: Overrides,
+): string {
+  const { hosts, settings, entries } = description;
+  const listOf = (role: Role): Tree[] =>
+    hosts
+      .filter((host) => host.role === role)
+      .map((host) => ({
+        ...{ name: host.name, address: host.address, ssh: logins.loginOf(host) },
+        ...(Object.hasOwn(entries, host.name) && entries[host.name]),
+      }));
+  const members = listOf("etcd");
+  const etcd = isTree(settings["etcd"]) ? settings["etcd"] : {};
+  const described = {
+    ...settings,
+    ssh: commonLogin(hosts.map((host) => logins.loginOf(host))),
+    ...(members.length > 0 && { etcd: { ...etcd, hosts: members } }),
+    controlPlanes: listOf("control-plane"),
+    workers: listOf("worker"),
+  };
+  const all = withAccess(overrides.applyTo(described), logins.access);
+  return stackText(inOrder(withItsNetworks(all)), docsFolder(), comments);
+}
+
+/** The losses that the user has accepted, as comments for the end of the stack file. */
+export function lossesText(losses: readonly Finding[]): string {
+  if (losses.length === 0) return "";
+  const lines = [
+    "This file does not express the following, which the takeover ends:",
+    ...losses.flatMap(linesOf),
+  ];
+  return `\n${lines.map((line) => `# ${line}\n`).join("")}`;
+}
+
+/** A running cluster keeps its networks, even those that a new one would be refused. */
+function withItsNetworks(settings: Tree): Tree {
+  const { network } = settings;
+  if (!isTree(network) || conflictWarnings(validPartOf(settings)).length === 0) return settings;
+  return {
+    ...settings,
+    network: { ...network, allowConflicts: network["allowConflicts"] ?? true },
+  };
+}
+
+/** The order of the reference, with the section that can be removed at the end. */
+function inOrder(settings: Tree): Tree {
+  const keys = [...Object.keys(specSchema.shape).filter((key) => key !== "adopt"), "adopt"];
+  return Object.fromEntries(
+    Object.entries(settings).sort(([one], [other]) => keys.indexOf(one) - keys.indexOf(other)),
+  );
+}

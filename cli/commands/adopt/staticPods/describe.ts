@@ -1,0 +1,149 @@
+import { isIPv4 } from "node:net";
+
+import {
+  listIn,
+  objectIn,
+  placeholdersIn,
+  podFor,
+  withSecrets,
+} from "../../../../config/facts/staticPods";
+import type { StaticPodSpec } from "../../../../config/schema/staticPods";
+import { valueAt } from "../../../../config/tree";
+import { Findings } from "../controlPlanes/findings";
+import { filled } from "../controlPlanes/settings";
+import type { Describer } from "../description";
+import type { FoundCluster, FoundHost } from "../foundCluster";
+import { endpointIn } from "../record";
+import { readPods, stillYours, type FoundPod } from "./read";
+import { PodSecrets } from "./secrets";
+import { PodValues, templateOf, wordPattern } from "./template";
+
+/** What all pods of a cluster share while they are described. */
+interface Context {
+  readonly hosts: readonly FoundHost[];
+  readonly findings: Findings;
+  readonly secrets: PodSecrets;
+  readonly values: PodValues;
+}
+
+/** Describes the static pods that all control planes have besides kubeadm's, as the setting `staticPods`. */
+export const describeStaticPods: Describer = async (cluster) => {
+  const hosts = cluster.controlPlanes;
+  const [findings, secrets, values] = [new Findings(), new PodSecrets(), new PodValues(hosts)];
+  const context = { hosts, findings, secrets, values };
+  const found = await Promise.all(hosts.map((host) => readPods(host, findings.about(host.name))));
+  const shared = onAllHosts(context, found, "the static pod", ({ manifest }) => manifest.path);
+  const addresses = shared.length === 0 ? [] : await endpointAddresses(cluster);
+  const staticPods = shared.map((copies) => {
+    const pod = entryOf(context, copies);
+    const virtualIp = addresses.find((address) => copies.every((copy) => moves(copy, address)));
+    reportEffects(context, pod, copies);
+    return { ...pod, ...(virtualIp !== undefined && { virtualIp }) };
+  });
+  return {
+    settings: staticPods.length === 0 ? {} : { staticPods },
+    entries: Object.fromEntries(
+      [...values.ofHosts].map(([name, staticPodValues]) => [name, { staticPodValues }]),
+    ),
+    secrets: filled({ secretFiles: secrets.entries }),
+    findings: findings.all,
+  };
+};
+
+/** For each path that all hosts have, their items. Other paths get a note. */
+function onAllHosts<T>(
+  { hosts, findings }: Context,
+  lists: readonly (readonly T[])[],
+  noun: string,
+  pathOf: (item: T) => string,
+): T[][] {
+  return [...new Set(lists.flat().map(pathOf))].flatMap((path) => {
+    const copies = lists.map((list) => list.find((item) => pathOf(item) === path));
+    if (copies.every((copy) => copy !== undefined)) return [copies];
+    const names = hosts.filter((_, i) => copies[i] !== undefined).map(({ name }) => name);
+    const reason = "not all control planes have it";
+    findings.about(...names)("note", stillYours(`${noun} ${path}`, reason));
+    return [];
+  });
+}
+
+/** @param copies one for each host. */
+function entryOf(context: Context, copies: readonly FoundPod[]): StaticPodSpec {
+  const { hosts, secrets } = context;
+  const values: Record<string, string> = {};
+  const template = (texts: readonly string[]): string =>
+    templateOf(texts, hosts, (word, variants) => context.values.add(word, variants, values));
+  const manifest = template(copies.map(({ manifest: { path, text } }) => secrets.hide(path, text)));
+  const ofHosts = copies.map(({ files }) => files);
+  const files = onAllHosts(context, ofHosts, "the file", ({ path }) => path).map((all) => {
+    const { path = "", mode } = all[0] ?? {};
+    const texts = all.map(({ text }) => secrets.hideInFile(path, text));
+    const isUsual = mode === "0644" && placeholdersIn(texts.join(), "secret").length === 0;
+    return { path, ...(!isUsual && { mode }), text: template(texts) };
+  });
+  return { name: copies[0]?.name ?? "", manifest, files, ...filled({ values }) };
+}
+
+/** The addresses of the endpoint that are not those of nodes. */
+async function endpointAddresses(cluster: FoundCluster): Promise<string[]> {
+  const { configuration, controlPlanes, workers } = cluster;
+  const { host } = endpointIn(configuration);
+  if (host === "") return [];
+  const printed = isIPv4(host)
+    ? host
+    : await controlPlanes[0]?.inspect("resolve-names", { NAMES: host });
+  const isOfNode = (address: string): boolean =>
+    address.startsWith("127.") ||
+    [...controlPlanes, ...workers].some((one) => one.address === address);
+  return (printed ?? "").split(/\s+/).filter((word) => isIPv4(word) && !isOfNode(word));
+}
+
+/** Whether a pod names an address, and may give it to its host. */
+function moves({ manifest, files }: FoundPod, address: string): boolean {
+  const pod = objectIn(manifest.text);
+  const rights = JSON.stringify(listIn(pod, "containers").map((one) => one["securityContext"]));
+  return (
+    valueAt(pod, "spec.hostNetwork") === true &&
+    /NET_ADMIN|"privileged":true/.test(rights) &&
+    [manifest, ...files].some(({ text }) => wordPattern(address).test(text))
+  );
+}
+
+/** Compares what each host will get with what it has. */
+function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly FoundPod[]): void {
+  const { hosts, findings, secrets, values } = context;
+  for (const [i, host] of hosts.entries()) {
+    const staticPodValues = values.ofHosts.get(host.name);
+    const { manifest, files } = podFor(pod, { ...host, staticPodValues }, hosts);
+    const had = copies[i];
+    const changed = [
+      ...(withSecrets(manifest.text, secrets.entries) === had?.running ? [] : [manifest]),
+      ...files.filter(({ path, text, mode }) => {
+        const file = had?.files.find((one) => one.path === path);
+        return file?.text !== withSecrets(text, secrets.entries) || file.mode !== mode;
+      }),
+    ].map(({ path }) => path);
+    if (changed.length > 0) {
+      const what = `the static pod ${pod.name}, because ${changed.join(" and ")} will have the form that all control planes share`;
+      findings.about(host.name)("restart", what);
+    }
+  }
+  const report = findings.about();
+  const text = [pod.manifest, ...pod.files.map((file) => file.text)].join("\n");
+  report(
+    "note",
+    `the static pod ${pod.name} and its files are in the setting staticPods, so change them there from now on`,
+  );
+  const own = placeholdersIn(text, "values").filter((name) => pod.values?.[name] === undefined);
+  if (own.length > 0)
+    report("note", `a new control plane needs staticPodValues in its entry: ${own.join(", ")}`);
+  const everything = JSON.stringify([pod, ...values.ofHosts.values()]).replaceAll("\\n", " ");
+  const named = hosts.filter(({ address }) => wordPattern(address).test(everything));
+  if (named.length > 0) {
+    report(
+      "note",
+      `staticPods has the addresses of ${named.map(({ name }) => name).join(", ")} as plain text, which does not follow new or removed control planes`,
+      "put placeholders there (kubeadm-ha/docs/configure/static-pods.md)",
+    );
+  }
+}

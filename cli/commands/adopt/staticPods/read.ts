@@ -1,0 +1,118 @@
+// Reads the user's static pods of one control plane, with the files that they mount.
+import { posix } from "node:path";
+
+import { YAMLException } from "js-yaml";
+
+import { faultOf } from "../../../../config/checks/rules/staticPods";
+import { staticPods as components } from "../../../../config/facts/ownSettings";
+import {
+  hostPathsIn,
+  isPodFilePath,
+  manifestsFolder,
+  objectIn,
+  placeholders,
+  type PodFile,
+} from "../../../../config/facts/staticPods";
+import { staticPods } from "../../../../config/schema/staticPods";
+import { valueAt } from "../../../../config/tree";
+import type { Report } from "../controlPlanes/findings";
+import { podIn } from "../controlPlanes/staticPod";
+import type { FoundHost } from "../foundCluster";
+
+/** One of the user's static pods, as a host has it. */
+export interface FoundPod {
+  /** Its name in the stack file. */
+  readonly name: string;
+  readonly manifest: PodFile;
+  /** The manifest's text on the host, which may differ from that for the stack file. */
+  readonly running: string;
+  readonly files: readonly PodFile[];
+}
+
+/** All settings and secrets of a stack together may have 128 KiB. */
+const largestBytes = 24 * 1024;
+const mostFiles = 20;
+
+/** The pods that the stack can take. Others get a note. */
+export async function readPods(host: FoundHost, report: Report): Promise<FoundPod[]> {
+  const pods: FoundPod[] = [];
+  for (const [path, running] of await host.readFiles([`${manifestsFolder}/*`])) {
+    const podName = valueAt(podIn(running), "metadata.name");
+    // `runningManifests` reports further manifests of kubeadm's own pods.
+    if (typeof podName !== "string" || Object.hasOwn(components, podName)) continue;
+    if (podName.startsWith("kubeadm-ha-")) continue;
+    // Only the first control plane has this file. Guides mount it there, because admin.conf has no rights during `kubeadm init`.
+    const text = running.replace(
+      /(\bpath"?: *["']?\/etc\/kubernetes\/)super-(admin\.conf)/g,
+      "$1$2",
+    );
+    const name = posix.basename(path).replace(/\.yaml$/, "");
+    const hindrance = manifestHindrance(path, name, text);
+    if (hindrance !== undefined) {
+      report("note", stillYours(`the static pod ${path}`, hindrance));
+      continue;
+    }
+    const files: PodFile[] = [];
+    for (const mounted of new Set(hostPathsIn(objectIn(text)))) {
+      const found = await mountedFiles(host, posix.resolve("/", mounted), report);
+      files.push(...found.filter((one) => !files.some((other) => other.path === one.path)));
+    }
+    pods.push({ name, running, manifest: { path, text, mode: "0600" }, files });
+  }
+  return pods;
+}
+
+/** The note for what the stack cannot take. */
+export function stillYours(what: string, reason: string): string {
+  return `you still manage ${what}, because ${reason}: a control plane that is added or reset later does not get it`;
+}
+
+function manifestHindrance(path: string, name: string, text: string): string | undefined {
+  if (!/\.(ya?ml|json)$/.test(path) || !staticPods.safeParse([{ name, manifest: text }]).success)
+    return "its name is not that of a file in YAML or JSON";
+  try {
+    const fault = faultOf(objectIn(text));
+    return textHindrance(text) ?? (fault && `a pod in staticPods ${fault}`);
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    return "it is not one valid YAML document";
+  }
+}
+
+function textHindrance(text: string): string | undefined {
+  if (text.includes("\0") || text.includes("\uFFFD")) return "it is not text";
+  if (Buffer.byteLength(text) > largestBytes) return "it is too large for a stack file";
+  return text.search(placeholders) < 0 ? undefined : "it has text that looks like a placeholder";
+}
+
+/** Sockets, data and the files of the system and of Kubernetes are no settings, and every host has its own. */
+async function mountedFiles(host: FoundHost, mounted: string, report: Report): Promise<PodFile[]> {
+  if (!isPodFilePath(mounted) || mounted === "/etc/kubernetes") return [];
+  const printed = await host.inspect("list-files", { FILE_PATH: mounted });
+  const listed = [...printed.matchAll(/^(\d+) (\S+) (\d+) (\/.*)$/gm)]
+    .map(([, mode = "", owner, bytes, path = ""]) => ({ mode: `0${mode}`, owner, bytes, path }))
+    .filter(({ path }) => isPodFilePath(path))
+    .toSorted((a, b) => a.path.localeCompare(b.path, "en"));
+  if (listed.length > mostFiles) {
+    report("note", stillYours(`the folder ${mounted}`, `it has more than ${mostFiles} files`));
+    return [];
+  }
+  const isSmall = ({ bytes }: (typeof listed)[number]): boolean => Number(bytes) <= largestBytes;
+  const texts = await host.readFiles(listed.filter(isSmall).map(({ path }) => path));
+  return listed.flatMap(({ path, mode, owner }) => {
+    const text = texts.get(path);
+    const file = { path, mode, text: text ?? "" };
+    const hindrance =
+      text === undefined
+        ? "it is too large for a stack file"
+        : owner !== "0:0"
+          ? "it does not belong to root"
+          : staticPods.safeParse([{ name: "pod", manifest: "pod", files: [{ ...file, text: "" }] }])
+                .success
+            ? textHindrance(text)
+            : "a stack file cannot have its name or its mode";
+    if (hindrance === undefined) return [file];
+    report("note", stillYours(`the file ${path}`, hindrance));
+    return [];
+  });
+}

@@ -1,0 +1,67 @@
+// Moves what looks like a secret from the texts of static pods into the secret `secretFiles`.
+import { posix } from "node:path";
+
+import { redactor } from "../../../shared/secrets/redact";
+
+const redact = redactor([]);
+
+/** The name of a container's variable whose value is secret. kube-vip's list of BGP peers has their passwords. */
+const secretVariable = /\bname"?: *["']?\w*(pass(word|wd)?|secret|token|bgp_peers)["',]*\s*$/i;
+
+/** The secrets of all static pods. Equal ones have one name. */
+export class PodSecrets {
+  private readonly names = new Map<string, string>();
+
+  /** A file's text with placeholders for its secrets. */
+  hide(path: string, text: string): string {
+    return text
+      .split("\n")
+      .map((line, i, lines) => {
+        const [start, end] = secretIn(line, [lines[i - 1], lines[i + 1]]) ?? [];
+        if (start === undefined) return line;
+        return (
+          line.slice(0, start) + this.placeholder(path, line.slice(start, end)) + line.slice(end)
+        );
+      })
+      .join("\n");
+  }
+
+  /** The text of a file that a pod mounts, with placeholders for its secrets. The file may be a key as a whole. */
+  hideInFile(path: string, text: string): string {
+    return text.includes("PRIVATE KEY") ? this.placeholder(path, text) : this.hide(path, text);
+  }
+
+  /** The entries for `secretFiles`. */
+  get entries(): Readonly<Record<string, string>> {
+    return Object.fromEntries([...this.names].map(([secret, name]) => [name, secret]));
+  }
+
+  private placeholder(path: string, secret: string): string {
+    const file = posix
+      .basename(path)
+      .replace(/[^\w.-]/g, "-")
+      .slice(-70);
+    const name = this.names.get(secret) ?? `pod-${file}-${this.names.size + 1}`;
+    this.names.set(secret, name);
+    return `{{secret.${name}}}`;
+  }
+}
+
+/** Where a line's secret begins and ends. @param neighbors a variable's name may be before or after its value. */
+function secretIn(
+  line: string,
+  [before = "", after = ""]: readonly (string | undefined)[],
+): readonly [number, number] | undefined {
+  const [, key, value = ""] = /^(\s*(?:- )?"?value"?: *["']?)(.*?)["']?,?\s*$/.exec(line) ?? [];
+  if (key !== undefined && value !== "" && secretVariable.test(key.includes("-") ? after : before))
+    return [key.length, key.length + value.length];
+  // An image's digest looks like a key.
+  const redacted = /\bimage"?:/.test(line) ? line : redact(line);
+  if (redacted === line) return undefined;
+  let [start, rest] = [0, 0];
+  while (start < line.length && line[start] === redacted[start]) start++;
+  while (start + rest < line.length && line.at(-1 - rest) === redacted.at(-1 - rest)) rest++;
+  // The beginning of a key in hexadecimal is not redacted.
+  start -= /[0-9a-f]{12}$/i.exec(line.slice(0, start))?.[0].length ?? 0;
+  return start < line.length - rest ? [start, line.length - rest] : undefined;
+}

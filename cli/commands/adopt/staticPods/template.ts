@@ -1,0 +1,143 @@
+// Turns the texts that the control planes have of one file into one text with placeholders.
+import type { HostAddress } from "../../../../config/schema/spec";
+
+/** The values of all static pods' placeholders. */
+export class PodValues {
+  /** Each control plane's `staticPodValues`, by its name. */
+  readonly ofHosts = new Map<string, Record<string, string>>();
+  private readonly names = new Set<string>();
+
+  constructor(private readonly hosts: readonly HostAddress[]) {}
+
+  /**
+   * Adds a value. What most hosts have becomes the pod's, and so that of new hosts.
+   *
+   * @param texts one for each host.
+   * @param ofPod the pod's `values`.
+   * @returns its placeholder.
+   */
+  add(word: string, texts: readonly string[], ofPod: Record<string, string>): string {
+    let name = word;
+    for (let i = 2; this.names.has(name); i++) name = `${word}${i}`;
+    this.names.add(name);
+    const usual = texts.find(
+      (one) => texts.filter((text) => text === one).length > texts.length / 2,
+    );
+    if (usual !== undefined) ofPod[name] = usual;
+    for (const [i, { name: host }] of this.hosts.entries()) {
+      const text = texts[i] ?? "";
+      if (text !== usual) this.ofHosts.set(host, { ...this.ofHosts.get(host), [name]: text });
+    }
+    return `{{values.${name}}}`;
+  }
+}
+
+/**
+ * One text from which each host gets its own.
+ *
+ * @param texts one for each host.
+ * @param valueFor makes a placeholder of what differs in another way than by the hosts' names and addresses.
+ */
+export function templateOf(
+  texts: readonly string[],
+  hosts: readonly HostAddress[],
+  valueFor: (word: string, texts: readonly string[]) => string,
+): string {
+  const listed = hosts.map((host, i) => withLists((texts[i] ?? "").split("\n"), host, hosts));
+  const isShared = (line: string): boolean =>
+    hosts.length > 1 && listed.every((lines) => lines.includes(line));
+  const all = hosts.map((host, i) =>
+    (listed[i] ?? []).map((line) => (isShared(line) ? line : general(line, host, "host"))),
+  );
+  const [first = []] = all;
+  if (all.some(({ length }) => length !== first.length)) {
+    const { before, middles, after } = split(all);
+    const texts = middles.map((lines) => lines.map((line) => `${line}\n`).join(""));
+    return before.map((line) => `${line}\n`).join("") + valueFor("lines", texts) + after.join("\n");
+  }
+  return first
+    .map((line, n) => {
+      const variants = all.map((lines) => lines[n] ?? "");
+      if (variants.every((one) => one === line)) return line;
+      const { before, middles, after } = split(variants.map((one) => one.split(/(\s+|["'=,;])/)));
+      // The name of a container's variable is in the line before its value.
+      const words = `${first[n - 1] ?? ""} ${before.join("").replace(/\bvalue:/, "")}`;
+      const word =
+        words
+          .replace(/\{\{.*?\}\}/g, "")
+          .match(/[A-Za-z][\w-]{0,40}/g)
+          ?.at(-1) ?? "value";
+      const values = middles.map((parts) => parts.join(""));
+      return before.join("") + valueFor(word, values) + after.join("");
+    })
+    .join("\n");
+}
+
+/** Separates what all lists have at their beginning and at their end. */
+function split(lists: readonly (readonly string[])[]): {
+  readonly before: readonly string[];
+  readonly middles: readonly (readonly string[])[];
+  readonly after: readonly string[];
+} {
+  const [first = []] = lists;
+  const shortest = Math.min(...lists.map(({ length }) => length));
+  const areEqual = (at: number): boolean => lists.every((list) => list.at(at) === first.at(at));
+  let [start, rest] = [0, 0];
+  while (rest < shortest && areEqual(-1 - rest)) rest++;
+  while (start + rest < shortest && areEqual(start)) start++;
+  return {
+    before: first.slice(0, start),
+    middles: lists.map((list) => list.slice(start, list.length - rest)),
+    after: first.slice(first.length - rest),
+  };
+}
+
+/** A name or an address as a whole word. */
+export function wordPattern(word: string): RegExp {
+  return new RegExp(String.raw`(?<![\w.-])${word.replaceAll(".", "\\.")}(?![\w-]|\.\w)`, "g");
+}
+
+function general(line: string, { name, address }: HostAddress, kind: string): string {
+  // The odd parts are placeholders, in which a host's name might occur.
+  return line
+    .split(/(\{\{.*?\}\})/)
+    .map((part, i) =>
+      i % 2 === 1
+        ? part
+        : part
+            .replace(wordPattern(name), `{{${kind}.name}}`)
+            .replace(wordPattern(address), `{{${kind}.address}}`),
+    )
+    .join("");
+}
+
+/** HAProxy's servers need different labels, which often are not the names of the Nodes. */
+const serverLine = /^(\s*server\s+)\S+(?=\s+\{\{)/;
+
+/** Replaces lines that list all control planes, or all others, with one line. */
+function withLists(
+  lines: readonly string[],
+  own: HostAddress,
+  hosts: readonly HostAddress[],
+): string[] {
+  const listAt = (n: number, kind: string, members: readonly HostAddress[]): string | undefined => {
+    const run = lines.slice(n, n + members.length);
+    const forms = members.map((member) => {
+      const line = run.find((one) => general(one, member, kind) !== one) ?? "";
+      return general(line, member, kind).replace(serverLine, `$1{{${kind}.name}}`);
+    });
+    const [form = ""] = forms;
+    // With a single control plane, only a server's line is known to be a list.
+    const isList = hosts.length > 1 || serverLine.test(form);
+    return form !== "" && isList && forms.every((one) => one === form) ? form : undefined;
+  };
+  const peers = hosts.filter((host) => host !== own);
+  const result: string[] = [];
+  for (let n = 0; n < lines.length; n++) {
+    const each = listAt(n, "each", hosts);
+    const peer = each === undefined ? listAt(n, "peer", peers) : undefined;
+    result.push(each ?? peer ?? lines[n] ?? "");
+    n += each !== undefined ? hosts.length - 1 : peer !== undefined ? peers.length - 1 : 0;
+  }
+  return result;
+}

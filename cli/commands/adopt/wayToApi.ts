@@ -1,0 +1,81 @@
+import { posix } from "node:path";
+
+import { manifestsFolder } from "../../../config/facts/staticPods";
+import type { Describer, Finding } from "./description";
+import { obstacle } from "./findings";
+import { setKubeletArgument } from "./fixes";
+import type { FoundNode } from "./foundCluster";
+import { leadsToItself } from "./localProxy";
+import { apiServerManifest } from "./readCluster";
+import { endpointIn } from "./record";
+import { replaceProxy } from "./refusals";
+
+/** How a kubelet reaches the API. */
+export const kubeletConf = "/etc/kubernetes/kubelet.conf";
+
+/** The usual files of load balancers and virtual IPs. Those that a static pod mounts are left to `describeStaticPods`. */
+const balancerFiles = ["/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"];
+
+/** Checks where the API servers listen, and how the nodes get there. No setting comes from it. */
+export const describeWayToApi: Describer = async ({ configuration, controlPlanes, workers }) => {
+  const { host } = endpointIn(configuration);
+  const findings = await Promise.all([
+    ...controlPlanes.map(ofControlPlane),
+    ...workers.map((worker) => ofWorker(worker, host)),
+  ]);
+  return { settings: {}, findings: findings.flat() };
+};
+
+async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
+  const hosts = [host.name];
+  const manifest = (await host.readFiles([apiServerManifest])).get(apiServerManifest);
+  if (manifest === undefined) {
+    const what = `the Node has the label of a control plane, but the host has no ${apiServerManifest}`;
+    return [
+      obstacle(
+        hosts,
+        what,
+        "put the manifest back, or run `kubectl label node NODE node-role.kubernetes.io/control-plane-`",
+      ),
+    ];
+  }
+  const findings: Finding[] = [];
+  const advertised = [...manifest.matchAll(/^[^#\n]*--advertise-address=([\w.:]+)/gm)].at(-1)?.[1];
+  if (advertised !== undefined && advertised !== host.address) {
+    findings.push(
+      obstacle(
+        hosts,
+        `the API server advertises ${advertised}, but the Node's InternalIP is ${host.address}; a host has one address in a stack file`,
+        setKubeletArgument("node-ip", advertised),
+      ),
+    );
+  }
+  const pods = [...(await host.readFiles([`${manifestsFolder}/*`])).values()].join();
+  const balancers = [...(await host.readFiles(balancerFiles)).keys()].filter(
+    (path) => !pods.includes(posix.dirname(path)),
+  );
+  if (balancers.length > 0) {
+    const what = `you still manage the load balancer of ${balancers.join(", ")}: a new control plane will not get it`;
+    findings.push({ kind: "note", hosts, what });
+  }
+  return findings;
+}
+
+async function ofWorker(host: FoundNode, endpoint: string): Promise<Finding[]> {
+  const hosts = [host.name];
+  const files = await host.readFiles([kubeletConf, apiServerManifest]);
+  if (files.has(apiServerManifest)) {
+    const what = "the host runs an API server, but its Node lacks the label of a control plane";
+    return [
+      obstacle(hosts, what, "kubectl label node NODE node-role.kubernetes.io/control-plane="),
+    ];
+  }
+  const [, server = endpoint] =
+    /^\s*server: *["']?https:\/\/([\w.-]+)/m.exec(files.get(kubeletConf) ?? "") ?? [];
+  if (server.toLowerCase() === endpoint) return [];
+  const what = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
+  const fix = `put the endpoint into ${kubeletConf}, and restart the kubelet`;
+  // A proxy on the node has a list of control planes that nobody would keep up to date.
+  if (await leadsToItself(host, server)) return [obstacle(hosts, what, replaceProxy)];
+  return [{ kind: "note", hosts, what, fix }];
+}

@@ -1,0 +1,151 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { Argument, type Command } from "commander";
+
+import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
+import type { Step, StepParameters } from "../../../components/steps/steps";
+import { etcdMembersOf } from "../../../config/facts/topology";
+import type { HostSpec } from "../../../config/schema/spec";
+import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
+import { onFirst } from "../../shared/hosts/firstHost";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { note, print, warn } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { backupsIn, backupTable } from "./backupList";
+
+const actions = ["create", "list", "rehearse"] as const;
+
+/** `kubeadm-ha backup`. */
+export function createCommand(): Command {
+  return stackCommand("backup", {
+    summary: "create, list or rehearse backups of etcd",
+    description: `Works with the backups of etcd.
+
+  create    creates a snapshot now, keeps a copy of Pulumi's state and of the stack file, and lists all backups
+  list      only lists the backups that there are
+  rehearse  restores the newest backup into a temporary etcd on an etcd member, and counts the objects in it`,
+    examples: [
+      ["backup --stack prod", "create a backup before an upgrade"],
+      ["backup list", "find the name of a snapshot for restore.from"],
+      ["backup rehearse", "prove that the newest backup can be restored"],
+    ],
+  })
+    .addArgument(new Argument("[action]", "what to do").choices(actions).default("create"))
+    .action(run);
+}
+
+/** Runs a step, and shows its warnings. @returns the rest of what it printed. */
+async function runStep<S extends Step>(
+  hosts: StackHosts,
+  host: string,
+  step: S,
+  parameters: StepParameters[S],
+): Promise<string> {
+  const printed = await hosts.run(host, step, parameters);
+  warningsIn(printed).forEach(warn);
+  return withoutWarnings(printed);
+}
+
+async function run(action: (typeof actions)[number], options: StackOptions): Promise<void> {
+  const stack = await readStack(options);
+  refuseExistingEtcd(
+    stack.settings.spec,
+    "makes no backups of it",
+    "use `etcdctl snapshot save`, and keep the stack file and what `pulumi stack export` prints",
+  );
+  const members = etcdMembersOf(stack.settings.spec).filter(({ maintenance }) => !maintenance);
+  const hosts = new StackHosts(stack);
+  if (action === "rehearse") return print(await rehearse(hosts, members));
+  if (action === "create") await create(stack, hosts, members);
+  print(await withProgress("listing the backups", list(hosts, members)));
+}
+
+async function create(
+  stack: Stack,
+  hosts: StackHosts,
+  members: readonly HostSpec[],
+): Promise<void> {
+  const { host, printed } = await onFirst(members, ({ name, address }) =>
+    withProgress(
+      `${name}: creating a snapshot`,
+      runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
+    ),
+  );
+  print(`created the snapshot ${printed.trim()} on ${host.name}`);
+  const state = await withProgress("exporting Pulumi's state", stack.exportState());
+  const warning = stateCopyWarning(state);
+  if (warning !== undefined) warn(warning);
+  const { repository } = stack.settings.spec.backup;
+  if (repository !== undefined) {
+    const sent = runStep(hosts, host.name, "keep-stack", {
+      HOST_NAME: host.name,
+      STACK: stack.name,
+      STATE_EXPORT: state,
+      STACK_FILE: stack.file,
+    });
+    const name = await withProgress(`${host.name}: sending the state to the repository`, sent);
+    print(`sent Pulumi's state and the stack file to ${repository}: ${name.trim()}-*`);
+    return;
+  }
+  const folder = path.join("backups", stack.name, new Date().toISOString().replaceAll(":", "-"));
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(path.join(folder, "state.json"), state, { mode: 0o600 });
+  writeFileSync(path.join(folder, `Pulumi.${stack.name}.yaml`), stack.file, { mode: 0o600 });
+  print(`saved Pulumi's state and the stack file in ${folder}: copy them to another machine`);
+}
+
+async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
+  let failed = 0;
+  const printed = await Promise.all(
+    members.map(({ name }) =>
+      runStep(hosts, name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        failed += 1;
+        note(error.message);
+        // The host's own snapshots, if only the repository does not answer.
+        return withoutWarnings(error.printed);
+      }),
+    ),
+  );
+  const backups = backupsIn(printed);
+  if (backups.length === 0 && failed === members.length)
+    throw new Failure("no host lists its backups");
+  return backups.length === 0
+    ? "no backups were found"
+    : backupTable(backups, new Date()).trimEnd();
+}
+
+async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {
+  const { host, printed } = await onFirst(members, ({ name }) =>
+    withProgress(
+      `${name}: restoring the newest backup into a temporary etcd`,
+      runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+    ),
+  );
+  const [revision = "", ...counts] = printed.trimEnd().split("\n");
+  return `the newest backup can be restored (tried on ${host.name}, ${revision}); objects in it:\n${counts.join("\n")}`;
+}
+
+/** The part of `pulumi stack export` that says who has the key of its secrets. */
+interface ExportedState {
+  readonly deployment?: { readonly secrets_providers?: { readonly type?: string } };
+}
+
+/**
+ * Why a copy of Pulumi's state may be useless on the day when it is needed.
+ *
+ * @param state what `pulumi stack export` prints.
+ * @returns the warning with its fix; `undefined` if the key of the state's secrets outlives the stack.
+ */
+export function stateCopyWarning(state: string): string | undefined {
+  const { deployment } = JSON.parse(state) as ExportedState;
+  if (deployment?.secrets_providers?.type !== "service") return undefined;
+  return (
+    "Pulumi Cloud encrypts this stack's secrets with a key that belongs to the stack. Once the stack is deleted there, this copy of the state cannot be imported, and the keys of the cluster's CAs in it are lost.\n" +
+    "  fix: run `pulumi stack change-secrets-provider passphrase`, keep the passphrase in a safe place, and run this command again"
+  );
+}

@@ -1,0 +1,68 @@
+// Downloads the release archives of an external etcd.
+import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import path from "node:path";
+
+import { etcdReleases } from "../../../components/render/hosts/packages";
+import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
+import { parseChecksums, type Architecture } from "../../../config/facts/etcdReleases";
+import type { Spec } from "../../../config/schema/spec";
+import { Failure } from "../../shared/terminal/failure";
+import { withProgress } from "../../shared/terminal/progress";
+import { sha256OfFile, sizeOf } from "./files";
+import { layout, type Manifest } from "./manifest";
+import { isDiskFull, ProgramFailed, run } from "./programs";
+
+/**
+ * Gets each archive and its release's SHA256SUMS, unless the folder has them. A checksum in `etcd.checksumsFile` must fit, too.
+ *
+ * @throws Failure
+ */
+export async function gatherArchives(
+  folder: string,
+  urls: readonly string[],
+  spec: Spec,
+): Promise<Manifest["archives"]> {
+  const gathered = new Map<string, string>();
+  const fetched = async (origin: string): Promise<string> => {
+    const name = `${layout.files}/etcd${origin.slice(etcdReleases.length)}`;
+    const file = path.join(folder, name);
+    gathered.set(origin, name);
+    if (sizeOf(file) === undefined) await download(origin, file);
+    return file;
+  };
+  for (const url of urls) {
+    const [, release = "", of = ""] = /etcd-v([\d.]+)-linux-(\w+)\.tar\.gz$/.exec(url) ?? [];
+    const architecture = of as Architecture;
+    const sums = await fetched(url.replace(/[^/]*$/, "SHA256SUMS"));
+    const file = await fetched(url);
+    const found = await sha256OfFile(file);
+    if (found !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
+      for (const damaged of [sums, file]) rmSync(damaged);
+      throw new Failure(
+        `the copy of ${url} did not fit its SHA256SUMS, so both were deleted\n  fix: run this command again; if that happens again, find out who changes the archive`,
+      );
+    }
+    if (found !== (etcdChecksumsOf(spec, release)[architecture] ?? found)) {
+      throw new Failure(
+        `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum\n  fix: find out which of the two has changed before you trust the archive`,
+      );
+    }
+  }
+  return [...gathered].map(([origin, file]) => ({ origin, file }));
+}
+
+/** An interrupted download goes on where it has ended. */
+async function download(url: string, file: string): Promise<void> {
+  mkdirSync(path.dirname(file), { recursive: true });
+  const patience = ["--retry", "3", "--connect-timeout", "20", "--speed-time", "60"];
+  const args = ["-fsSL", ...patience, "--continue-at", "-", "--output", `${file}.part`, url];
+  try {
+    await withProgress(`downloading ${url}`, run("curl", args));
+  } catch (error) {
+    if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
+    throw new Failure(
+      `${url} cannot be downloaded: ${error.message}\n  fix: check etcd.version, and this machine's access to that address; then run this command again`,
+    );
+  }
+  renameSync(`${file}.part`, file);
+}

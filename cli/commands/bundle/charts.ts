@@ -1,0 +1,57 @@
+// Carries the archives of charts from one machine's cache to another's.
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { archiveOf, cachedArchive } from "../../../config/charts/archive";
+import { writeToCache } from "../../../config/charts/cache";
+import { chartsOf } from "../../../config/charts/chartsOf";
+import { ChartFault } from "../../../config/charts/fault";
+import { Helm } from "../../../config/charts/helm";
+import type { Spec } from "../../../config/schema/spec";
+import { ociDigestOf } from "../../../config/sha256";
+import { readLocalBytes } from "../../../config/sources/readLocalFile";
+import { Failure } from "../../shared/terminal/failure";
+import { writeWhole } from "./files";
+import { layout, type Manifest } from "./manifest";
+import type { Source } from "./source";
+
+type Charts = Manifest["charts"];
+
+/** The charts that come from a repository, as a manifest lists them. One with a `file` travels with the project. */
+export function chartsToBundle(spec: Spec): Charts {
+  const charts = chartsOf(spec).flatMap(({ chart }) => {
+    const { repository: origin, name = "", version = "", digest = "" } = chart;
+    const file = `${layout.charts}/${name}-${version}-${digest.slice(7, 19)}.tgz`;
+    return origin === undefined ? [] : { name, version, origin, digest, file };
+  });
+  return [...new Map(charts.map((chart) => [chart.file, chart])).values()];
+}
+
+/** Copies these charts into the folder, unless the folder has them. @throws Failure */
+export async function gatherCharts(folder: string, { spec, passwords }: Source): Promise<Charts> {
+  const charts = chartsToBundle(spec);
+  const helm = new Helm();
+  try {
+    for (const { origin: repository, file, ...chart } of charts) {
+      const present = readLocalBytes(path.resolve(folder, file));
+      if (present !== undefined && ociDigestOf(present) === chart.digest) continue;
+      const logins = { registries: spec.registries, passwords };
+      const archive = archiveOf(helm, { ...chart, repository }, logins);
+      await writeWhole(path.join(folder, file), (to) =>
+        writeFileSync(to, readFileSync(archive.path)),
+      );
+    }
+    return charts;
+  } catch (error) {
+    throw error instanceof ChartFault ? new Failure(error.message) : error;
+  } finally {
+    helm.remove();
+  }
+}
+
+/** Puts charts of a bundle into this machine's cache, where a run finds them by their digests. */
+export function cacheCharts(folder: string, charts: Charts): void {
+  for (const chart of charts) {
+    writeToCache(cachedArchive(chart), readFileSync(path.join(folder, chart.file)));
+  }
+}

@@ -1,0 +1,78 @@
+// `kubeadm-ha bundle check`: compares a folder with its manifest, and the manifest with the stack file.
+import { gt } from "semver";
+
+import { kubernetesPackages } from "../../../components/render/hosts/packages";
+import { print, warn } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { cacheCharts, chartsToBundle } from "./charts";
+import { purposeOf } from "./contents";
+import { copyAgain, damageIn, damageLines } from "./files";
+import { readManifest, type Manifest } from "./manifest";
+import { needsOf } from "./needs";
+import { platform } from "./pulumiMachine";
+import { readSource, type Source, type SourceOptions } from "./source";
+
+/** Prints each damaged or missing piece. @returns whether there is none. @throws Failure */
+export async function check(folder: string, options: SourceOptions): Promise<boolean> {
+  const manifest = readManifest(folder);
+  const damage = await withProgress("checking the files", damageIn(folder, manifest));
+  const report = (heading: string, lines: readonly string[], fix: string): void => {
+    if (lines.length > 0)
+      print(`${heading}:`, ...[...lines, `fix: ${fix}`].map((one) => `  ${one}`));
+  };
+  report(`${folder} is damaged`, damageLines(damage, manifest), copyAgain);
+  if (damage.size === 0) print(`${folder} is whole. It is for ${purposeOf(manifest)}.`);
+  if (manifest.pulumi.platform !== platform) {
+    warn(
+      `Pulumi's plugins in the bundle are for ${manifest.pulumi.platform}, and do not run on this machine (${platform})`,
+    );
+  }
+
+  const source = await readSource(options);
+  if (source === undefined) {
+    print("Not checked: whether it fits a stack. Run this in a project, or with --settings.");
+    return damage.size === 0;
+  }
+  const charts = manifest.charts.filter(({ file }) => !damage.has(file));
+  cacheCharts(folder, charts);
+  const lacking = lackingIn({ ...manifest, charts }, source);
+  report(
+    `${source.name} needs what the bundle lacks`,
+    lacking,
+    "run `kubeadm-ha bundle create` with these settings, on the machine with internet access",
+  );
+  if (lacking.length === 0) print(`It has all that ${source.name} needs on such hosts.`);
+  return damage.size + lacking.length === 0;
+}
+
+/** What the settings need, at their own version and at the bundle's later ones, and the manifest does not list. */
+function lackingIn(manifest: Manifest, source: Source): string[] {
+  const { version } = source.spec.kubernetes;
+  const versions = [version, ...manifest.kubernetes.filter((one) => gt(one, version))];
+  const charts = chartsToBundle(source.spec).filter(
+    ({ digest }) => !manifest.charts.some((one) => one.digest === digest),
+  );
+  const needs = needsOf(source, versions, manifest.architectures, charts.length === 0);
+  const hasPackage = (name: string, wanted?: string): boolean =>
+    manifest.apt.packages.some(
+      (one) => one.name === name && (wanted === undefined || one.version.startsWith(`${wanted}-`)),
+    );
+  const pinned = [
+    ...versions.flatMap((one) => kubernetesPackages.map((name) => [name, one])),
+    ...needs.kubelets.map((one) => ["kubelet", one]),
+  ];
+  return [
+    ...[...pinned, ...needs.packages.map((name) => [name])]
+      .filter(([name = "", wanted]) => !hasPackage(name, wanted))
+      .map((words) => `the package ${words.join(" ")}`),
+    ...needs.images
+      .filter((image) => !manifest.images.some(({ source }) => source === image))
+      .map((image) => `the image ${image}`),
+    ...needs.archives
+      .filter((url) => !manifest.archives.some(({ origin }) => origin === url))
+      .map((url) => `the archive ${url}`),
+    ...charts.map(
+      (chart) => `the chart ${chart.name} ${chart.version}, so no chart's images were checked`,
+    ),
+  ];
+}

@@ -1,0 +1,185 @@
+// `kubeadm-ha bundle create`: fills a folder with all that a site without internet access needs.
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import path from "node:path";
+
+import { dump } from "js-yaml";
+import { lt } from "semver";
+
+import { chartsOf } from "../../../config/charts/chartsOf";
+import type { Architecture } from "../../../config/facts/etcdReleases";
+import { areImagesKnown } from "../../../config/facts/kubeadmImages";
+import { jsonText } from "../../../config/json";
+import { sha256Of } from "../../../config/sha256";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { unknownReleaseWarning } from "../../shared/downloads/downloads";
+import { Failure } from "../../shared/terminal/failure";
+import { packageVersion } from "../../shared/terminal/packageFolder";
+import { print, warn } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { minorsBetween, requireOnTheWay, versionsOnRoute } from "../upgrade/route";
+import { gatherArchives } from "./archives";
+import { gatherCharts } from "./charts";
+import { contentsOf, purposeOf, sizeText, title } from "./contents";
+import { listFiles, prune, sumsOf, writeTexts } from "./files";
+import { gatherImages, requireImages } from "./images/gather";
+import { layout, readManifest, type Manifest } from "./manifest";
+import { needsOf } from "./needs";
+import { gatherPackages, packagePrograms } from "./packages/gather";
+import { kubeadmImagesOf, offeredReleases } from "./packages/kubernetes";
+import { isDiskFull, requirePrograms } from "./programs";
+import { gatherForPulumi } from "./pulumiMachine";
+import { serveFiles, servePackages } from "./serve/files";
+import { readSource, type Source, type SourceOptions } from "./source";
+
+/** The options of `kubeadm-ha bundle create`. Its help describes them. */
+export interface CreateOptions extends SourceOptions {
+  readonly system: string;
+  readonly architecture?: readonly Architecture[];
+  readonly upgradeTo?: string;
+  readonly via?: readonly string[];
+  readonly image?: readonly string[];
+  readonly package?: readonly string[];
+  readonly archive?: string;
+  readonly keyring?: string;
+}
+
+/** Creates or completes a bundle. The manifest is written last, so until then the folder remains the bundle that it was. @throws Failure */
+export async function create(folder: string, options: CreateOptions): Promise<void> {
+  const source = await readSource(options);
+  if (source === undefined) {
+    throw new Failure(
+      "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder, or copy Pulumi.yaml, index.js and the stack file here; for a cluster that has no stack file yet, use --settings",
+    );
+  }
+  requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
+  try {
+    const manifest = await fill(path.resolve(folder), source, options);
+    const { apt, images, charts, pulumi } = manifest;
+    const counts = `packages: ${apt.packages.length}, images: ${images.length}, charts: ${charts.length}, size: ${sizeText(manifest)}`;
+    const lines = [
+      `${folder} has the bundle for ${purposeOf(manifest)}.`,
+      `  ${counts}; ${layout.contents} lists everything`,
+      `At the site, Pulumi's machine must be ${pulumi.platform}, and also needs:`,
+      ...pulumi.needs.map((need) => `  ${need}`),
+    ];
+    print(...lines);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    throw new Failure(
+      `a disk is full, so the bundle ${folder} is not finished: ${(error as Error).message.trim().split("\n").at(-1)}\n  fix: make room, and run this command again; it keeps what it has downloaded`,
+    );
+  }
+}
+
+async function fill(folder: string, source: Source, options: CreateOptions): Promise<Manifest> {
+  const begin = Date.now();
+  const { spec, passwords, planned } = source;
+  const previous = open(folder);
+  const wanted = options.architecture ?? previous?.architectures ?? ["amd64" as const];
+  const architectures = [...new Set(wanted)].sort();
+  const further = {
+    images: [...(options.image ?? previous?.further.images ?? [])],
+    packages: [...(options.package ?? previous?.further.packages ?? [])],
+  };
+  const logins = { registries: spec.registries, passwords };
+  const added = further.images.filter((image) => !previous?.further.images.includes(image));
+  await requireImages(added, architectures, logins);
+  const kubernetes = await versionsOf(spec.kubernetes.version, options);
+  const needs = needsOf(source, kubernetes, architectures);
+
+  const { repository, files: ofPackages } = await gatherPackages(
+    folder,
+    {
+      ...{ system: options.system, architectures, kubernetes, kubelets: needs.kubelets },
+      names: [...new Set([...needs.packages, ...servePackages, ...further.packages])],
+      ...(options.archive !== undefined && { archive: options.archive }),
+      ...(options.keyring !== undefined && { keyring: path.resolve(options.keyring) }),
+    },
+    previous?.apt,
+  );
+  const sources = new Set([...needs.images, ...further.images]);
+  for (const version of kubernetes.filter((one) => !areImagesKnown(one))) {
+    for (const image of await kubeadmImagesOf(version, spec.kubernetes.cluster)) sources.add(image);
+  }
+  const { images, files: ofImages } = await gatherImages(
+    folder,
+    [...sources],
+    architectures,
+    logins,
+    previous?.images ?? [],
+  );
+  const archives = await gatherArchives(folder, needs.archives, spec);
+  const charts = await gatherCharts(folder, source);
+  const pulumi = await gatherForPulumi(folder, chartsOf(spec).length > 0, previous);
+
+  const contents = {
+    ...{ version: 1 as const, createdBy: packageVersion(), system: options.system, architectures },
+    ...{ kubernetes, further, apt: repository, images, archives, charts, pulumi },
+  };
+  const own = [...archives, ...charts, ...pulumi.plugins].map(({ file }) => file);
+  const names = [...ofPackages, ...ofImages, ...own, pulumi.project];
+  const listing = listFiles(folder, names, previous?.files ?? {}, begin);
+  const files = await withProgress("computing the digests", listing);
+  const texts = {
+    ...serveFiles(contents),
+    ...(planned && { [layout.settings]: dump(planned.settings) }),
+  };
+  const manifest = finish(folder, { ...contents, files }, texts);
+  // The downloaded kubeadm has answered the doubt about an unknown release.
+  const answered = kubernetes.map(unknownReleaseWarning);
+  for (const warning of needs.warnings) {
+    if (!answered.includes(warning)) warn(`${warning}, with --image`);
+  }
+  return manifest;
+}
+
+/** The cluster's version, and those through which `kubeadm-ha upgrade` will take it. */
+async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions): Promise<string[]> {
+  if (upgradeTo === undefined && via.length > 0)
+    throw new Failure("--via is only for an upgrade\n  fix: add --upgrade-to");
+  if (upgradeTo === undefined || upgradeTo === from) return [from];
+  if (lt(upgradeTo, from)) {
+    throw new Failure(
+      `--upgrade-to ${upgradeTo} is older than kubernetes.version, which is ${from}\n  fix: keep the version that the cluster has in the stack file, and name a later one`,
+    );
+  }
+  requireOnTheWay(via, upgradeTo);
+  const position = { verified: from, begun: undefined };
+  const minors = minorsBetween(position, upgradeTo);
+  const offered = await offeredReleases(minors);
+  return [from, ...versionsOnRoute(position, upgradeTo, { via, offered })];
+}
+
+/** Marks an empty folder as a bundle. @returns the manifest of an earlier run. @throws Failure if the folder has something else. */
+function open(folder: string): Manifest | undefined {
+  mkdirSync(folder, { recursive: true });
+  if (readLocalFile(path.join(folder, layout.contents))?.startsWith(`${title}\n`) !== true) {
+    // The top of a disk has these.
+    const [other] = readdirSync(folder).filter(
+      (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
+    );
+    if (other !== undefined) {
+      throw new Failure(
+        `${folder} is no bundle, and has ${other}; nothing was changed\n  fix: name a new or an empty folder`,
+      );
+    }
+    writeTexts(folder, { [layout.contents]: `${title}\n\nThis bundle is not finished.\n` });
+  }
+  return existsSync(path.join(folder, layout.manifest)) ? readManifest(folder) : undefined;
+}
+
+/** Writes these texts and the lists of all files, and deletes what only an earlier bundle in this folder needed. */
+function finish(folder: string, begun: Manifest, texts: Record<string, string>): Manifest {
+  const added = Object.entries(texts).map(
+    ([name, text]) => [name, { bytes: Buffer.byteLength(text), sha256: sha256Of(text) }] as const,
+  );
+  const manifest = { ...begun, files: { ...begun.files, ...Object.fromEntries(added) } };
+  const lists: Record<string, string> = {
+    [layout.contents]: contentsOf(manifest),
+    [layout.manifest]: jsonText(manifest),
+  };
+  const sums = sumsOf(manifest, (name) => lists[name] ?? "");
+  writeTexts(folder, { ...texts, [layout.sums]: sums, ...lists });
+  prune(folder, manifest);
+  return manifest;
+}

@@ -1,0 +1,157 @@
+// Writes, hashes, checks and deletes the files of a bundle's folder.
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import path from "node:path";
+import { pipeline } from "node:stream/promises";
+
+import { sha256Of } from "../../../config/sha256";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { Failure } from "../../shared/terminal/failure";
+import { withProgress } from "../../shared/terminal/progress";
+import { layout, type Manifest } from "./manifest";
+
+/** Lets `write` make a file under another name, and renames the file when it is whole. */
+export async function writeWhole(
+  file: string,
+  write: (unfinished: string) => unknown,
+): Promise<void> {
+  fs.mkdirSync(path.dirname(file), { recursive: true });
+  try {
+    await write(`${file}.part`);
+    fs.renameSync(`${file}.part`, file);
+  } finally {
+    fs.rmSync(`${file}.part`, { force: true });
+  }
+}
+
+/** Writes texts by their paths in the folder. On a full disk it replaces none of them. */
+export function writeTexts(folder: string, texts: Readonly<Record<string, string>>): void {
+  const files = Object.entries(texts).map(([name, text]) => ({
+    at: path.join(folder, name),
+    text,
+  }));
+  try {
+    for (const { at, text } of files) fs.writeFileSync(`${at}.part`, text);
+    for (const { at } of files) fs.renameSync(`${at}.part`, at);
+  } finally {
+    for (const { at } of files) fs.rmSync(`${at}.part`, { force: true });
+  }
+}
+
+/** A file's SHA-256, in hexadecimal digits. */
+export async function sha256OfFile(file: string): Promise<string> {
+  const hash = createHash("sha256");
+  await pipeline(fs.createReadStream(file, { highWaterMark: 1024 ** 2 }), hash);
+  return hash.digest("hex");
+}
+
+/** A file's size; `undefined` if there is no such file. */
+export function sizeOf(file: string): number | undefined {
+  return fs.statSync(file, { throwIfNoEntry: false })?.size;
+}
+
+/**
+ * The size and the digest of each file. A file that the last manifest lists keeps its digest unless this run has written it, so damage
+ * that it has suffered since then does not become valid.
+ *
+ * @param since when this run began, in milliseconds since 1970.
+ */
+export async function listFiles(
+  folder: string,
+  names: readonly string[],
+  previous: Manifest["files"],
+  since: number,
+): Promise<Manifest["files"]> {
+  const files: Manifest["files"] = {};
+  for (const name of [...new Set(names)].sort()) {
+    const { size: bytes, mtimeMs } = fs.statSync(path.join(folder, name));
+    // A layer of an image is named after its digest.
+    const [, sha256] = /^images\/.*\/([\da-f]{64})$/.exec(name) ?? [];
+    if (sha256 !== undefined) {
+      files[name] = { bytes, sha256 };
+      continue;
+    }
+    const known = previous[name];
+    // Some file systems round times down to two seconds.
+    const isKnown = known?.bytes === bytes && mtimeMs < since - 2000;
+    files[name] = isKnown ? known : { bytes, sha256: await sha256OfFile(path.join(folder, name)) };
+  }
+  return files;
+}
+
+/** The paths of the files that `bundle create` makes, also while they are unfinished. */
+const ownFile =
+  /^(web\/(apt|files\/etcd)\/|images\/[\da-f]{64}|charts\/.*-[\da-f]{12}\.tgz|pulumi\/plugin-.*\.tar\.gz|settings\.yaml$)/;
+
+/** Deletes the files that an earlier or an interrupted run has made, and the manifest does not list. A folder may be a link to another disk. */
+export function prune(folder: string, { files }: Manifest): void {
+  const visit = (name: string): void => {
+    const at = path.join(folder, name);
+    if (fs.statSync(at, { throwIfNoEntry: false })?.isDirectory()) {
+      for (const inner of fs.readdirSync(at)) visit(`${name}/${inner}`);
+      const isEmpty = fs.lstatSync(at).isDirectory() && fs.readdirSync(at).length === 0;
+      if (isEmpty && ownFile.test(name)) fs.rmdirSync(at);
+    } else if (ownFile.test(name) && !Object.hasOwn(files, name)) {
+      fs.rmSync(at, { force: true });
+    }
+  };
+  [layout.web, layout.images, layout.charts, layout.pulumi, layout.settings].forEach(visit);
+}
+
+/** The text of SHA256SUMS. @param read gives the text of the manifest and of CONTENTS.md. */
+export function sumsOf({ files }: Manifest, read: (name: string) => string): string {
+  return [
+    ...Object.entries(files).map(([name, { sha256 }]) => `${sha256}  ${name}\n`),
+    ...[layout.contents, layout.manifest].map((name) => `${sha256Of(read(name))}  ${name}\n`),
+  ].join("");
+}
+
+/** What is wrong with each missing or damaged file, by its path. @param below only files whose paths begin with one of these. */
+export async function damageIn(
+  folder: string,
+  manifest: Manifest,
+  below: readonly string[] = [""],
+): Promise<Map<string, string>> {
+  const damage = new Map<string, string>();
+  const read = (name: string): string => readLocalFile(path.resolve(folder, name)) ?? "";
+  if (read(layout.sums) !== sumsOf(manifest, read))
+    damage.set(layout.sums, `does not fit ${layout.manifest} and ${layout.contents}`);
+  for (const [name, { bytes, sha256 }] of Object.entries(manifest.files)) {
+    if (!below.some((start) => name.startsWith(start))) continue;
+    const file = path.join(folder, name);
+    const size = sizeOf(file);
+    if (size === undefined) damage.set(name, "is missing");
+    else if (size !== bytes) damage.set(name, `has ${size} bytes instead of ${bytes}`);
+    else {
+      const found = await sha256OfFile(file).catch(() => undefined);
+      if (found !== sha256) damage.set(name, found ? "is damaged" : "cannot be read");
+    }
+  }
+  return damage;
+}
+
+/** A line for each damaged file, with the image that the file belongs to. */
+export function damageLines(damage: ReadonlyMap<string, string>, { images }: Manifest): string[] {
+  return [...damage].map(([name, what]) => {
+    const image = images.find(({ folder }) => name.startsWith(`${folder}/`));
+    return `${name}${image === undefined ? "" : `, a part of the image ${image.source},`} ${what}`;
+  });
+}
+
+/** What to do about damaged files. */
+export const copyAgain =
+  "copy these files again; if the original folder is damaged too, delete them there, and run `kubeadm-ha bundle create` again";
+
+/** @throws Failure that names each missing or damaged file below these paths. */
+export async function requireWhole(
+  folder: string,
+  manifest: Manifest,
+  below?: readonly string[],
+): Promise<void> {
+  const damage = await withProgress("checking the files", damageIn(folder, manifest, below));
+  if (damage.size === 0) return;
+  const lines = damageLines(damage, manifest).map((line) => `  ${line}\n`);
+  throw new Failure(
+    `the bundle ${folder} is damaged; nothing was changed:\n${lines.join("")}  fix: ${copyAgain}`,
+  );
+}

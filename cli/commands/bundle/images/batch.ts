@@ -1,0 +1,37 @@
+import { Failure } from "../../../shared/terminal/failure";
+
+/** How many images are copied at a time. skopeo copies up to six layers of each at once. */
+const width = 4;
+
+/**
+ * Works on a few images at a time, and goes on after a failure.
+ *
+ * @param done such as "downloaded".
+ * @throws Failure that gives each cause once, with the images that it has stopped.
+ */
+export async function forEachImage<Image extends { readonly source: string }, Result>(
+  images: readonly Image[],
+  done: string,
+  work: (image: Image) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  const failed = new Map<string, string[]>();
+  const queue = images.entries();
+  const worker = async (): Promise<void> => {
+    for (const [i, image] of queue) {
+      try {
+        results[i] = await work(image);
+      } catch (error) {
+        const cause = (error as Error).message;
+        failed.set(cause, [...(failed.get(cause) ?? []), image.source]);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: width }, worker));
+  if (failed.size === 0) return results;
+  const count = [...failed.values()].flat().length;
+  const causes = [...failed].map(([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`);
+  throw new Failure(
+    [`${count} of ${images.length} images cannot be ${done}:`, ...causes.sort()].join("\n"),
+  );
+}

@@ -1,0 +1,98 @@
+// Reads the manifests of images, and folders in skopeo's format `dir:`.
+import { readFileSync, statSync } from "node:fs";
+import path from "node:path";
+
+import { z } from "zod";
+
+import { ociDigestOf } from "../../../../config/sha256";
+import { Failure } from "../../../shared/terminal/failure";
+
+const platform = z.object({
+  os: z.string(),
+  architecture: z.string(),
+  variant: z.string().optional(),
+});
+const part = z.object({
+  digest: z.string().regex(/^sha256:[\da-f]{64}$/),
+  size: z.number(),
+  platform: platform.optional(),
+});
+const manifest = z.union([
+  z.object({ manifests: z.array(part) }),
+  z.object({ config: part, layers: z.array(part).nullish() }),
+]);
+
+/** The manifest of one platform's image, or an index of such manifests. */
+export type ImageManifest = z.output<typeof manifest>;
+
+/** A folder that has all files of an image. */
+export interface Copy {
+  /** See {@link platformsOf}. */
+  readonly platforms: readonly string[];
+  readonly files: readonly string[];
+}
+
+/** A digest without its algorithm. */
+export function hexOf(digest: string): string {
+  return digest.replace("sha256:", "");
+}
+
+/** @throws Failure unless the text is a manifest in the format of OCI, or in Docker's schema 2. */
+export function parseManifest(text: string): ImageManifest {
+  try {
+    return manifest.parse(JSON.parse(text));
+  } catch {
+    throw new Failure(
+      "the manifest has neither OCI's format nor Docker's schema 2\n  fix: use a newer build of the image",
+    );
+  }
+}
+
+/**
+ * The platforms of an image, such as `linux/amd64`.
+ *
+ * @param described the `platform` of each entry of an index, or the configuration of a single image.
+ */
+export function platformsOf(described: readonly unknown[]): string[] {
+  const names = described.flatMap((value) => {
+    const { data } = platform.safeParse(value);
+    // Attestations have the system "unknown".
+    return data === undefined || data.os === "unknown" ? [] : `${data.os}/${data.architecture}`;
+  });
+  return [...new Set(names)].sort();
+}
+
+/** @returns `undefined` unless the folder has this manifest, and all its parts with their sizes. */
+export function readCopy(folder: string, digest: string): Copy | undefined {
+  const files = new Set<string>();
+  const read = (name: string): string => {
+    files.add(name);
+    return readFileSync(path.join(folder, name), "utf8");
+  };
+  const visit = (name: string, wanted: string): ImageManifest => {
+    const text = read(name);
+    if (ociDigestOf(text) !== wanted) throw new Error(`${name} is damaged`);
+    const found = parseManifest(text);
+    if ("manifests" in found) {
+      for (const one of found.manifests) visit(`${hexOf(one.digest)}.manifest.json`, one.digest);
+      return found;
+    }
+    for (const one of [found.config, ...(found.layers ?? [])]) {
+      const blob = hexOf(one.digest);
+      files.add(blob);
+      if (statSync(path.join(folder, blob)).size !== one.size) throw new Error(`${blob} is cut`);
+    }
+    return found;
+  };
+  try {
+    read("version");
+    const top = visit("manifest.json", digest);
+    const described: unknown[] =
+      "manifests" in top
+        ? top.manifests.map((one) => one.platform)
+        : [JSON.parse(read(hexOf(top.config.digest)))];
+    return { platforms: platformsOf(described), files: [...files] };
+  } catch {
+    return undefined;
+  }
+}

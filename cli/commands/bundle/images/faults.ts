@@ -1,0 +1,52 @@
+// Turns skopeo's errors into causes and fixes.
+import { Failure } from "../../../shared/terminal/failure";
+
+/** What skopeo says for each kind of fault. The first match counts. */
+const signs = {
+  certificate: /x509: /,
+  plainHttp: /HTTP response to HTTPS client/,
+  unreachable: /pinging container registry.*(dial tcp|proxyconnect|timeout|deadline exceeded)/i,
+  limited: /toomanyrequests|too many requests/i,
+  full: /no space left on device|quota exceeded|exceed the configured upper limit|insufficient storage/i,
+  refused:
+    /unauthorized|denied: |is denied|authentication required|invalid username|403 \(?Forbidden/i,
+  missing: /manifest unknown|name unknown|not known to registry|(?<!file )not found/i,
+  readOnly: /405 \(?Method not allowed|StatusCode: 405|operation is unsupported/i,
+  broken: /500 \(?Internal Server Error|unknown error/i,
+};
+
+type Kind = keyof typeof signs;
+
+/** skopeo has failed. The message is the same for all images with the same cause. */
+export class RegistryFault extends Failure {
+  constructor(
+    message: string,
+    readonly kind: Kind | undefined,
+  ) {
+    super(message);
+  }
+}
+
+/**
+ * Explains an error of skopeo.
+ *
+ * @param said without secrets.
+ * @param isMirror whether the host is pushed to.
+ */
+export function faultOf(said: string, host: string, isMirror: boolean): RegistryFault {
+  const kind = (Object.keys(signs) as Kind[]).find((one) => signs[one].test(said));
+  const last = said.split(": ").at(-1);
+  const again = "and run the command again";
+  const texts: Record<Kind, string> = {
+    certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(said)?.[1]})\n  fix: give ${host} an entry in \`registries\` with its \`caFile\`; the certificate must be valid, and have this name`,
+    plainHttp: `${host} does not use TLS\n  fix: ${isMirror ? "begin the mirror's URL with http://" : "give it `insecure = true` in ~/.config/containers/registries.conf"}`,
+    unreachable: `${host} cannot be reached (${last})\n  fix: check the name, the network and HTTPS_PROXY, ${again}`,
+    limited: `${host} has had too many requests\n  fix: wait, or log in with \`skopeo login ${host}\`, ${again}`,
+    full: `no space left on device ${isMirror ? `or in the quota of ${host}` : "for the bundle"}\n  fix: make room, ${again}`,
+    refused: `${host} refuses the login, or wants one${isMirror ? " that may push" : ", or has no such image"}\n  fix: check the image's path, and the \`username\` of ${host} in \`registries\` with its password in \`registryPasswords\`; without those, run \`skopeo login ${host}\``,
+    missing: `${host} has no such ${isMirror ? "project or repository\n  fix: create it there, or correct the mirror's URL" : "image\n  fix: correct the name, the tag or the digest"}`,
+    readOnly: `${host} is read-only\n  fix: allow pushes there; a mirror that serve.sh has set up gets its images from the serve.sh of the new bundle`,
+    broken: `${host} has an internal error${isMirror ? ", as a registry does whose disk is full" : ""}\n  fix: check the registry's disk and its log, ${again}`,
+  };
+  return new RegistryFault(kind === undefined ? `skopeo says: ${said}` : texts[kind], kind);
+}

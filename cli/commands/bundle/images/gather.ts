@@ -1,0 +1,158 @@
+// Downloads a bundle's images. A folder is named after the digest of its content, so no run needs a record of an earlier one.
+import { mkdir, rename, rm } from "node:fs/promises";
+import path from "node:path";
+
+import type { Logins } from "../../../../config/charts/download";
+import type { Architecture } from "../../../../config/facts/etcdReleases";
+import { ociDigestOf } from "../../../../config/sha256";
+import { isReference, parseReference } from "../../../shared/downloads/reference";
+import { Failure } from "../../../shared/terminal/failure";
+import { warn } from "../../../shared/terminal/print";
+import { withProgress } from "../../../shared/terminal/progress";
+import { layout, type BundledImage } from "../manifest";
+import { forEachImage } from "./batch";
+import { hexOf, parseManifest, platformsOf, readCopy, type Copy } from "./content";
+import { RegistryFault } from "./faults";
+import { nameInMirror } from "./names";
+import { Skopeo } from "./skopeo";
+
+/**
+ * Copies the images that the bundle's folder lacks from their origins.
+ *
+ * @param previous those of the folder's manifest. They stay if their origin cannot say whether a tag has moved.
+ * @returns with `files` relative to the folder.
+ * @throws Failure that names all images that failed, after the others are copied.
+ */
+export function gatherImages(
+  folder: string,
+  sources: readonly string[],
+  architectures: readonly Architecture[],
+  logins: Logins,
+  previous: readonly BundledImage[],
+): Promise<{ images: BundledImage[]; files: string[] }> {
+  return Skopeo.with(logins, "origin", async (skopeo) => {
+    const copies = new Map<string, Promise<Copy>>();
+    const names = new Map<string, { source: string; digest: string }>();
+    const files = new Set<string>();
+
+    const earlierDigest = (source: string, error: unknown): string => {
+      const { digest } = previous.find((image) => image.source === source) ?? {};
+      if (!(error instanceof RegistryFault) || digest === undefined) throw error;
+      if (readCopy(path.join(folder, folderOf(digest)), digest) === undefined) throw error;
+      const [cause] = error.message.split("\n");
+      warn(`the bundle keeps its earlier ${source}, because ${cause}`);
+      return digest;
+    };
+
+    const wanted = [...new Set(sources)].map((source) => ({ source }));
+    const images = await forEachImage(wanted, "downloaded", async ({ source }) => {
+      const digest = await digestToCopy(skopeo, source, architectures).catch((error: unknown) =>
+        earlierDigest(source, error),
+      );
+      const name = nameInMirror({ source, digest });
+      const other = names.get(name) ?? { source, digest };
+      if (other.digest !== digest) {
+        throw new Failure(
+          `${other.source} is another image, but a mirror would have both as ${name}\n  fix: refer to one of them by its digest`,
+        );
+      }
+      names.set(name, other);
+
+      const at = folderOf(digest);
+      const copying = copies.get(digest) ?? download(skopeo, source, digest, path.join(folder, at));
+      copies.set(digest, copying);
+      const copy = await copying;
+      requireArchitectures(copy.platforms, architectures);
+      for (const file of copy.files) files.add(`${at}/${file}`);
+      const linux = copy.platforms.flatMap((one) => /^linux\/(.*)/.exec(one)?.[1] ?? []);
+      return { source, digest, architectures: linux, folder: at };
+    });
+    return { images, files: [...files].sort() };
+  });
+}
+
+/**
+ * Asks the origins for these images, and downloads none.
+ *
+ * @throws Failure that names all images that are mistyped, missing, or not built for these architectures.
+ */
+export async function requireImages(
+  sources: readonly string[],
+  architectures: readonly Architecture[],
+  logins: Logins,
+): Promise<void> {
+  if (sources.length === 0) return;
+  const wanted = [...new Set(sources)].map((source) => ({ source }));
+  await Skopeo.with(logins, "origin", (skopeo) =>
+    forEachImage(wanted, "downloaded", async ({ source }) => {
+      await digestToCopy(skopeo, source, architectures);
+      // digestToCopy takes a reference's own digest on trust.
+      const { registry, path: repository, digest } = parseReference(source);
+      if (digest) await skopeo.inspect({ host: registry, name: `${repository}@${digest}` });
+    }),
+  );
+}
+
+function folderOf(digest: string): string {
+  return `${layout.images}/${hexOf(digest)}`;
+}
+
+/** The digest in the reference, or else that of the tag's image: of its one wanted platform, or of all. */
+async function digestToCopy(
+  skopeo: Skopeo,
+  source: string,
+  architectures: readonly Architecture[],
+): Promise<string> {
+  if (!isReference(source)) {
+    throw new Failure(
+      "this is no reference to an image\n  fix: write [REGISTRY/]PATH[:TAG][@sha256:DIGEST], with the path in lowercase",
+    );
+  }
+  const { registry, path: repository, tag = "latest", digest } = parseReference(source);
+  if (digest !== undefined) return digest;
+  const text = await skopeo.inspect({ host: registry, name: `${repository}:${tag}` });
+  const found = parseManifest(text);
+  if (!("manifests" in found)) return ociDigestOf(text);
+  requireArchitectures(platformsOf(found.manifests.map((one) => one.platform)), architectures);
+  // Only the first variant of an architecture runs on all its processors.
+  const only = found.manifests.find(
+    ({ platform }) =>
+      platform?.os === "linux" &&
+      architectures.every((wanted) => wanted === platform.architecture) &&
+      [undefined, "v1", "v8"].includes(platform.variant),
+  );
+  return only?.digest ?? ociDigestOf(text);
+}
+
+function requireArchitectures(platforms: readonly string[], wanted: readonly string[]): void {
+  const missing = wanted.filter((one) => !platforms.includes(`linux/${one}`));
+  if (missing.length === 0) return;
+  throw new Failure(
+    `there is no build for ${missing.join(" and ")}, only for ${platforms.join(", ") || "no platform"}\n  fix: use an image that has one, or correct --architecture`,
+  );
+}
+
+async function download(skopeo: Skopeo, source: string, digest: string, to: string): Promise<Copy> {
+  const present = readCopy(to, digest);
+  if (present !== undefined) return present;
+  const { registry, path: repository } = parseReference(source);
+  const partial = `${to}.partial`;
+  const remove = (at: string): Promise<void> => rm(at, { recursive: true, force: true });
+  await remove(partial);
+  try {
+    await mkdir(partial, { recursive: true });
+    const image = { host: registry, name: `${repository}@${digest}` };
+    await withProgress(`downloading ${source}`, skopeo.copy(image, partial));
+    const copy = readCopy(partial, digest);
+    if (copy === undefined) {
+      throw new Failure(
+        "skopeo's copy is no whole image with the origin's digest\n  fix: use skopeo 1.6 or later, and an image in OCI's format or Docker's schema 2",
+      );
+    }
+    await remove(to);
+    await rename(partial, to);
+    return copy;
+  } finally {
+    await remove(partial);
+  }
+}

@@ -1,0 +1,110 @@
+// Pushes a bundle's images to where nodes look for them.
+import path from "node:path";
+
+import { apiOf, hostOf, splitUrl, type ImageSources } from "../../../../config/facts/registries";
+import { ociDigestOf } from "../../../../config/sha256";
+import type { RegistryPasswords } from "../../../../config/sources/registryPasswords";
+import { firstMirrorOf, parseReference } from "../../../shared/downloads/reference";
+import { Failure } from "../../../shared/terminal/failure";
+import { note } from "../../../shared/terminal/print";
+import { withProgress } from "../../../shared/terminal/progress";
+import type { BundledImage } from "../manifest";
+import { forEachImage } from "./batch";
+import { parseManifest, platformsOf, readCopy } from "./content";
+import { RegistryFault } from "./faults";
+import { nameInMirror } from "./names";
+import { Skopeo, type Remote } from "./skopeo";
+
+/**
+ * Pushes the images that their mirrors lack.
+ *
+ * @throws Failure that names all images that failed, after the others are pushed.
+ */
+export function pushImages(
+  folder: string,
+  images: readonly BundledImage[],
+  sources: ImageSources,
+  passwords: RegistryPasswords,
+): Promise<{ pushed: number; present: number }> {
+  return Skopeo.with({ registries: sources.registries, passwords }, "mirror", async (skopeo) => {
+    const results = await forEachImage(images, "pushed", (image) =>
+      push(skopeo, path.join(folder, image.folder), image, targetOf(image, sources)),
+    );
+    const pushed = results.filter(Boolean).length;
+    return { pushed, present: images.length - pushed };
+  });
+}
+
+function targetOf(image: BundledImage, sources: ImageSources): Remote {
+  const url = firstMirrorOf(parseReference(image.source).registry, sources);
+  if (url === undefined) {
+    throw new Failure(
+      "the stack file names no mirror\n  fix: set `mirror.images`, or the `mirrors` of the image's registry in `registries`",
+    );
+  }
+  const [, api] = splitUrl(apiOf(url));
+  if (!`${api}/`.startsWith("/v2/")) {
+    throw new Failure(
+      `skopeo cannot push to ${url}, because the path does not begin with /v2\n  fix: for the push, name the registry's own host or port in the stack file`,
+    );
+  }
+  const isPlainHttp = url.startsWith("http:");
+  const host = hostOf(url);
+  // Without a port, skopeo would try 443 before 80, and take a name without a dot for a user of Docker Hub.
+  const needsPort = !host.includes(":") && (isPlainHttp || !host.includes("."));
+  return {
+    host: needsPort ? `${host}:${isPlainHttp ? 80 : 443}` : host,
+    name: `${api}/${nameInMirror(image)}`.slice("/v2/".length),
+    isPlainHttp,
+  };
+}
+
+/** @returns whether the mirror lacked the image. */
+async function push(
+  skopeo: Skopeo,
+  from: string,
+  { source, digest }: BundledImage,
+  target: Remote,
+): Promise<boolean> {
+  const copy = readCopy(from, digest);
+  if (copy === undefined) {
+    throw new Failure("the bundle's copy is damaged\n  fix: run `kubeadm-ha bundle check`");
+  }
+  const present = await skopeo.inspect(target).catch((error: unknown) => {
+    // Some registries refuse to speak of a repository that does not exist yet.
+    const kind = error instanceof RegistryFault ? error.kind : undefined;
+    if (kind === "missing" || kind === "refused") return undefined;
+    throw error;
+  });
+  if (present !== undefined) {
+    if (ociDigestOf(present) === digest) return false;
+    const found = parseManifest(present);
+    if ("manifests" in found && found.manifests.some((one) => one.digest === digest)) return false;
+    const described: unknown[] =
+      "manifests" in found
+        ? found.manifests.map((one) => one.platform)
+        : [JSON.parse(await skopeo.inspect(target, "--config"))];
+    const lost = platformsOf(described).filter((one) => !copy.platforms.includes(one));
+    if (lost.length > 0) {
+      throw new Failure(
+        `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}\n  fix: create the bundle with --architecture amd64 --architecture arm64, or delete the tag in the registry`,
+      );
+    }
+  }
+  const upload = async (): Promise<void> => {
+    // An old skopeo compresses layers, unless it pushes to a digest or the registry has them already.
+    const byDigest = { ...target, name: target.name.replace(/:[^:]*$/, `@${digest}`) };
+    if (!(await skopeo.preservesDigests())) await skopeo.copy(byDigest, from);
+    await skopeo.copy(target, from);
+  };
+  await withProgress(`pushing ${source}`, upload());
+  if (ociDigestOf(await skopeo.inspect(target)) !== digest) {
+    throw new Failure(
+      `${target.host} has another digest than the bundle after the push\n  fix: use skopeo 1.6 or later, and a registry that stores manifests unchanged`,
+    );
+  }
+  if (present !== undefined) {
+    note(`${target.host}/${target.name} was ${ociDigestOf(present)} before`);
+  }
+  return true;
+}

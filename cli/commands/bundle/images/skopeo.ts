@@ -1,0 +1,139 @@
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { devNull, homedir, tmpdir } from "node:os";
+import path from "node:path";
+
+import type { Logins } from "../../../../config/charts/download";
+import { entryFor, originOf } from "../../../../config/facts/registries";
+import { readCaFile } from "../../../../config/sources/caFile";
+import { Failure } from "../../../shared/terminal/failure";
+import { endingSignals } from "../../../shared/terminal/signals";
+import { run } from "../programs";
+import { faultOf, type RegistryFault } from "./faults";
+
+/** An image in a registry. */
+export interface Remote {
+  /** skopeo takes a name without a dot and a port for a user of Docker Hub. */
+  readonly host: string;
+  /** The path, with a tag or a digest. */
+  readonly name: string;
+  readonly isPlainHttp?: boolean;
+}
+
+/** The program skopeo, with the CAs and logins of `registries` in a private folder. */
+export class Skopeo {
+  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-skopeo-"));
+  /** Hosts that no other image needs to wait for. */
+  private readonly down = new Map<string, RegistryFault>();
+  private help: Promise<string> | undefined;
+
+  private constructor(
+    private readonly logins: Logins,
+    private readonly side: "origin" | "mirror",
+  ) {}
+
+  /** Does some work with skopeo. The private folder is deleted afterward, and at an interruption. */
+  static async with<T>(
+    logins: Logins,
+    side: "origin" | "mirror",
+    work: (skopeo: Skopeo) => Promise<T>,
+  ): Promise<T> {
+    const skopeo = new Skopeo(logins, side);
+    const remove = (): void => rmSync(skopeo.folder, { recursive: true, force: true });
+    const stop = (): never => process.exit(130);
+    process.once("exit", remove);
+    for (const signal of endingSignals) process.once(signal, stop);
+    try {
+      return await work(skopeo);
+    } finally {
+      remove();
+      process.off("exit", remove);
+      for (const signal of endingSignals) process.off(signal, stop);
+    }
+  }
+
+  /** The text of an image's manifest, or with `--config` that of its configuration. */
+  inspect(image: Remote, ...flags: string[]): Promise<string> {
+    const args = ["--command-timeout=2m", "inspect", "--raw", ...flags];
+    return this.run(image, "--", [...args, referenceOf(image)]);
+  }
+
+  /** Copies an image with all its platforms: from an origin into the folder, or from the folder into a mirror. */
+  async copy(image: Remote, folder: string): Promise<void> {
+    const keep = (await this.preservesDigests()) ? ["--preserve-digests"] : [];
+    const args = ["--command-timeout=6h", "copy", "--all", "--quiet", "--remove-signatures"];
+    const ends = [referenceOf(image), `dir:${path.resolve(folder)}`];
+    if (this.side === "origin") await this.run(image, "--src-", [...args, ...keep, ...ends]);
+    else await this.run(image, "--dest-", [...args, ...keep, ...ends.reverse()]);
+  }
+
+  /** Whether skopeo has `--preserve-digests`, which came with 1.6. Ubuntu 22.04 has 1.4. */
+  async preservesDigests(): Promise<boolean> {
+    this.help ??= run("skopeo", ["copy", "--help"]);
+    return (await this.help).includes("--preserve-digests");
+  }
+
+  /** @param prefix that of the flags for the registry. */
+  private async run(image: Remote, prefix: string, args: readonly string[]): Promise<string> {
+    const { host } = image;
+    const known = this.down.get(host);
+    if (known !== undefined) throw known;
+    const { flags, secrets } = this.accessTo(image);
+    const access = flags.map((flag) => prefix + flag);
+    try {
+      return await run("skopeo", [...this.settings(), ...args, "--retry-times=2", ...access]);
+    } catch (error) {
+      // A server's answer may repeat what it was sent.
+      const said = secrets.reduce(
+        (text, secret) => text.replaceAll(secret, "[secret]"),
+        errorIn((error as Error).message),
+      );
+      const fault = faultOf(said.replace(/\p{Cc}+/gu, " "), host, this.side === "mirror");
+      if (fault.kind === "unreachable") this.down.set(host, fault);
+      throw fault;
+    }
+  }
+
+  /** This machine's policy and registries.conf apply to downloads. A push must see the mirror itself. */
+  private settings(): string[] {
+    if (this.side === "mirror") return ["--insecure-policy", `--registries-conf=${devNull}`];
+    const folders = [path.join(homedir(), ".config"), "/etc"];
+    const hasPolicy = folders.some((at) => existsSync(path.join(at, "containers/policy.json")));
+    return hasPolicy ? [] : ["--insecure-policy"];
+  }
+
+  /** Without a password in the stack, skopeo uses its own login. */
+  private accessTo({ host, isPlainHttp }: Remote): { flags: string[]; secrets: string[] } {
+    if (isPlainHttp) return { flags: ["tls-verify=false"], secrets: [] };
+    const { registries, passwords } = this.logins;
+    const { host: key = "", username, caFile } = entryFor(originOf(host), registries) ?? {};
+    // Each call has its own files, because other calls are reading theirs.
+    const folder = mkdtempSync(path.join(this.folder, "call-"));
+    const flags = [];
+    if (caFile !== undefined) {
+      const ca = readCaFile(caFile);
+      if (ca === undefined)
+        throw new Failure(`${caFile}, the caFile of ${key}, has no certificate`);
+      mkdirSync(path.join(folder, "certs"));
+      writeFileSync(path.join(folder, "certs", "ca.crt"), ca);
+      flags.push(`cert-dir=${path.join(folder, "certs")}`);
+    }
+    const password = Object.hasOwn(passwords, key) ? passwords[key] : undefined;
+    if (username === undefined || !password) return { flags, secrets: [] };
+    const auth = Buffer.from(`${username}:${password}`).toString("base64");
+    const file = path.join(folder, "auth.json");
+    writeFileSync(file, JSON.stringify({ auths: { [host]: { auth } } }), { mode: 0o600 });
+    const quoted = JSON.stringify(password).slice(1, -1);
+    return { flags: [...flags, `authfile=${file}`], secrets: [auth, quoted, password] };
+  }
+}
+
+function referenceOf({ host, name }: Remote): string {
+  return `docker://${host}/${name}`;
+}
+
+/** skopeo's error, without the warnings of its retries and the quotes of its log. */
+function errorIn(stderr: string): string {
+  return (
+    /level=(?:fatal|error) msg="(.*)"\s*$/.exec(stderr)?.[1]?.replace(/\\(["\\])/g, "$1") ?? stderr
+  );
+}

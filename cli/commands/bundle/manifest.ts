@@ -1,0 +1,168 @@
+// What a bundle's folder has. No name in it needs more than exFAT can store, and no file needs a mode or is a link.
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import { valid } from "semver";
+import { z } from "zod";
+
+import { jsonIn } from "../../../config/json";
+import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
+import { isReference } from "../../shared/downloads/reference";
+import { Failure } from "../../shared/terminal/failure";
+
+/** The files and folders of a bundle. */
+export const layout = {
+  manifest: "manifest.json",
+  /** The manifest for people. */
+  contents: "CONTENTS.md",
+  /** The digests of all other files, for `sha256sum --check`. */
+  sums: "SHA256SUMS",
+  /** For `init --settings`. Only a bundle for a cluster without a stack file has it. */
+  settings: "settings.yaml",
+  /** What a web server serves. A later bundle only adds files to it. */
+  web: "web",
+  apt: "web/apt",
+  files: "web/files",
+  images: "images",
+  charts: "charts",
+  pulumi: "pulumi",
+} as const;
+
+// A manifest has travelled, so each of its texts is checked for what becomes of it.
+
+/** A path in the bundle, which must not lead out of the folder. */
+const inside = z
+  .string()
+  .regex(/^\w[\w.+~-]*(\/\w[\w.+~-]*)*$/, "must be a path in the bundle's folder");
+/** What becomes a part of a file's name, or a program's argument. */
+const word = z.string().regex(/^\w[\w.+~-]*$/, "may only have letters, digits and _.+~-");
+/** What is only printed or compared. */
+const line = z.string().regex(/^\P{Cc}*$/u, "must be one line without control characters");
+const reference = z.string().refine(isReference, "must be a reference to an image");
+const release = z
+  .string()
+  .refine((text) => valid(text) === text, "must be an exact version, such as 1.37.2");
+const sha256 = z.string().regex(/^[\da-f]{64}$/);
+const digest = z.string().regex(/^sha256:[\da-f]{64}$/);
+const architecture = z.enum(["amd64", "arm64"]);
+
+const aptPackage = z.object({
+  name: line,
+  version: line,
+  /** One of the bundle's, or `all`. */
+  architecture: line,
+  /** The URL that it was downloaded from. */
+  origin: line,
+  file: inside,
+});
+
+const repository = z.object({
+  /** The folder below `web/apt` with this bundle's signed index and its key.asc. With a slash after it, it is `mirror.apt.suite`. */
+  suite: word,
+  /** The fingerprint of the key that has signed the index, and nothing else. */
+  fingerprint: line,
+  packages: z.array(aptPackage),
+});
+
+const image = z.object({
+  /** The reference as the stack file or a manifest has it. */
+  source: reference,
+  /** The digest of the copy. If only one platform was copied, the origin has it as a part of its index. */
+  digest,
+  /** The architectures for Linux that the copy has. */
+  architectures: z.array(line),
+  /** In the format of skopeo's transport `dir:`. */
+  folder: inside,
+});
+
+const schema = z.object({
+  /** The version of this format. */
+  version: z.literal(1),
+  /** The version of kubeadm-ha. */
+  createdBy: line,
+  /** `ID` and `VERSION_ID` of /etc/os-release, such as ubuntu-24.04. */
+  system: line,
+  architectures: z.array(architecture),
+  /** The stack's version of Kubernetes, and then those of an upgrade's route. */
+  kubernetes: z.array(release).min(1),
+  /** The values of `--image` and `--package`. A later run in the same folder keeps them, unless it names others. */
+  further: z.object({ images: z.array(reference), packages: z.array(word) }),
+  apt: repository,
+  images: z.array(image),
+  archives: z.array(z.object({ origin: line, file: inside })),
+  charts: z.array(z.object({ name: word, version: word, origin: line, digest, file: inside })),
+  pulumi: z.object({
+    /** Of the machine that has made the bundle, such as linux-x64. Plugins only run there. */
+    platform: line,
+    /** The archive with package.json and node_modules. */
+    project: inside,
+    /** Changes with each installation that changes a package. */
+    installation: sha256,
+    packages: z.array(z.object({ name: line, version: line })),
+    plugins: z.array(z.object({ name: word, version: word, file: inside })),
+    /** The programs that Pulumi's machine needs beside these. */
+    needs: z.array(line),
+  }),
+  /** Every file but the manifest, CONTENTS.md and SHA256SUMS. */
+  files: z.record(inside, z.object({ bytes: z.number(), sha256 })),
+});
+
+/** A bundle's manifest.json. */
+export type Manifest = z.output<typeof schema>;
+
+/** The apt repository of a bundle. */
+export type BundledRepository = z.output<typeof repository>;
+
+/** An image of a bundle. */
+export type BundledImage = z.output<typeof image>;
+
+/** The path of the key that has signed a bundle's packages. */
+export function keyFileOf({ apt }: Manifest): string {
+  return `${layout.apt}/${apt.suite}/key.asc`;
+}
+
+/** @throws Failure if the folder has no manifest, or a damaged one. */
+export function readManifest(folder: string): Manifest {
+  const file = path.resolve(folder, layout.manifest);
+  if (!existsSync(file)) {
+    throw new Failure(
+      `${folder} is no complete bundle, because it has no ${layout.manifest}\n  fix: copy the whole folder again; if \`kubeadm-ha bundle create\` was interrupted, run it again first`,
+    );
+  }
+  const text = readLocalFile(file);
+  if (text === undefined) {
+    throw new Failure(
+      `${whyUnreadable(file)}\n  fix: check its permissions, or copy the file again`,
+    );
+  }
+  const damaged = (why: string): Failure =>
+    new Failure(`${file} is damaged: ${why}\n  fix: copy the file again`);
+  const value = jsonIn(text);
+  if (value === undefined) throw damaged("it is not JSON");
+  if (z.object({ version: z.number().gt(1) }).safeParse(value).success) {
+    throw new Failure(
+      `a newer kubeadm-ha has made the bundle ${folder}\n  fix: use the kubeadm-ha in the bundle, as its ${layout.contents} says`,
+    );
+  }
+  const { data, error } = schema.safeParse(value);
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw damaged(`${z.core.toDotPath(issue?.path ?? [])} ${issue?.message}`);
+  }
+  const unlisted = unlistedFile(data);
+  if (unlisted !== undefined) throw damaged(`it has no digest of ${unlisted} in the right folder`);
+  return data;
+}
+
+/** A file that a command would copy or install unchecked: `unpack` only checks the listed files in two folders. */
+function unlistedFile(manifest: Manifest): string | undefined {
+  const { charts, pulumi, files } = manifest;
+  const used = [
+    ...charts.map(({ file }) => ({ file, folder: layout.charts })),
+    ...pulumi.plugins.map(({ file }) => ({ file, folder: layout.pulumi })),
+    { file: keyFileOf(manifest), folder: layout.apt },
+  ];
+  return used.find(
+    ({ file, folder }) => !(file.startsWith(`${folder}/`) && Object.hasOwn(files, file)),
+  )?.file;
+}

@@ -1,0 +1,60 @@
+// Works out what a cluster downloads on its way through some versions of Kubernetes.
+import { allRolePackages } from "../../../components/render/hosts/packages";
+import { wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
+import { intermediateBetween, type Architecture } from "../../../config/facts/etcdReleases";
+import type { Spec } from "../../../config/schema/spec";
+import { shownCharts } from "../../shared/downloads/charts";
+import { downloadsOf, type Downloads } from "../../shared/downloads/downloads";
+import type { Source } from "./source";
+
+/** What a bundle must have, without the packages' dependencies. */
+export interface Needs {
+  readonly images: readonly string[];
+  /** The packages whose version does not matter. They suffice for any settings, because a later edit should not need another bundle. */
+  readonly packages: readonly string[];
+  /** The versions at which pools hold their kubelets. */
+  readonly kubelets: readonly string[];
+  /** The URLs of etcd's archives. */
+  readonly archives: readonly string[];
+  /** Why the list of images may be incomplete. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * @param versions that of the settings, and then those of an upgrade.
+ * @param withCharts whether to render the charts for their images.
+ * @throws Failure if a chart cannot be rendered.
+ */
+export function needsOf(
+  { spec, name, passwords, planned }: Source,
+  versions: readonly string[],
+  architectures: readonly Architecture[],
+  withCharts = true,
+): Needs {
+  const specs = versions.map((version) => withVersion(spec, version));
+  const lists: Downloads[] = specs.map((one, i) => {
+    const [before, after] = [specs[i - 1], one].map((leg) => leg && wantedEtcdRelease(leg));
+    const intermediate = before && after && intermediateBetween(before, after);
+    const charts = withCharts ? shownCharts(one, name, passwords) : undefined;
+    return downloadsOf(one, intermediate, charts);
+  });
+  if (planned !== undefined) lists.push(downloadsOf(planned.alternative));
+  const all = (of: (list: Downloads) => readonly string[]): string[] => [
+    ...new Set(lists.flatMap(of)),
+  ];
+  const kubelets = all(({ packages }) => packages.flatMap(({ version }) => version ?? []));
+  return {
+    images: all(({ images }) => images.map(({ source }) => source)),
+    // Nodes that change to Docker's package also download the former one, in case they must be set back.
+    packages: [...new Set([...allRolePackages, "containerd", spec.containerd.package])],
+    kubelets: kubelets.filter((version) => !versions.includes(version)),
+    archives: all(({ archives }) => archives.map(({ source }) => source)).filter((url) =>
+      architectures.some((architecture) => url.endsWith(`-${architecture}.tar.gz`)),
+    ),
+    warnings: all(({ warnings }) => warnings),
+  };
+}
+
+function withVersion(spec: Spec, version: string): Spec {
+  return { ...spec, kubernetes: { ...spec.kubernetes, version } };
+}

@@ -1,0 +1,179 @@
+// Runs this machine's apt for another system: without root, and without this machine's sources, preferences, hooks and packages.
+import fs from "node:fs";
+import { homedir, tmpdir } from "node:os";
+import path from "node:path";
+
+import { keyringProgram } from "../../../../components/programs/bundle";
+import type { Architecture } from "../../../../config/facts/etcdReleases";
+import { sha256Of } from "../../../../config/sha256";
+import { Failure } from "../../../shared/terminal/failure";
+import { withProgress } from "../../../shared/terminal/progress";
+import { isDiskFull, ProgramFailed, run } from "../programs";
+
+/** A repository of packages. */
+export interface Source {
+  /** Its URL, suite and components, as in sources.list. */
+  readonly entry: string;
+  /** The file or the URL of the key that has signed it, or the repository of Kubernetes whose keyring has that key. */
+  readonly key: string | { readonly ofKubernetes: string };
+}
+
+/** apt with current lists of some sources, whose signatures it has checked. */
+export interface Apt {
+  /** A folder in the user's cache that belongs to these sources. */
+  readonly cache: string;
+  /** Changes whenever one of the sources does. */
+  readonly state: string;
+  run(program: "apt-get" | "apt-cache", args: readonly string[]): Promise<string>;
+  /** Writes the file only when it is whole and has this digest. */
+  download(url: string, file: string, sha256: string): Promise<void>;
+}
+
+/** The user's folder for what need not travel with a bundle. */
+export function bundleCache(): string {
+  const caches = process.env["XDG_CACHE_HOME"] || path.join(homedir(), ".cache");
+  return path.resolve(caches, "kubeadm-ha-bundle");
+}
+
+/** @throws Failure if a source does not answer, or has a wrong signature. */
+export async function withApt<T>(
+  sources: readonly Source[],
+  architecture: Architecture,
+  work: (apt: Apt) => Promise<T>,
+): Promise<T> {
+  // The lists of the distribution are large, so they stay when only later sources change.
+  const cache = path.join(
+    bundleCache(),
+    `apt-${sha256Of(`${architecture} ${sources[0]?.entry}`).slice(0, 12)}`,
+  );
+  const lists = path.join(cache, "lists");
+  fs.mkdirSync(path.join(lists, "partial"), { recursive: true, mode: 0o700 });
+  // Only its owner can read this folder, because the proxy's URL may have a password.
+  const etc = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-apt-"));
+  try {
+    const env = { APT_CONFIG: await configure(etc, cache, architecture) };
+    const download = async (url: string, file: string, sha256?: string): Promise<void> => {
+      const partial = `${file}.partial`;
+      const digest = sha256 === undefined ? [] : [`SHA256:${sha256}`];
+      const args = ["download-file", url, partial, ...digest];
+      try {
+        fs.rmSync(partial, { force: true });
+        await run("/usr/lib/apt/apt-helper", args, { env }).catch(
+          explained(`${url} cannot be downloaded`, "check the connection, and run this again"),
+        );
+        fs.renameSync(partial, file);
+      } finally {
+        for (const left of [partial, `${partial}.FAILED`]) fs.rmSync(left, { force: true });
+      }
+    };
+    await writeSources(etc, sources, async (key, file) => {
+      if (typeof key !== "string") await downloadKeyring(key.ofKubernetes, file, env);
+      else if (/^https?:\/\//.test(key)) await download(key, file);
+      else fs.copyFileSync(key, file);
+    });
+    const update = ["update", "--error-on=any", "-o", "pkgCacheFile::Generate=false"];
+    await withProgress(
+      `reading the lists of packages for ${architecture}`,
+      run("apt-get", update, { env }),
+    ).catch(
+      explained(
+        "the lists of packages cannot be read",
+        "check that this machine reaches these addresses, and that the archive's keyring is current",
+      ),
+    );
+    const signed = fs.readdirSync(lists).filter((name) => name.endsWith("Release"));
+    const state = sha256Of(signed.map((name) => fs.readFileSync(path.join(lists, name))).join());
+    return await work({ cache, state, download, run: (name, args) => run(name, args, { env }) });
+  } finally {
+    fs.rmSync(etc, { recursive: true, force: true });
+  }
+}
+
+/** @returns the path of the configuration, which has only this machine's settings for HTTP, such as its proxy. */
+async function configure(etc: string, cache: string, architecture: Architecture): Promise<string> {
+  for (const parts of ["apt.conf.d", "preferences.d", "sources.list.d"]) {
+    fs.mkdirSync(path.join(etc, parts));
+  }
+  fs.writeFileSync(path.join(etc, "status"), "");
+  const settings = Object.entries({
+    "Dir::Etc": etc,
+    "Dir::State": cache,
+    "Dir::State::status": path.join(etc, "status"),
+    "Dir::Cache": etc,
+    "APT::Architecture": architecture,
+    "APT::Architectures": architecture,
+    "APT::Install-Recommends": false,
+    // A name with a dot is no regular expression.
+    "APT::Cmd::Pattern-Only": true,
+    // Otherwise the versions would depend on this machine's id.
+    "APT::Get::Always-Include-Phased-Updates": true,
+    // As root, apt would download as a user who cannot reach these folders.
+    "APT::Sandbox::User": "root",
+    "Acquire::Languages": "none",
+    "Acquire::Retries": 3,
+  }).map(([name, value]) => `${name} "${value}";\n`);
+  const own = await run("apt-config", ["dump", "--no-empty", "Acquire::http", "Acquire::https"]);
+  const file = path.join(etc, "bundle.conf");
+  fs.writeFileSync(file, own + settings.join(""));
+  return file;
+}
+
+async function downloadKeyring(
+  repository: string,
+  file: string,
+  env: Readonly<Record<string, string>>,
+): Promise<void> {
+  await run("bash", ["-s", repository, file], { env, input: keyringProgram() }).catch(
+    explained(
+      "the key of Kubernetes' packages cannot be downloaded",
+      "check that this version of Kubernetes is released, and that this machine reaches that address",
+    ),
+  );
+}
+
+async function writeSources(
+  etc: string,
+  sources: readonly Source[],
+  fetchKey: (key: Source["key"], file: string) => Promise<void>,
+): Promise<void> {
+  const lines = [];
+  for (const [i, key] of [...new Set(sources.map((one) => one.key))].entries()) {
+    const copy = path.join(etc, `key-${i}`);
+    await fetchKey(key, copy);
+    // apt tells the two formats of keys by the file's name.
+    const file = `${copy}.${fs.readFileSync(copy).includes("-----BEGIN PGP") ? "asc" : "gpg"}`;
+    fs.renameSync(copy, file);
+    const signed = sources.filter((one) => one.key === key);
+    lines.push(...signed.map(({ entry }) => `deb [signed-by=${file}] ${entry}\n`));
+  }
+  fs.writeFileSync(path.join(etc, "sources.list"), lines.join(""));
+}
+
+/** What to do about apt's messages whose cause is known. */
+const knownFixes: readonly (readonly [RegExp, string])[] = [
+  [
+    /Signature Packet v3/,
+    "this machine's apt refuses the old signature of that repository; make the bundle in a container with Debian 12",
+  ],
+  [
+    /k8s\.io.*(EXPKEYSIG|Expired on )/,
+    "the signing key of Kubernetes has expired, and none of its repositories has a renewed key yet; run this again when Kubernetes has published one",
+  ],
+  [
+    /EXPKEYSIG|Expired on |No binding signature at time/,
+    "the signing key of that repository has expired or was renewed; for the distribution's archive, update its keyring package, or name a current keyring with --keyring",
+  ],
+  [
+    /not valid yet|Release file .* is expired/,
+    "check this machine's clock, and that the archive is up to date",
+  ],
+];
+
+/** Puts a cause and a fix around what apt has said. A full disk stays as it is, because the fix would be wrong. */
+function explained(what: string, fix: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
+    const advice = knownFixes.find(([said]) => said.test(error.message))?.[1] ?? fix;
+    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${advice}`);
+  };
+}

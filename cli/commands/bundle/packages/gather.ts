@@ -1,0 +1,130 @@
+// Gathers the packages of a bundle as a signed apt repository.
+import fs from "node:fs";
+import path from "node:path";
+
+import { kubernetesPackages } from "../../../../components/render/hosts/packages";
+import { writeToCache } from "../../../../config/charts/cache";
+import { sha256Of } from "../../../../config/sha256";
+import { readLocalFile } from "../../../../config/sources/readLocalFile";
+import { Failure } from "../../../shared/terminal/failure";
+import { note } from "../../../shared/terminal/print";
+import { withProgress } from "../../../shared/terminal/progress";
+import { sha256OfFile } from "../files";
+import { layout, type BundledRepository } from "../manifest";
+import type { Program } from "../programs";
+import { withApt, type Apt } from "./apt";
+import { withDependencies, type Resolved } from "./resolve";
+import { hasIndex, indexFiles, writeIndex } from "./signedIndex";
+import { sourcesOf, type WantedPackages } from "./systems";
+
+export type { WantedPackages };
+
+/** The programs that the functions of this folder run. */
+export const packagePrograms: readonly Program[] = [
+  "apt-get",
+  "apt-cache",
+  "dpkg-deb",
+  "gpg",
+  "gpg-agent",
+  "gpgconf",
+];
+
+/**
+ * Downloads the packages that a bundle's folder lacks, and signs an index of them.
+ *
+ * @param previous the repository of the folder's manifest. Its suite and key stay if the packages are the same.
+ * @returns the repository, and its files relative to the folder.
+ */
+export async function gatherPackages(
+  folder: string,
+  wanted: WantedPackages,
+  previous: BundledRepository | undefined,
+): Promise<{ repository: BundledRepository; files: string[] }> {
+  const { system, architectures } = wanted;
+  const groups = groupsOf(wanted);
+  const checked = previous && modified(path.join(folder, layout.apt, previous.suite, "InRelease"));
+  const pool = new Map<string, Resolved>();
+  for (const architecture of architectures) {
+    await withApt(sourcesOf(wanted, architecture), architecture, async (apt) => {
+      for (const one of await resolved(apt, groups)) {
+        const inPool = `pool/${system}/${fileNameOf(one)}`;
+        if (pool.has(inPool)) continue;
+        pool.set(inPool, one);
+        const file = path.resolve(folder, layout.apt, inPool);
+        if (await isWhole(file, one, checked ?? 0)) continue;
+        note(`downloading ${one.name} ${one.version} (${one.architecture})`);
+        fs.mkdirSync(path.dirname(file), { recursive: true });
+        await apt.download(one.origin, file, one.sha256);
+      }
+    });
+  }
+
+  const sorted = [...pool].sort(([a], [b]) => (a < b ? -1 : 1));
+  const text = sorted.map(([inPool, { record }]) => recordFor(inPool, record)).join("");
+  const { suite, fingerprint } =
+    previous !== undefined && (await hasIndex(folder, previous, text))
+      ? previous
+      : await writeIndex(folder, system, architectures, text);
+  const packages = sorted.map(([inPool, { name, version, architecture, origin }]) => {
+    return { name, version, architecture, origin, file: `${layout.apt}/${inPool}` };
+  });
+  const index = indexFiles.map((name) => `${layout.apt}/${suite}/${name}`);
+  return {
+    repository: { suite, fingerprint, packages },
+    files: [...index, ...packages.map(({ file }) => file)],
+  };
+}
+
+/** apt's arguments for each set of packages that is installed together. A package's version is that of its program and a revision. */
+function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
+  const wrong = names.find((name) => !/^[a-z\d][a-z\d+.-]*[a-z\d+]$/.test(name));
+  if (wrong !== undefined) {
+    throw new Failure(`"${wrong}" is no name of a package\n  fix: give the name without a version`);
+  }
+  return [
+    [...new Set(names)].sort(),
+    ...kubernetes.map((version) => kubernetesPackages.map((name) => `${name}=${version}-*`)),
+    ...kubelets.map((version) => [`kubelet=${version}-*`]),
+  ];
+}
+
+/** Resolving takes seconds, so the last result is kept until the groups or the sources change. */
+async function resolved(apt: Apt, groups: readonly string[][]): Promise<Resolved[]> {
+  const file = path.join(apt.cache, "resolved");
+  const question = sha256Of(JSON.stringify([apt.state, groups]));
+  const [asked, answer] = readLocalFile(file)?.split("\n") ?? [];
+  if (asked === question && answer !== undefined) return JSON.parse(answer) as Resolved[];
+  const packages = await withProgress("resolving dependencies", withDependencies(apt, groups));
+  writeToCache(file, Buffer.from(`${question}\n${JSON.stringify(packages)}`));
+  return packages;
+}
+
+function fileNameOf({ name, version, architecture, sha256 }: Resolved): string {
+  // Each minor version of Kubernetes has its own build of these under the same version, and a mirror's file must never change.
+  const build = ["cri-tools", "kubernetes-cni"].includes(name) ? `.${sha256.slice(0, 8)}` : "";
+  return `${name}_${version.replace(/^\d+:/, "")}_${architecture}${build}.deb`;
+}
+
+/** The origin's paragraph, with the origin's digests. Ubuntu's phasing is dropped, because a host has no other version to choose. */
+function recordFor(inPool: string, record: string): string {
+  const kept = record
+    .split("\n")
+    .filter((line) => !/^(Filename|Phased-Update-Percentage):/.test(line));
+  return `${kept.join("\n")}\nFilename: ${inPool}\n\n`;
+}
+
+function modified(file: string): number | undefined {
+  return fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** @param checked when the folder's files were last found whole. Only a file that was written later is read. */
+async function isWhole(
+  file: string,
+  { bytes, sha256 }: Resolved,
+  checked: number,
+): Promise<boolean> {
+  const found = fs.statSync(file, { throwIfNoEntry: false });
+  if (found?.size !== bytes) return false;
+  if (found.mtimeMs < checked) return true;
+  return (await sha256OfFile(file)) === sha256;
+}

@@ -1,0 +1,72 @@
+// What only the Kubernetes project's packages can tell.
+import fs from "node:fs";
+import path from "node:path";
+
+import { compare, minor } from "semver";
+
+import { kubeadmApi } from "../../../../config/facts/versions";
+import { valueAt, type Tree } from "../../../../config/tree";
+import { note } from "../../../shared/terminal/print";
+import { run } from "../programs";
+import { bundleCache, withApt } from "./apt";
+import { alone } from "./resolve";
+import { kubernetesSources } from "./systems";
+
+const architecture = process.arch === "arm64" ? "arm64" : "amd64";
+
+/**
+ * The releases that pkgs.k8s.io has of some minor versions, such as 34, from the oldest to the newest.
+ *
+ * @throws Failure if a minor version has no repository.
+ */
+export async function offeredReleases(minors: readonly number[]): Promise<string[]> {
+  if (minors.length === 0) return [];
+  const table = await withApt(kubernetesSources(minors), architecture, (apt) =>
+    apt.run("apt-cache", ["madison", "kubeadm"]),
+  );
+  return [...new Set(table.match(/(?<=\| +)\d+\.\d+\.\d+(?=-)/g))].sort(compare);
+}
+
+/**
+ * The images that the kubeadm of a version lists, always with etcd's. That kubeadm is downloaded into the user's cache, and run.
+ *
+ * @param cluster the user's part of the ClusterConfiguration.
+ */
+export async function kubeadmImagesOf(version: string, cluster: Tree): Promise<string[]> {
+  const unpacked = path.join(bundleCache(), `kubeadm-${version}-${architecture}`);
+  fs.mkdirSync(bundleCache(), { recursive: true, mode: 0o700 });
+  const scratch = fs.mkdtempSync(`${unpacked}.partial-`);
+  const at = (name: string): string => path.join(scratch, name);
+  try {
+    if (!fs.existsSync(unpacked)) {
+      await withApt(kubernetesSources([minor(version)]), architecture, async (apt) => {
+        for (const { origin, sha256 } of await alone(apt, `kubeadm=${version}-*`)) {
+          note(`downloading kubeadm ${version}, to ask it for its images`);
+          await apt.download(origin, at("kubeadm.deb"), sha256);
+        }
+      });
+      await run("dpkg-deb", ["--extract", at("kubeadm.deb"), at("root")]);
+      fs.renameSync(at("root"), unpacked);
+    }
+    fs.writeFileSync(at("config.json"), JSON.stringify(configurationOf(version, cluster)));
+    const args = ["config", "images", "list", "--config", at("config.json")];
+    return (await run(path.join(unpacked, "usr/bin/kubeadm"), args)).trim().split("\n");
+  } finally {
+    fs.rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Only the settings that name images, because others may be written for another version of kubeadm's API. */
+function configurationOf(version: string, cluster: Tree): Tree {
+  const { imageRepository, dns, proxy } = cluster;
+  const local = {
+    imageRepository: valueAt(cluster, "etcd.local.imageRepository"),
+    imageTag: valueAt(cluster, "etcd.local.imageTag"),
+  };
+  return {
+    apiVersion: `kubeadm.k8s.io/${kubeadmApi(version)}`,
+    kind: "ClusterConfiguration",
+    kubernetesVersion: `v${version}`,
+    ...{ imageRepository, dns, proxy, etcd: { local } },
+  };
+}

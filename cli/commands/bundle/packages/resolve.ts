@@ -1,0 +1,138 @@
+// Asks apt which packages a system without any package would install.
+import { Failure } from "../../../shared/terminal/failure";
+import { isDiskFull, ProgramFailed } from "../programs";
+import type { Apt } from "./apt";
+
+/** A package as its origin's signed index describes it. */
+export interface Resolved {
+  readonly name: string;
+  readonly version: string;
+  readonly architecture: string;
+  /** Its URL. */
+  readonly origin: string;
+  readonly bytes: number;
+  readonly sha256: string;
+  /** Its paragraph in that index. */
+  readonly record: string;
+}
+
+/** The URLs of packages, by `NAME=VERSION`. */
+type Urls = Map<string, string>;
+
+/**
+ * Resolves packages with their dependencies and their siblings. A sibling is a package of an ordinary server that needs the exact version of
+ * a resolved one, as bind9-dnsutils needs bind9-libs: a host cannot update the one without the other.
+ *
+ * @param groups apt's arguments, for each set of packages that a host installs together.
+ * @throws Failure if a package is unknown, or cannot be installed.
+ */
+export async function withDependencies(
+  apt: Apt,
+  groups: readonly (readonly string[])[],
+): Promise<Resolved[]> {
+  const urls: Urls = new Map();
+  for (const group of groups) await addClosure(apt, group, urls);
+  let others = recordsIn(await apt.run("apt-cache", ["dumpavail"])).filter(isOrdinary);
+  for (;;) {
+    const siblings = others.filter(
+      (record) => !urls.has(idOf(record)) && exactNeedsOf(record).some((id) => urls.has(id)),
+    );
+    if (siblings.length === 0) return described(apt, urls);
+    others = others.filter((record) => !siblings.includes(record));
+    await addClosure(apt, siblings.map(idOf), urls);
+  }
+}
+
+/** Resolves one package without its dependencies. @param wanted such as `kubeadm=1.37.2-*`. */
+export async function alone(apt: Apt, wanted: string): Promise<Resolved[]> {
+  const printed = await apt
+    .run("apt-get", ["download", "--print-uris", "-qq", wanted])
+    .catch((error: unknown) => {
+      throw unavailable(wanted, error);
+    });
+  return described(apt, urlsIn(printed));
+}
+
+async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Promise<void> {
+  const [first, ...more] = wanted;
+  if (first === undefined) return;
+  try {
+    const printed = await apt.run("apt-get", ["install", "--print-uris", "-y", ...wanted]);
+    for (const [id, url] of urlsIn(printed)) urls.set(id, url);
+  } catch (error) {
+    if (more.length === 0) throw unavailable(first, error);
+    // Packages for different hosts may conflict, as containerd and containerd.io do. Halving also finds the one that is at fault.
+    const half = Math.ceil(wanted.length / 2);
+    await addClosure(apt, wanted.slice(0, half), urls);
+    await addClosure(apt, wanted.slice(half), urls);
+  }
+}
+
+function unavailable(wanted: string, error: unknown): unknown {
+  if (!(error instanceof ProgramFailed) || isDiskFull(error)) return error;
+  const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
+  const said = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
+  const name = wanted.replace(/=(.*?)(-\*)?$/, " $1");
+  return new Failure(
+    `the package ${name} is not available:\n${said}\n  fix: check its name and its version, and that it exists for this system and architecture`,
+  );
+}
+
+/** Reads lines like `'URL' NAME_VERSION_ARCHITECTURE.deb SIZE DIGEST`. */
+function urlsIn(printed: string): Urls {
+  const lines = [...printed.matchAll(/^'(\S+)' ([^_\s]+)_([^_\s]+)_/gm)];
+  return new Map(
+    lines.map(([, url = "", name, version = ""]) => [
+      `${name}=${decodeURIComponent(version)}`,
+      url,
+    ]),
+  );
+}
+
+async function described(apt: Apt, urls: Urls): Promise<Resolved[]> {
+  if (urls.size === 0) return [];
+  const records = recordsIn(await apt.run("apt-cache", ["show", ...urls.keys()]));
+  const byId = records.map((record) => [idOf(record), record] as const);
+  return [...urls].map(([id, origin]) => {
+    const record = byId.find(([other]) => other === id)?.[1] ?? "";
+    const sha256 = field(record, "SHA256");
+    if (sha256 === "") throw new Failure(`the index that lists ${origin} has no SHA256 for it`);
+    return {
+      name: field(record, "Package"),
+      version: field(record, "Version"),
+      architecture: field(record, "Architecture"),
+      origin,
+      bytes: Number(field(record, "Size")),
+      sha256,
+      record,
+    };
+  });
+}
+
+function recordsIn(text: string): string[] {
+  return text.trim().split(/\n\n+/);
+}
+
+function field(record: string, name: string): string {
+  return new RegExp(`^${name}: *(.*)`, "m").exec(record)?.[1] ?? "";
+}
+
+function idOf(record: string): string {
+  return `${field(record, "Package")}=${field(record, "Version")}`;
+}
+
+/** Whether a server has the package without anybody asking for it. */
+function isOrdinary(record: string): boolean {
+  return (
+    /^Priority: (required|important|standard)$/m.test(record) ||
+    /^Task: (.*, )?(minimal|standard|server|server-minimal|cloud-image|cloud-minimal)(,|$)/m.test(
+      record,
+    )
+  );
+}
+
+function exactNeedsOf(record: string): string[] {
+  const needs = `${field(record, "Pre-Depends")}, ${field(record, "Depends")}`;
+  const exact = needs.matchAll(/([^\s,|:]+)(?::\w+)? \(= (\S+)\)/g);
+  return [...exact].map(([, name, version]) => `${name}=${version}`);
+}

@@ -1,0 +1,97 @@
+// The index of a bundle's packages: a flat repository, signed with a key that signs nothing else.
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { sha256Of } from "../../../../config/sha256";
+import { readLocalFile } from "../../../../config/sources/readLocalFile";
+import { layout, type BundledRepository } from "../manifest";
+import { ProgramFailed, run } from "../programs";
+
+/** The name of an index, and its key. */
+export type Index = Pick<BundledRepository, "suite" | "fingerprint">;
+
+/** The files of an index. */
+export const indexFiles = ["InRelease", "Packages", "key.asc"] as const;
+
+/** The date of every key and index. apt refuses those from the future, and a site's clock may be behind. */
+const longAgo = new Date("2024-01-01T00:00:00Z");
+
+type Gpg = (args: readonly string[], input?: string) => Promise<string>;
+
+/** Whether a bundle has this index, undamaged and for exactly these packages. @param packages the text of the file Packages. */
+export async function hasIndex(
+  folder: string,
+  { suite }: Index,
+  packages: string,
+): Promise<boolean> {
+  const [signed, listed, key = ""] = indexFiles.map((name) =>
+    readLocalFile(path.join(folder, layout.apt, suite, name)),
+  );
+  if (listed !== packages || !suite.endsWith(`-${idOf(key, packages)}`)) return false;
+  return withGpg(async (gpg) => {
+    await gpg(["--no-autostart", "--import"], key);
+    try {
+      await gpg(["--verify"], signed);
+      return true;
+    } catch (error) {
+      if (error instanceof ProgramFailed) return false;
+      throw error;
+    }
+  });
+}
+
+/** Writes a new index into a bundle. Its private key is destroyed. @param packages the text of the file Packages. */
+export function writeIndex(
+  folder: string,
+  system: string,
+  architectures: readonly string[],
+  packages: string,
+): Promise<Index> {
+  return withGpg(async (gpg) => {
+    await gpg(["--quick-generate-key", "kubeadm-ha bundle", "ed25519", "sign", "never"]);
+    const key = await gpg(["--export"]);
+    const listed = await gpg(["--with-colons", "--list-keys"]);
+    const suite = `${system}-${idOf(key, packages)}`;
+    // apt warns at each update unless Suite is the folder's name.
+    const release = `Origin: kubeadm-ha
+Label: kubeadm-ha bundle
+Suite: ${suite}
+Date: ${longAgo.toUTCString()}
+Architectures: ${architectures.join(" ")}
+SHA256:
+ ${sha256Of(packages)} ${Buffer.byteLength(packages)} Packages
+`;
+    const texts = {
+      InRelease: await gpg(["--clearsign"], release),
+      Packages: packages,
+      "key.asc": key,
+    };
+    const partial = path.join(folder, layout.apt, "index.partial");
+    fs.mkdirSync(partial, { recursive: true });
+    for (const name of indexFiles) fs.writeFileSync(path.join(partial, name), texts[name]);
+    fs.renameSync(partial, path.join(folder, layout.apt, suite));
+    return { suite, fingerprint: /^fpr:+(\w+)/m.exec(listed)?.[1] ?? "" };
+  });
+}
+
+/** The part of a suite's name that differs for every other key or index. */
+function idOf(key: string, packages: string): string {
+  return sha256Of(key + packages).slice(0, 12);
+}
+
+/** Works with GnuPG in a home that is deleted afterwards. */
+async function withGpg<T>(work: (gpg: Gpg) => Promise<T>): Promise<T> {
+  const home = fs.mkdtempSync(path.join(tmpdir(), "kubeadm-ha-gpg-"));
+  const options = [
+    ...["--homedir", home, "--batch", "--armor", "--pinentry-mode", "loopback", "--passphrase", ""],
+    ...["--faked-system-time", `${longAgo.getTime() / 1000}!`, "--digest-algo", "SHA512"],
+  ];
+  try {
+    return await work((args, input = "") => run("gpg", [...options, ...args], { input }));
+  } finally {
+    // The agent also ends by itself when its folder is gone.
+    await run("gpgconf", ["--homedir", home, "--kill", "gpg-agent"]).catch(() => undefined);
+    fs.rmSync(home, { recursive: true, force: true });
+  }
+}

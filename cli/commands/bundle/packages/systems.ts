@@ -1,0 +1,95 @@
+// The systems for which a bundle can be made, and where their packages come from.
+import { existsSync } from "node:fs";
+
+import { minor } from "semver";
+
+import { kubernetesRepository } from "../../../../components/render/hosts/apt";
+import type { Architecture } from "../../../../config/facts/etcdReleases";
+import { Failure } from "../../../shared/terminal/failure";
+import type { Source } from "./apt";
+
+const codenames = new Map([
+  ["debian-12", "bookworm"],
+  ["debian-13", "trixie"],
+  ["ubuntu-22.04", "jammy"],
+  ["ubuntu-24.04", "noble"],
+  ["ubuntu-26.04", "resolute"],
+]);
+
+/** The supported systems, by `ID` and `VERSION_ID` of /etc/os-release. */
+export const systems: readonly string[] = [...codenames.keys()];
+
+/** The packages that a bundle is to have, beside their dependencies. */
+export interface WantedPackages {
+  /** One of {@link systems}. */
+  readonly system: string;
+  readonly architectures: readonly Architecture[];
+  /** Packages of the distribution, kubernetes-cni, and containerd.io, which comes from Docker's repository. */
+  readonly names: readonly string[];
+  /** The versions of Kubernetes that need kubeadm, kubectl and the kubelet. */
+  readonly kubernetes: readonly string[];
+  /** The versions of held pools. Their workers have the cluster's kubeadm and kubectl. */
+  readonly kubelets: readonly string[];
+  /** The file with the keys of the distribution's archive. Default: that of its keyring package. */
+  readonly keyring?: string;
+  /** The URL of a copy of the distribution's archive. Debian's security updates are expected at this URL with `-security` after it. */
+  readonly archive?: string;
+}
+
+/** @throws Failure for an unknown system, a missing keyring, or an unusable URL of an archive. */
+export function sourcesOf(wanted: WantedPackages, architecture: Architecture): Source[] {
+  const { system, names, kubernetes, kubelets } = wanted;
+  const codename = codenames.get(system);
+  if (codename === undefined) {
+    throw new Failure(`${system} is no supported system\n  fix: use one of ${systems.join(", ")}`);
+  }
+  const id = system.startsWith("debian") ? "debian" : "ubuntu";
+  const key = keyringOf(id, wanted.keyring);
+  const copy = wanted.archive?.replace(/\/+$/, "");
+  // The manifest has the URL of each package.
+  if (copy !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copy)) {
+    throw new Failure(
+      "the archive's URL cannot be used\n  fix: give an http or https URL without a login",
+    );
+  }
+  const ubuntu =
+    architecture === "amd64" ? "archive.ubuntu.com/ubuntu" : "ports.ubuntu.com/ubuntu-ports";
+  const url = copy ?? `http://${id === "debian" ? "deb.debian.org/debian" : ubuntu}`;
+  const security =
+    id === "debian" ? `${copy ?? "http://security.debian.org/debian"}-security` : url;
+  const components = id === "debian" ? "main" : "main universe";
+  const docker = `https://download.docker.com/linux/${id}`;
+  return [
+    { key, entry: `${url} ${codename} ${components}` },
+    { key, entry: `${url} ${codename}-updates ${components}` },
+    { key, entry: `${security} ${codename}-security ${components}` },
+    ...kubernetesSources([...kubernetes, ...kubelets].map((version) => minor(version))),
+    ...(names.includes("containerd.io")
+      ? [{ key: `${docker}/gpg`, entry: `${docker} ${codename} stable` }]
+      : []),
+  ];
+}
+
+/** The Kubernetes project's repositories of minor versions, such as 34. */
+export function kubernetesSources(minors: readonly number[]): Source[] {
+  const urls = [...new Set(minors)]
+    .sort((a, b) => a - b)
+    .map((number) => kubernetesRepository(`1.${number}.0`));
+  // The keyring of the oldest repository also has the keys of all later ones.
+  const key = { ofKubernetes: urls[0] ?? "" };
+  return urls.map((url) => ({ key, entry: `${url} /` }));
+}
+
+function keyringOf(id: "debian" | "ubuntu", given: string | undefined): string {
+  const file = given ?? `/usr/share/keyrings/${id}-archive-keyring.gpg`;
+  if (existsSync(file)) return file;
+  const install =
+    id === "debian"
+      ? "`sudo apt-get install debian-archive-keyring`"
+      : "`sudo apt-get install ubuntu-keyring` (Debian 12 has it only in its backports)";
+  const fix =
+    given === undefined
+      ? `run ${install}, or copy that file from a host and name it with --keyring`
+      : "correct --keyring";
+  throw new Failure(`the archive's keyring ${file} does not exist\n  fix: ${fix}`);
+}

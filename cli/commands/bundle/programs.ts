@@ -1,0 +1,73 @@
+// Runs the programs that do a bundle's work.
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import { Failure } from "../../shared/terminal/failure";
+
+/** The Debian or Ubuntu package of each program. */
+const packageOf = {
+  "apt-cache": "apt",
+  "apt-get": "apt",
+  curl: "curl",
+  "dpkg-deb": "dpkg",
+  gpg: "gpg gpg-agent",
+  "gpg-agent": "gpg gpg-agent",
+  gpgconf: "gpg gpg-agent",
+  skopeo: "skopeo",
+  tar: "tar",
+} as const;
+
+/** A program that a command of `kubeadm-ha bundle` may need. */
+export type Program = keyof typeof packageOf;
+
+/** How to run a program. */
+export interface RunOptions {
+  /** Variables that are added to its environment. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Its standard input. */
+  readonly input?: string;
+}
+
+/** A program has ended with an error. The message is what it has printed on standard error. */
+export class ProgramFailed extends Failure {}
+
+/** @throws Failure that names all of these that are missing, and the command that installs them. */
+export function requirePrograms(programs: readonly Program[]): void {
+  const folders = (process.env["PATH"] ?? "").split(path.delimiter);
+  const missing = programs.filter((name) => !folders.some((at) => existsSync(path.join(at, name))));
+  if (missing.length === 0) return;
+  const fix = missing.includes("apt-get")
+    ? "run this command on Debian or Ubuntu; a container will do"
+    : `run \`sudo apt-get install ${[...new Set(missing.map((name) => packageOf[name]))].join(" ")}\``;
+  throw new Failure(`this machine lacks ${missing.join(", ")}\n  fix: ${fix}`);
+}
+
+/**
+ * Runs a program without a shell, and with messages in English.
+ *
+ * @returns its standard output.
+ * @throws ProgramFailed
+ */
+export function run(
+  program: string,
+  args: readonly string[],
+  { env, input = "" }: RunOptions = {},
+): Promise<string> {
+  const options = { env: { ...process.env, LC_ALL: "C", ...env }, maxBuffer: 256 * 1024 ** 2 };
+  return new Promise((resolve, reject) => {
+    const child = execFile(program, args, options, (error, stdout, stderr) => {
+      if (error === null) resolve(stdout);
+      else reject(new ProgramFailed(stderr.trim() || error.message, stdout));
+    });
+    // A program that fails early does not read its input.
+    child.stdin?.on("error", () => undefined).end(input);
+  });
+}
+
+/** Whether an error of Node.js, or of a program, means that a disk is full. */
+export function isDiskFull(error: unknown): boolean {
+  const said =
+    /ENOSPC|EDQUOT|no space left on device|disk quota exceeded|enough free space|failure writing output/i;
+  return error instanceof Error && said.test(error.message);
+}

@@ -1,0 +1,167 @@
+// What the machine that runs Pulumi needs: the project's npm packages, and the plugins that these packages name.
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { homedir } from "node:os";
+import path from "node:path";
+
+import { z } from "zod";
+
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { runPulumi } from "../../shared/project/pulumi";
+import { installedPackage } from "../../shared/setup/project";
+import { Failure } from "../../shared/terminal/failure";
+import { packageFolder } from "../../shared/terminal/packageFolder";
+import { withProgress } from "../../shared/terminal/progress";
+import { sizeOf, writeWhole } from "./files";
+import { layout, type Manifest } from "./manifest";
+import { run } from "./programs";
+
+/** This machine's platform. Plugins, and some npm packages, only run on the platform that they were installed for. */
+export const platform = `${process.platform}-${process.arch}`;
+
+/** The files that say what node_modules has. */
+const lists = ["package.json", "package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
+
+const npmPackage = z.object({
+  name: z.string(),
+  version: z.string(),
+  pulumi: z
+    .object({
+      resource: z.boolean().optional(),
+      name: z.string().optional(),
+      version: z.string().optional(),
+      server: z.string().optional(),
+    })
+    .optional(),
+});
+type NpmPackage = z.output<typeof npmPackage>;
+
+/**
+ * Packs the project's packages and the plugins, unless the folder has these archives. Archives keep links and modes on any file system.
+ *
+ * @param hasCharts whether the machine will need Helm.
+ * @throws Failure
+ */
+export async function gatherForPulumi(
+  folder: string,
+  hasCharts: boolean,
+  previous: Manifest | undefined,
+): Promise<Manifest["pulumi"]> {
+  const pack = async (
+    name: string,
+    isStale: boolean,
+    args: () => Promise<string[]>,
+  ): Promise<void> => {
+    const file = path.resolve(folder, name);
+    const size = sizeOf(file);
+    if (!isStale && size !== undefined && size === (previous?.files[name]?.bytes ?? size)) return;
+    const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
+    const packing = writeWhole(file, async (to) =>
+      run("tar", ["-czf", to, ...anonymous, ...(await args())]),
+    );
+    await withProgress(`packing ${name}`, packing);
+  };
+  const root = projectRoot();
+  const installation = digestOf(root);
+  const packages = packagesIn(path.join(root, "node_modules"));
+  const plugins = new Map<string, Manifest["pulumi"]["plugins"][number]>();
+  for (const { pulumi, ...own } of packages) {
+    if (pulumi?.resource !== true) continue;
+    const { name = own.name.replace(/.*\//, ""), version = own.version, server } = pulumi;
+    const file = `${layout.pulumi}/plugin-${name}-${version}-${platform}.tar.gz`;
+    await pack(file, false, async () => [
+      "-h",
+      "-C",
+      await pluginFolder(name, version, server),
+      ".",
+    ]);
+    plugins.set(file, { name, version, file });
+  }
+  // This comes last, because it replaces a file of the earlier bundle.
+  const members = lists.filter((name) => existsSync(path.join(root, name)));
+  const project = `${layout.pulumi}/project.tar.gz`;
+  await pack(project, installation !== previous?.pulumi.installation, () =>
+    Promise.resolve(["-C", root, "--exclude=node_modules/.cache", ...members, "node_modules"]),
+  );
+  return {
+    platform,
+    project,
+    installation,
+    packages: packages.map(({ name, version }) => ({ name, version })),
+    plugins: [...plugins.values()],
+    needs: [
+      "Node.js 22 or later",
+      "Pulumi 3.259 or later",
+      "OpenSSH's client",
+      "kubectl",
+      ...(hasCharts ? ["Helm 4"] : []),
+      ...(root === packageFolder ? ["your clone of kubeadm-ha, which is the project"] : []),
+      "skopeo, if the site has its own registry",
+    ],
+  };
+}
+
+/** The folder whose node_modules has kubeadm-ha, or the clone. */
+function projectRoot(): string {
+  const installed = path.resolve(installedPackage() ?? "");
+  if (installed === packageFolder && path.basename(path.dirname(installed)) !== "node_modules")
+    return installed;
+  const modules = path.dirname(installed);
+  const isInside =
+    path.basename(modules) === "node_modules" &&
+    realpathSync(installed).startsWith(realpathSync(modules) + path.sep);
+  if (isInside) return path.dirname(modules);
+  throw new Failure(
+    "this folder's node_modules has no copy of kubeadm-ha, which the site needs\n  fix: install the package's tarball in your project, and run this command there (kubeadm-ha/docs/start/getting-started.md#install)",
+  );
+}
+
+/** A digest that changes with each installation that changes a package. @throws Failure if a list has a login. */
+function digestOf(root: string): string {
+  const hash = createHash("sha256").update(platform);
+  for (const name of [...lists, "node_modules/.package-lock.json"]) {
+    const text = readLocalFile(path.join(root, name)) ?? "";
+    if (/https?:\/\/[^\s"/]+@/.test(text)) {
+      throw new Failure(
+        `${path.join(root, name)} has a URL with a login, which must not get into a bundle\n  fix: keep that login in ~/.npmrc or in git's credential helper, and install the package again`,
+      );
+    }
+    hash.update(text);
+  }
+  return hash.digest("hex");
+}
+
+/** All packages below a folder of modules, with those in scopes and in pnpm's store. */
+function packagesIn(folder: string): NpmPackage[] {
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const at = path.join(folder, entry.name);
+    if (!entry.isDirectory()) return [];
+    const isGroup = entry.name === ".pnpm" || /^@[^+]*$/.test(entry.name);
+    if (isGroup) return packagesIn(at);
+    const text = readLocalFile(path.join(at, "package.json")) ?? "null";
+    const own = npmPackage.safeParse(JSON.parse(text)).data ?? [];
+    return [own, packagesIn(path.join(at, "node_modules"))].flat();
+  });
+}
+
+/** Lets Pulumi download a plugin that this machine lacks. */
+async function pluginFolder(name: string, version: string, server?: string): Promise<string> {
+  const home = process.env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
+  const from = server === undefined ? [] : ["--server", server];
+  await runPulumi(["plugin", "install", "resource", name, version, "--exact", ...from]);
+  return path.join(home, "plugins", `resource-${name}-v${version}`);
+}
+
+/** Installs a bundle's plugins on this machine. @throws Failure if they are for another platform. */
+export async function installPlugins(folder: string, { pulumi }: Manifest): Promise<void> {
+  if (pulumi.platform !== platform) {
+    throw new Failure(
+      `the bundle has Pulumi's plugins for ${pulumi.platform}, but this machine is ${platform}; nothing was changed\n  fix: run Pulumi on a machine like the one that has made the bundle, or make the bundle on one like this`,
+    );
+  }
+  for (const { name, version, file } of pulumi.plugins) {
+    const args = ["resource", name, version, "--exact", "--file", path.join(folder, file)];
+    await withProgress(`installing the plugin ${name}`, runPulumi(["plugin", "install", ...args]));
+  }
+}

@@ -1,0 +1,49 @@
+// `kubeadm-ha bundle push`: fills the registry of a site, and says what its web server and the stack file need.
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { dump } from "js-yaml";
+
+import { absolutePath } from "../../../config/sources/readLocalFile";
+import { Failure } from "../../shared/terminal/failure";
+import { note } from "../../shared/terminal/print";
+import { requireWhole } from "./files";
+import { pushImages } from "./images/push";
+import { keyFileOf, layout, readManifest } from "./manifest";
+import { requirePrograms } from "./programs";
+import { readSource, type SourceOptions } from "./source";
+
+/** The options of `kubeadm-ha bundle push`. Its help describes them. */
+export interface PushOptions extends SourceOptions {
+  readonly registry?: string;
+  readonly web?: string;
+}
+
+/** Pushes the images, writes the repository's key into the project, and prints the setting `mirror`. @throws Failure */
+export async function push(folder: string, options: PushOptions): Promise<void> {
+  const manifest = readManifest(folder);
+  const { spec, passwords = {} } = (await readSource(options)) ?? {};
+  const images = options.registry ?? spec?.mirror.images;
+  const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
+  if (web === undefined) {
+    throw new Failure(
+      `the address of the web server is not known\n  fix: add --web URL, the address at which the hosts will find the contents of ${path.join(folder, layout.web)}`,
+    );
+  }
+  requirePrograms(["skopeo"]);
+  await requireWhole(folder, manifest);
+  const sources = { registries: spec?.registries ?? [], mirror: images ? { images } : {} };
+  const { pushed, present } = await pushImages(folder, manifest.images, sources, passwords);
+
+  const { suite } = manifest.apt;
+  const keyFile = `mirror-${suite}.asc`;
+  writeFileSync(absolutePath(keyFile), readFileSync(path.join(folder, keyFileOf(manifest))));
+  const apt = { url: `${web}/apt`, suite: `${suite}/`, keyFile };
+  const notes = [
+    `Images pushed: ${pushed}; already there: ${present}. The packages' key is in ${keyFile}.`,
+    `Add the contents of ${path.join(folder, layout.web)} to what ${web} serves, and delete nothing there.`,
+    "Then give these lines to `kubeadm-ha init --settings`, or put them below `config` in the stack file:",
+  ];
+  note(notes.join("\n"));
+  process.stdout.write(dump({ mirror: { apt, ...sources.mirror, files: `${web}/files` } }));
+}

@@ -1,0 +1,165 @@
+// Reads the settings that a bundle is for. The machine with internet access may have neither the site's state nor its keys.
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import { localFileProblems } from "../../../config/checks/localFileProblems";
+import type { Spec } from "../../../config/schema/spec";
+import { resolvePathsFrom } from "../../../config/sources/readLocalFile";
+import {
+  parseRegistryPasswords,
+  type RegistryPasswords,
+} from "../../../config/sources/registryPasswords";
+import { secretKeys, stackFileOf, type StackFile } from "../../../config/sources/stackFile";
+import {
+  InvalidStackFile,
+  problemsText,
+  resolveSettings,
+} from "../../../config/sources/stackSettings";
+import { valueAt, type Tree } from "../../../config/tree";
+import { readConfiguration } from "../../shared/project/configuration";
+import {
+  fileOfStack,
+  projectAt,
+  selectedStack,
+  stacksOf,
+  type Project,
+} from "../../shared/project/project";
+import { sealedStackFile } from "../../shared/project/sealedStackFile";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { Overrides } from "../../shared/setup/overrides";
+import { Failure } from "../../shared/terminal/failure";
+import { warn } from "../../shared/terminal/print";
+import { podNetworkFor } from "../init/podNetwork";
+import { knownProposal } from "../init/version";
+
+/** The options that choose the settings. */
+export interface SourceOptions extends StackOptions {
+  /** Files as for `kubeadm-ha init`, in place of a stack. */
+  readonly settings?: readonly string[];
+}
+
+/** The settings that a bundle is for. */
+export interface Source {
+  /** For messages, such as Pulumi.prod.yaml. */
+  readonly name: string;
+  readonly spec: Spec;
+  /** Empty if Pulumi cannot decrypt them on this machine. */
+  readonly passwords: RegistryPasswords;
+  /** Only for a cluster that `init` has yet to describe. */
+  readonly planned?: {
+    /** What the user has chosen, with the version of Kubernetes. */
+    readonly settings: Tree;
+    /** The settings if `init` proposes the other pod network, which depends on the hosts' kernels. */
+    readonly alternative: Spec;
+  };
+}
+
+/**
+ * Reads the files of `--settings`, or else the stack file.
+ *
+ * @returns `undefined` if there are no such files, and no project.
+ * @throws Failure if the settings are invalid.
+ */
+export async function readSource(options: SourceOptions): Promise<Source | undefined> {
+  if (options.settings !== undefined) return plannedSource(options.settings);
+  const project = projectAt(process.cwd());
+  if (project === undefined && (options.stack ?? options.configFile) === undefined) return;
+  if (project === undefined || project.readsStackFile === false) return appliedSource(options);
+  const stack = options.stack ?? selectedStack(project) ?? onlyStackOf(project, options);
+  const defaultName = stack.slice(stack.lastIndexOf("/") + 1);
+  const fileName = options.configFile ?? fileOfStack(project, defaultName);
+  const file = existsSync(fileName)
+    ? sealedStackFile(project, path.resolve(fileName), { fileName, defaultName })
+    : undefined;
+  if (file === undefined || !(project.readsStackFile ?? "controlPlanes" in file.values))
+    return appliedSource(options);
+  resolvePathsFrom(project.programFolder);
+  const spec = validated(file);
+  const hasLogins = spec.registries.some(({ username }) => username !== undefined);
+  const passwords = hasLogins ? await passwordsOf(stack, defaultName, options.configFile) : {};
+  return { name: fileName, spec, passwords };
+}
+
+/** A program that passes the settings as arguments has them in the state of its last run. */
+async function appliedSource(options: StackOptions): Promise<Source> {
+  const { name, settings, registryPasswords } = await readStack(options);
+  return { name: `the stack ${name}`, spec: settings.spec, passwords: registryPasswords };
+}
+
+function onlyStackOf(project: Project, { configFile }: StackOptions): string {
+  const [first, ...others] = configFile === undefined ? stacksOf(project) : ["cluster"];
+  if (first !== undefined && others.length === 0) return first;
+  throw new Failure(
+    "no stack is selected\n  fix: choose a stack with --stack; for a cluster that has no stack file yet, use --settings",
+  );
+}
+
+async function passwordsOf(
+  stack: string,
+  name: string,
+  configFile: string | undefined,
+): Promise<RegistryPasswords> {
+  try {
+    const { stackFile } = await readConfiguration(name, ["--stack", stack], configFile);
+    return parseRegistryPasswords(stackFile.registryPasswords);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    warn(
+      `the passwords of \`registries\` are not used, because Pulumi cannot read them here: ${error.message.split("\n")[0]}`,
+    );
+    return {};
+  }
+}
+
+function plannedSource(files: readonly string[]): Source {
+  const overrides = new Overrides(files);
+  const version = knownProposal(podNetworkFor([], overrides), new Date());
+  const settings = overrides.applyTo({ kubernetes: { version } });
+  const name = files.join(", ");
+  const specWith = (plugin: string): Spec => {
+    const values = overrides.applyTo(proposal(settings, plugin));
+    const file = stackFileOf({ fileName: name, defaultName: "cluster", encryptedKeys: [] }, {});
+    return validated({ ...file, values, unreadSecrets: secretKeys });
+  };
+  const spec = specWith("cilium");
+  const alternative = overrides.has("network.cni") ? spec : specWith("flannel");
+  return { name, spec, passwords: {}, planned: { settings, alternative } };
+}
+
+/** What `init` would propose, as far as downloads depend on it. The hosts stand for the real ones, and have addresses for examples. */
+function proposal(settings: Tree, plugin: string): Tree {
+  const isDualStack = valueAt(settings, "network.ipv6") !== undefined;
+  const hosts = (prefix: string, first: number): Tree[] =>
+    [1, 2, 3].map((i) => ({
+      name: `${prefix}${i}`,
+      address: `192.0.2.${first + i}`,
+      ...(prefix !== "etcd" && isDualStack && { ipv6Address: `2001:db8::${first + i}` }),
+    }));
+  const isExternal = valueAt(settings, "etcd.topology") === "external";
+  const kind = valueAt(settings, "loadBalancer.kind");
+  const balancers = { kind: "haproxy", hosts: [{ name: "lb", address: "192.0.2.10" }] };
+  return {
+    kubernetes: {
+      version: valueAt(settings, "kubernetes.version"),
+      kubeletServingCertificates: true,
+    },
+    ssh: { user: "admin" },
+    loadBalancer: kind === "existing" || kind === "none" ? {} : balancers,
+    ...(isExternal && { etcd: { hosts: hosts("etcd", 30) } }),
+    controlPlanes: hosts("cp", 10),
+    workers: hosts("w", 20),
+    network: { cni: { plugin } },
+  };
+}
+
+/** Of the local files, only those count that name images. */
+function validated(file: StackFile): Spec {
+  try {
+    const { spec } = resolveSettings(file, false);
+    const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
+    if (problems.length === 0) return spec;
+    throw new Failure(problemsText(file.fileName, problems));
+  } catch (error) {
+    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
+  }
+}

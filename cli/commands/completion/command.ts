@@ -1,0 +1,22 @@
+import { Argument, type Command } from "commander";
+
+import { documentedCommand } from "../../shared/terminal/commandLine";
+import { completionScripts } from "./scripts";
+
+/** `kubeadm-ha completion`. */
+export function createCommand(wholeProgram: () => Command): Command {
+  return documentedCommand("completion", {
+    summary: "print the script that completes commands in a shell",
+    description:
+      "Prints a script with which a shell completes commands, options and the names of stacks. The shell must find `kubeadm-ha`, for example with the project's node_modules/.bin in $PATH. Save the script again after an update.",
+    examples: [
+      ["completion bash > ~/.kubeadm-ha.bash", "then source this file in ~/.bashrc"],
+      ["completion zsh > ~/.kubeadm-ha.zsh", "then source this file in ~/.zshrc, after compinit"],
+      ["completion fish > ~/.config/fish/completions/kubeadm-ha.fish", "fish finds it there"],
+    ],
+  })
+    .addArgument(new Argument("<shell>", "your shell").choices(Object.keys(completionScripts)))
+    .action((shell: keyof typeof completionScripts) => {
+      process.stdout.write(completionScripts[shell](wholeProgram()));
+    });
+}

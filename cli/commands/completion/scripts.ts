@@ -1,0 +1,128 @@
+import type { Command, Option } from "commander";
+
+import { shellQuote } from "../../../components/text/assignments";
+import { commandsIn, pathOf } from "../../shared/terminal/commandLine";
+
+/** The script of each shell for a program. It has all words in it, so that no key press waits for Node.js to start. */
+export const completionScripts = {
+  bash,
+  zsh: (program: Command): string =>
+    `autoload -U +X bashcompinit && bashcompinit\n${bash(program)}`,
+  fish,
+} as const;
+
+const optionsOf = (command: Command): Option[] => command.createHelp().visibleOptions(command);
+
+const flagsOf = ({ short, long }: Option): string[] => [short ?? [], long ?? []].flat();
+
+/** The values of a command's arguments, where they come from a list. */
+const choicesOf = (command: Command): string[] =>
+  command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
+
+/** The script for bash. It also runs in the bash 3.2 of macOS, and in zsh's imitation of bash. Where it offers nothing, the shell offers files. */
+function bash(program: Command): string {
+  const all = commandsIn(program);
+  const withValue = all.flatMap((command) =>
+    optionsOf(command)
+      .filter(({ required }) => required)
+      .map((option) => ({
+        option,
+        pattern: flagsOf(option)
+          .map((flag) => shellQuote(`${pathOf(command)} ${flag}`))
+          .join(" | "),
+      })),
+  );
+  const offer = (pattern: string, words: readonly string[]): string[] =>
+    words.length === 0 ? [] : [`    ${pattern}) words=${shellQuote(words.join(" "))} ;;`];
+  const offers = [
+    ...withValue.flatMap(({ option, pattern }) =>
+      option.long === "--stack"
+        ? [`    ${pattern}) words=$(_kubeadm_ha_stacks) ;;`]
+        : offer(pattern, option.argChoices ?? []),
+    ),
+    ...all.flatMap((command) => [
+      ...offer(
+        shellQuote(`${pathOf(command)} -`),
+        optionsOf(command).flatMap(({ long }) => long ?? []),
+      ),
+      ...offer(shellQuote(`${pathOf(command)} `), [
+        ...command.commands.map((one) => one.name()),
+        ...choicesOf(command),
+      ]),
+    ]),
+  ];
+  const below = all.slice(1).map((command) => shellQuote(pathOf(command)));
+  return String.raw`_kubeadm_ha_stacks() {
+  # compgen runs what it finds in its words, so only names that Pulumi accepts are passed on.
+  command ls | sed -n 's/^Pulumi\.\([A-Za-z0-9_.-]*\)\.yaml$/\1/p'
+}
+
+_kubeadm_ha() {
+  local at=kubeadm-ha option="" words="" word i
+  COMPREPLY=()
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    word=${"${COMP_WORDS[i]}"}
+    if [[ -n $option ]]; then
+      # bash splits --stack=prod into three words.
+      [[ $word == "=" ]] || option=""
+      continue
+    fi
+    case "$at $word" in
+      *" --") return ;;
+      ${below.join(" | ")}) at="$at $word" ;;
+      ${withValue.map(({ pattern }) => pattern).join(" | ")}) option=$word ;;
+    esac
+  done
+  word=${"${COMP_WORDS[COMP_CWORD]#=}"}
+  [[ -z $option && $word == -* ]] && option=-
+  case "$at $option" in
+${offers.join("\n")}
+  esac
+  COMPREPLY=($(compgen -W "$words" -- "$word"))
+}
+
+complete -o default -F _kubeadm_ha kubeadm-ha
+`;
+}
+
+function fish(program: Command): string {
+  const quote = (text: string): string => `'${text.replace(/['\\]/g, "\\$&")}'`;
+  const lines = commandsIn(program).flatMap((command) => {
+    const [, first, ...more] = pathOf(command).split(" ");
+    const conditions = [
+      first === undefined ? "__fish_use_subcommand" : `__kubeadm_ha_runs ${first}`,
+      ...more.map((name) => `__fish_seen_subcommand_from ${name}`),
+    ];
+    const line = (rest: string, ...others: string[]): string =>
+      `complete -c kubeadm-ha -n ${quote([...conditions, ...others].join("; and "))} ${rest}`;
+    const names = command.commands.map((one) => one.name());
+    const choices = choicesOf(command);
+    const noneYet = `not __fish_seen_subcommand_from ${names.join(" ")}`;
+    return [
+      ...command.commands.map((one) =>
+        line(`-f -a ${one.name()} -d ${quote(one.summary())}`, noneYet),
+      ),
+      ...(choices.length === 0 ? [] : [line(`-f -a ${quote(choices.join(" "))}`)]),
+      ...optionsOf(command).map((option) => {
+        const flags = flagsOf(option).map((flag) => flag.replace(/^--/, "l ").replace(/^-/, "s "));
+        const values =
+          option.long === "--stack" ? "(__kubeadm_ha_stacks)" : option.argChoices?.join(" ");
+        const value = values === undefined ? " -r" : ` -x -a ${quote(values)}`;
+        return line(
+          `-${flags.join(" -")}${option.required ? value : ""} -d ${quote(option.description)}`,
+        );
+      }),
+    ];
+  });
+  return String.raw`function __kubeadm_ha_runs
+    set -l words (commandline -opc)
+    test "$words[2]" = $argv[1]
+end
+
+function __kubeadm_ha_stacks
+    command ls | string replace -rf '^Pulumi\.(.+)\.yaml$' '$1'
+end
+
+${lines.join("\n")}
+`;
+}

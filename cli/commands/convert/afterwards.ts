@@ -1,0 +1,144 @@
+// Shows a cluster to the checks of `kubeadm-ha adopt` as a conversion will leave it (components/scripts/conversion/).
+import { basename } from "node:path/posix";
+
+import { stringify } from "yaml";
+
+import { merge } from "../../../components/text/merge";
+import { manifestsFolder } from "../../../config/facts/staticPods";
+import type { Tree } from "../../../config/tree";
+import { sectionsIn } from "../../shared/hosts/sections";
+import { uncertifiedEndpoint } from "../adopt/controlPlanes/certificates";
+import type { Examination } from "../adopt/examine";
+import { obstacleOf } from "../adopt/findings";
+import type { FoundHost } from "../adopt/foundCluster";
+import { apiVariable, calicoEndpoint } from "../adopt/localClients";
+import { kubesprayVariables, type View } from "../adopt/readCluster";
+import { endpointIn, recordPath, usualKeysFolder } from "../adopt/record";
+import { kubeletConf } from "../adopt/wayToApi";
+import type { Cluster } from "./cluster";
+import type { Plan } from "./plan";
+
+const kubeletFile = "/var/lib/kubelet/config.yaml";
+const flagsFile = "/var/lib/kubelet/kubeadm-flags.env";
+
+/** What `kubeadm-ha adopt` will find after the conversion. */
+export async function examineAfterwards(cluster: Cluster, plan: Plan): Promise<Examination> {
+  const examination = await cluster
+    .examine(viewAfter(plan))
+    .catch((error: unknown) => ({ findings: [obstacleOf(error)], isChecked: false }));
+  // A view cannot show a certificate that is not signed yet.
+  const certified = uncertifiedEndpoint(endpointIn({ controlPlaneEndpoint: plan.endpoint }).host);
+  const findings = examination.findings.filter(({ what }) => what !== certified);
+  return { ...examination, findings };
+}
+
+/** Each host with the files, the programs and the API's objects that it has after the conversion. */
+export function viewAfter(plan: Plan): View {
+  return (host) => {
+    const parts = plan.turns.find(({ name }) => name === host.name)?.parts ?? [];
+    let node: Promise<string> | undefined;
+    const readNode = (): Promise<string> => (node ??= host.inspect("read-node", {}));
+    return {
+      ...host,
+      readFiles: async (patterns) => {
+        const files = new Map(await readWithKeys(host, patterns, plan));
+        files.delete(kubesprayVariables);
+        if (parts.includes("kubernetes") && patterns.includes(kubeletFile)) {
+          const own = /^--config[=\n](.+)/m.exec(partOf(await readNode(), "kubelet-command"))?.[1];
+          files.set(kubeletFile, [...(await host.readFiles([own ?? ""])).values()].join(""));
+          // The file gets the arguments of the running kubelet, which are read anyway.
+          files.delete(flagsFile);
+        }
+        return new Map([...files].map(([path, text]) => [path, textAfter(path, text, plan)]));
+      },
+      inspect: async (step, parameters) => {
+        if (step === "read-node") return nodeAfter(await readNode(), parts, plan);
+        const printed = await host.inspect(step, parameters);
+        if (!("API_PATH" in parameters) || printed === "") return printed;
+        return objectAfter(String(parameters.API_PATH), printed, plan);
+      },
+    };
+  };
+}
+
+/** The usual folder gets the files of the keys' folder, and keeps its others. */
+async function readWithKeys(
+  host: FoundHost,
+  patterns: readonly string[],
+  { keysFolder }: Plan,
+): Promise<(readonly [string, string])[]> {
+  const ofKeys = patterns.filter((one) => keysFolder && one.startsWith(`${usualKeysFolder}/`));
+  const copied = await host.readFiles(
+    ofKeys.map((one) => one.replace(usualKeysFolder, keysFolder)),
+  );
+  return [
+    ...(await host.readFiles(patterns)),
+    ...[...copied].map(
+      ([path, text]) => [path.replace(keysFolder, usualKeysFolder), text] as const,
+    ),
+  ];
+}
+
+function textAfter(path: string, text: string, plan: Plan): string {
+  if (path === kubeletConf) return withServer(text, plan);
+  const isCorrected = path === kubeletFile || path.startsWith(`${manifestsFolder}/`);
+  return isCorrected ? withUsualKeys(text, plan) : text;
+}
+
+/** See `with_usual_keys` in conversion.sh. */
+function withUsualKeys(text: string, { keysFolder }: Plan): string {
+  if (keysFolder === "") return text;
+  const paths = new RegExp(`(?<=^|[ ="'])${keysFolder.replaceAll(".", "\\.")}(?=[/ "']|$)`, "gm");
+  return text.replace(paths, usualKeysFolder);
+}
+
+function withServer(kubeconfig: string, { endpoint }: Plan): string {
+  return endpoint
+    ? kubeconfig.replace(/(server: *["']?https:\/\/)[\w.:-]+/, `$1${endpoint}`)
+    : kubeconfig;
+}
+
+/** See convert-records.sh. */
+function objectAfter(path: string, json: string, plan: Plan): string {
+  const { configuration, endpoint, movesCalico } = plan;
+  const withData = (data: Tree): string =>
+    JSON.stringify(merge(JSON.parse(json) as Tree, { data }));
+  if (path === recordPath) {
+    const record = { ...configuration, ...(endpoint && { controlPlaneEndpoint: endpoint }) };
+    return withData({ ClusterConfiguration: withUsualKeys(stringify(record), plan) });
+  }
+  if (path === calicoEndpoint && movesCalico)
+    return withData({ [apiVariable]: endpointIn({ controlPlaneEndpoint: endpoint }).host });
+  return path.endsWith("/configmaps/kube-proxy") ? withServer(json, plan) : json;
+}
+
+function partOf(printed: string, name: string): string {
+  return sectionsIn(printed).get(name) ?? "";
+}
+
+/** What the step `read-node` prints when the packages have taken the place of the programs, and of their units. */
+function nodeAfter(printed: string, parts: readonly string[], plan: Plan): string {
+  const packages = [
+    ...(parts.includes("containerd") ? [plan.containerdPackage] : []),
+    ...(parts.includes("kubernetes") ? ["kubeadm", "kubelet", "kubectl"] : []),
+  ];
+  const packaged = (path: string): string =>
+    packages.some((name) => name.replace(/\.io$/, "") === basename(path))
+      ? `/usr/bin/${basename(path)}`
+      : path;
+  const edits: Readonly<Record<string, (text: string) => string>> = {
+    facts: (text) =>
+      packages.map((name) => `package ${name}\n`).join("") +
+      text.replace(/(?<=^program ).+/gm, packaged),
+    "containerd-command": (text) => text.replace(/.+/, packaged),
+    "kubelet-command": (text) => {
+      const command = withUsualKeys(text.replace(/.+/, packaged), plan);
+      if (!parts.includes("kubernetes")) return command;
+      const others = command.replace(/^--(config|bootstrap-kubeconfig)[=\n].+\n?/gm, "");
+      return `${others.trimEnd()}\n--config=${kubeletFile}`;
+    },
+  };
+  return [...sectionsIn(printed)]
+    .map(([name, text]) => `\u001e${name}\n${edits[name]?.(text) ?? text}\n`)
+    .join("");
+}

@@ -1,0 +1,130 @@
+import type { ClusterLock } from "../../../components/lock/clusterLock";
+import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
+import { programOf } from "../../../components/programs/bundle";
+import { timeLimit } from "../../../components/programs/stepCommand";
+import type { ConversionStep, Values } from "../../../components/steps/steps";
+import type { SshLogin } from "../../../config/facts/logins";
+import type { Tree } from "../../../config/tree";
+import { lockForCommand } from "../../shared/hosts/commandLock";
+import type { SshResult } from "../../shared/hosts/sshClient";
+import { cannotConnect, Connections } from "../../shared/setup/connections";
+import { fileOf } from "../../shared/setup/newStack";
+import { overridesOf, proposedStack } from "../../shared/setup/options";
+import { Questions } from "../../shared/setup/questions";
+import { runAsRoot } from "../../shared/setup/rootProgram";
+import { parseTarget } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import { examine, type Examination } from "../adopt/examine";
+import { apiVariable, calicoEndpoint } from "../adopt/localClients";
+import { leadsToItself } from "../adopt/localProxy";
+import { Logins, parseTargets } from "../adopt/logins";
+import { nodesIn, type NodeFacts } from "../adopt/nodeObjects";
+import { apiOf, type View } from "../adopt/readCluster";
+import { endpointIn, isWithoutLoadBalancer, readRecord, textAt } from "../adopt/record";
+import type { ConvertOptions } from "./options";
+
+/** Runs a step on one host. @returns what it has printed. @throws Failure */
+export type RunStep = <S extends ConversionStep>(step: S, parameters: Values<S>) => Promise<string>;
+
+/** A node with a login. */
+export interface ReachedNode extends NodeFacts {
+  readonly run: RunStep;
+  /** Whether a name or an address leads this node to itself. */
+  readonly isItself: (name: string) => Promise<boolean>;
+}
+
+/** A running cluster that no stack has yet. */
+export interface Cluster {
+  /** Takes the cluster's lock, until this process ends. @throws Failure if another operation is under way. */
+  lock(): Promise<void>;
+  /** Runs steps on the host that the user has named, also while the API is down. @param name that of its Node, if it is known. */
+  onFirst(name?: string): RunStep;
+  /** Asks the API for kubeadm's ClusterConfiguration, the Nodes, and the API's host in Calico's ConfigMap, which may be empty. @throws Failure */
+  read(): Promise<{
+    readonly configuration: Tree;
+    readonly nodes: readonly NodeFacts[];
+    readonly calicoHost: string;
+  }>;
+  /** Runs the checks of `kubeadm-ha adopt`, without its options. @throws Failure */
+  examine(view: View): Promise<Examination>;
+  /** Logs in to these nodes. @param others the cluster's further nodes, which `--ssh` may name. @throws Failure */
+  reach(
+    nodes: readonly NodeFacts[],
+    configuration: Tree,
+    others: readonly NodeFacts[],
+  ): Promise<readonly ReachedNode[]>;
+}
+
+/** Logs in to the control plane at this address. @throws Failure */
+export async function openCluster(address: string, options: ConvertOptions): Promise<Cluster> {
+  const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const [questions, connections] = [new Questions(options.yes === true), new Connections()];
+  const overrides = overridesOf(options);
+  const logins = await Logins.open(target, jump, targets, { connections, questions, overrides });
+
+  const forLock = (name: string, login: SshLogin): LockHost =>
+    lockHost({ name, isControlPlane: true }, login.user, () => ({
+      args: connections.loginArguments(logins.access, login),
+    }));
+  let lockHosts = [forLock(logins.first.name, logins.firstLogin)];
+  let lock: ClusterLock | undefined;
+
+  const runner =
+    (name: string, login: SshLogin): RunStep =>
+    async (step, parameters) => {
+      // A node that has been drained is converted, whoever has the lock by then.
+      if (step === "begin-conversion-turn" || step === "convert-node")
+        await lock?.confirm(step === "begin-conversion-turn");
+      const run = async (script: string): Promise<SshResult> => {
+        // The host ends the step first, with a better message.
+        const milliseconds = (timeLimit(step) + 60) * 1000;
+        const result = await connections.run(logins.access, login, script, milliseconds);
+        if (result.code !== 255) return result;
+        const { message } = cannotConnect(logins.access, login, result.stderr);
+        throw new Failure(`${message}; then run the same \`kubeadm-ha convert\` again`);
+      };
+      return runAsRoot({ name, user: login.user, run }, step, parameters, programOf(step));
+    };
+
+  return {
+    async lock() {
+      lock = await lockForCommand("kubeadm-ha convert", () => lockHosts);
+    },
+    onFirst: (name = logins.first.name) => runner(name, logins.firstLogin),
+    async read() {
+      const get = apiOf(logins.first);
+      return {
+        configuration: await readRecord(get),
+        nodes: nodesIn(await get("/api/v1/nodes")),
+        calicoHost: textAt(await get(calicoEndpoint), `data.${apiVariable}`),
+      };
+    },
+    examine(view) {
+      const stack = { name: proposedStack, fileName: fileOf(proposedStack) };
+      return examine(logins, { connections, overrides, stack, view });
+    },
+    async reach(nodes, configuration, others) {
+      const planes = nodes.filter(({ role }) => role === "control-plane");
+      const first = planes.find((node) => logins.firstAddresses.includes(node.address));
+      const isDirect = isWithoutLoadBalancer(configuration, planes);
+      if (first) logins.identifyFirst(first, isDirect ? "" : endpointIn(configuration).host);
+      const hosts = await logins.reach(nodes);
+      const known = others.flatMap(({ name, address }) => [name, address]);
+      const unknown = logins.unusedNames.filter((name) => !known.includes(name));
+      if (unknown.length > 0) {
+        throw new Failure(
+          `--ssh names ${unknown.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
+        );
+      }
+      lockHosts = hosts
+        .filter((_, i) => nodes[i]?.role === "control-plane")
+        .map((host) => forLock(host.name, logins.loginOf(host)));
+      return hosts.map((host, i) => ({
+        ...(nodes[i] as NodeFacts),
+        run: runner(host.name, logins.loginOf(host)),
+        isItself: (name) => leadsToItself(host, name),
+      }));
+    },
+  };
+}

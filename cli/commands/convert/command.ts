@@ -1,0 +1,61 @@
+import { Option, type Command } from "commander";
+
+import { containerd } from "../../../config/schema/kubernetes";
+import { withLoginOptions } from "../../shared/setup/options";
+import { documentedCommand } from "../../shared/terminal/commandLine";
+import { confirm, yesOption } from "../../shared/terminal/confirm";
+import { say } from "../../shared/terminal/print";
+import { withTurnOptions } from "../../shared/turns/options";
+import { controlPlaneHelp, sshOption } from "../adopt/options";
+import { openCluster } from "./cluster";
+import { convert } from "./convert";
+import {
+  parseDrainSeconds,
+  parseEndpoint,
+  usualDrainSeconds,
+  type ConvertOptions,
+} from "./options";
+
+/** `kubeadm-ha convert`. */
+export function createCommand(): Command {
+  const command = documentedCommand("convert", {
+    summary: "give a running cluster the packages and the endpoint that adopt needs",
+    description:
+      "Replaces containerd and the programs of Kubernetes that come from archives by packages, and copies the cluster's keys to /etc/kubernetes/pki, on one drained node after the other. With --endpoint, it also moves the nodes, kube-proxy and Calico from their proxies on localhost to a load balancer. A cluster of kubespray needs all of that before `kubeadm-ha adopt`.\n\nIt first shows what it would do, and asks. A node that does not work afterwards is set back. If the command is interrupted, run it again. See kubeadm-ha/docs/start/converting.md.",
+    examples: [
+      ["convert admin@192.168.1.11 --dry-run", "only show what would be converted"],
+      ["convert admin@192.168.1.11 --endpoint 192.168.1.9:6443", "a cluster of kubespray"],
+    ],
+  })
+    .argument("<host>", controlPlaneHelp)
+    .option(
+      "--endpoint <host[:port]>",
+      "the load balancer that all nodes are to use (default: the nodes keep their way to the API)",
+      parseEndpoint,
+    )
+    .addOption(
+      new Option(
+        "--containerd-package <name>",
+        "the package for containerd (default: the one that a node has, or else containerd, or containerd.io where containerd would be a downgrade)",
+      ).choices(containerd.unwrap().shape.package.unwrap().options),
+    )
+    .option(
+      "--drain-seconds <seconds>",
+      "how long the drain of a node may take",
+      parseDrainSeconds,
+      usualDrainSeconds,
+    )
+    .addOption(sshOption());
+  return withLoginOptions(withTurnOptions(command))
+    .option(
+      "--dry-run",
+      "show the plan and all obstacles, also those that adopt would meet afterwards, and change nothing",
+    )
+    .addOption(yesOption("do not ask, and accept host keys that known_hosts does not have"))
+    .action(async (host: string, options: ConvertOptions) => {
+      const cluster = `the cluster of ${host}`;
+      const ask = (question: string): Promise<void> =>
+        confirm({ cluster, question, yes: options.yes, withoutTerminal: "refuse" });
+      await convert(await openCluster(host, options), options, { say, confirm: ask });
+    });
+}

@@ -1,0 +1,43 @@
+import type { z } from "zod";
+
+import { rollout } from "../../../config/schema/rollout";
+import { hostOrAddress, port } from "../../../config/schema/values";
+import type { LoginOptions } from "../../shared/setup/options";
+import { Failure } from "../../shared/terminal/failure";
+import type { TurnOptions } from "../../shared/turns/options";
+import { endpointIn } from "../adopt/record";
+
+/** The options of `kubeadm-ha convert`. Its help describes them. */
+export interface ConvertOptions extends LoginOptions, TurnOptions {
+  readonly ssh?: readonly string[];
+  /** `host:port`. */
+  readonly endpoint?: string;
+  readonly containerdPackage?: string;
+  readonly drainSeconds: number;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+const { drainSeconds } = rollout.unwrap().shape;
+
+/** The default of `--drain-seconds`, which is that of a stack file. */
+export const usualDrainSeconds: number = drainSeconds.parse(undefined);
+
+/** Reads `--drain-seconds`. @throws Failure */
+export function parseDrainSeconds(text: string): number {
+  return checked(drainSeconds, Number(text), `--drain-seconds ${text}`, "600");
+}
+
+/** Reads `--endpoint`. @returns `host:port`. @throws Failure */
+export function parseEndpoint(text: string): string {
+  const given = endpointIn({ controlPlaneEndpoint: text });
+  const about = [`--endpoint ${text}`, "api.example.com:6443"] as const;
+  return `${checked(hostOrAddress, given.host, ...about)}:${checked(port, given.port, ...about)}`;
+}
+
+function checked<T>(schema: z.ZodType<T>, value: unknown, option: string, example: string): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const why = parsed.error.issues[0]?.message ?? "";
+  throw new Failure(`${option}: ${why}\n  fix: write it like ${example}`);
+}

@@ -1,0 +1,186 @@
+import type { Tree } from "../../../config/tree";
+import { forAll } from "../../shared/hosts/forAll";
+import { Failure } from "../../shared/terminal/failure";
+import type { NodeFacts } from "../adopt/nodeObjects";
+import {
+  endpointIn,
+  isWithoutLoadBalancer,
+  otherKeysFolder,
+  textAt,
+  usualKeysFolder,
+} from "../adopt/record";
+import { unfitNode } from "../adopt/refusals";
+import type { Cluster, ReachedNode, RunStep } from "./cluster";
+import type { ConvertOptions } from "./options";
+
+/** What the step `read-layout` says of a node. */
+export interface Layout {
+  /** Of `containerd`, `kubernetes` and `keys`, those that must be converted. */
+  readonly parts: readonly string[];
+  /** The installed packages of containerd. */
+  readonly packages: readonly string[];
+  /** The Node's name, if its conversion has begun and not ended. */
+  readonly begun: string | undefined;
+  /** Why the distribution's package cannot replace the node's containerd, if it is too old. */
+  readonly outdated: string | undefined;
+  /** What the user has to change first, each as its text, a tab and its fix. */
+  readonly obstacles: readonly string[];
+}
+
+/** What a conversion will do. */
+export interface Plan {
+  readonly nodes: readonly ReachedNode[];
+  readonly controlPlanes: readonly [ReachedNode, ...ReachedNode[]];
+  /** The nodes that are drained, in their order. */
+  readonly turns: readonly (ReachedNode & Layout)[];
+  readonly containerdPackage: string;
+  /** Empty if the keys are in the usual folder. */
+  readonly keysFolder: string;
+  /** `host:port`; empty if the endpoint stays. */
+  readonly endpoint: string;
+  /** Whether Calico gets that endpoint, too. */
+  readonly movesCalico: boolean;
+  /** The ClusterConfiguration in kubeadm's record. */
+  readonly configuration: Tree;
+  /** What the user has to change first. Each message ends with its fix. */
+  readonly obstacles: readonly string[];
+}
+
+/** Asks a node what it needs. @throws Failure if a stack manages it. */
+export async function layoutOf(run: RunStep, keysFolder: string): Promise<Layout> {
+  const printed = await run("read-layout", { KEYS_FOLDER: keysFolder });
+  const values = (kind: string): string[] =>
+    printed.match(new RegExp(`(?<=^${kind} ).+`, "gm")) ?? [];
+  return {
+    parts: values("part"),
+    packages: values("package"),
+    begun: values("begun")[0],
+    outdated: values("outdated")[0],
+    obstacles: values("obstacle"),
+  };
+}
+
+/** Reads and checks all nodes, and changes nothing. @throws Failure */
+export async function planConversion(cluster: Cluster, options: ConvertOptions): Promise<Plan> {
+  const { configuration, nodes: listed, calicoHost } = await cluster.read();
+  const folder = otherKeysFolder(configuration);
+  const keysFolder = canCopy(folder) ? folder : "";
+  // A node under way may be without its kubelet or containerd.
+  const unfit = listed.filter((node) => !isUnderWay(node) && unfitNode(node).length > 0);
+  const ofCluster = [
+    ...unfit
+      .flatMap(unfitNode)
+      .map(({ hosts, what, fix = "" }) => `${hosts.join()}: ${what}\n  fix: ${fix}`),
+    ...(keysFolder === folder ? [] : [uncopiedKeys(folder)]),
+  ];
+  const fit = listed.filter((node) => !unfit.includes(node));
+  const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
+    throw new Failure([...ofCluster, messageOf(error)].join("\n"));
+  });
+  const nodes = await forAll(reached, async (node) => ({
+    ...node,
+    ...(await layoutOf(node.run, keysFolder)),
+  }));
+  const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
+  if (first === undefined) {
+    throw new Failure(
+      ofCluster.join("\n") ||
+        "no Node has the label of a control plane\n  fix: kubectl label node NODE node-role.kubernetes.io/control-plane=",
+    );
+  }
+  // A fault shows on a worker before it can harm the API.
+  const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
+  const endpoint = options.endpoint ?? "";
+  const plan: Plan = {
+    ...{ nodes, keysFolder, endpoint, configuration, obstacles: [] },
+    controlPlanes: [first, ...others],
+    turns: nodes
+      .filter((node) => node.parts.length > 0 || node.begun !== undefined || isUnderWay(node))
+      .sort((one, other) => rank(one) - rank(other)),
+    containerdPackage:
+      options.containerdPackage ??
+      nodes.flatMap(({ packages }) => packages)[0] ??
+      (nodes.some(({ outdated }) => outdated) ? "containerd.io" : "containerd"),
+    movesCalico: endpoint !== "" && calicoHost !== "",
+  };
+  const ofNodes = nodes.flatMap((node) => obstaclesOf(node, plan.containerdPackage));
+  const ofEndpoint =
+    endpoint === ""
+      ? []
+      : await checkEndpoint(plan).then(
+          () => [],
+          (error: unknown) => [messageOf(error)],
+        );
+  return { ...plan, obstacles: [...ofCluster, ...ofNodes, ...ofEndpoint] };
+}
+
+function messageOf(error: unknown): string {
+  if (error instanceof Failure) return error.message;
+  throw error;
+}
+
+function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
+  const isTooOld = node.outdated !== undefined && containerdPackage === "containerd";
+  const ofPackage = `${node.outdated}\tuse Docker's package on all nodes: --containerd-package containerd.io`;
+  return [...node.obstacles, ...(isTooOld ? [ofPackage] : [])].map(
+    (text) => `${node.name}: ${text.replace("\t", "\n  fix: ")}`,
+  );
+}
+
+/** Runs a stage of the move to the plan's endpoint on a node. @throws Failure */
+export function endpointStage(
+  { endpoint }: Plan,
+  { run, role, address }: ReachedNode,
+  stage: "check" | "certify" | "use",
+): Promise<string> {
+  return run("convert-endpoint", {
+    ROLE: role,
+    ADDRESS: address,
+    ENDPOINT: endpoint,
+    STAGE: stage,
+  });
+}
+
+/** The kind of the turn that an earlier run has begun on a node, and has not ended. */
+export function unfinishedTurnOf({ node }: NodeFacts): string | undefined {
+  const annotation = (name: string): string =>
+    textAt(node, `metadata.annotations.kubeadm-ha/${name}`);
+  // Earlier releases had an annotation of their own.
+  if (annotation("converting") !== "") return "drain";
+  const turn = annotation("turn");
+  return turn.includes('"by":"kubeadm-ha convert"') ? /"kind":"(\w+)"/.exec(turn)?.[1] : undefined;
+}
+
+/** Whether an earlier run has begun to drain the node, and has not returned it. */
+function isUnderWay(node: NodeFacts): boolean {
+  return unfinishedTurnOf(node) === "drain";
+}
+
+function canCopy(folder: string): boolean {
+  const isNested =
+    usualKeysFolder.startsWith(`${folder}/`) || folder.startsWith(`${usualKeysFolder}/`);
+  return /^(\/\w[\w.-]*)+$/.test(folder) && !isNested;
+}
+
+function uncopiedKeys(folder: string): string {
+  return (
+    `the cluster's keys are in ${folder} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole\n` +
+    "  fix: copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config"
+  );
+}
+
+async function checkEndpoint(plan: Plan): Promise<void> {
+  const record = { controlPlaneEndpoint: plan.endpoint };
+  const { host } = endpointIn(record);
+  const isDirect = isWithoutLoadBalancer(record, plan.controlPlanes);
+  await forAll(plan.nodes, async (node) => {
+    const isOwn = [node.name, ...node.addresses].includes(host);
+    if (isOwn ? !isDirect : await node.isItself(host)) {
+      throw new Failure(
+        `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use\n` +
+          "  fix: name a load balancer in front of the API servers (kubeadm-ha/docs/start/converting.md)",
+      );
+    }
+    await endpointStage(plan, node, "check");
+  });
+}

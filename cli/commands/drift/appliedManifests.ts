@@ -1,0 +1,49 @@
+import { appliedAddons } from "../../../components/state/addonSummaries";
+import type { StackState } from "../../../components/state/state";
+import type { ListedObject } from "../../../config/sources/addonContents";
+import type { Addon } from "../../../config/sources/addons";
+
+/** A manifest as the last run that succeeded has applied it. */
+export interface AppliedManifest {
+  /** As in the annotation `kubeadm-ha/owner`. */
+  readonly owner: "pod-network" | "metrics-server" | "addons";
+  /** The add-on's name, if the owner is `addons`. */
+  readonly addon?: string;
+  /** The field manager with which `scripts/addons/manifests.sh` applies it. */
+  readonly manager: string;
+  /** The resource that applies it, by its name after the component's. */
+  readonly step: string;
+  /** Its text, which may have secrets; `undefined` for an add-on whose text the cluster keeps. */
+  readonly manifest: string | undefined;
+  /** The objects of an add-on. */
+  readonly objects?: readonly ListedObject[];
+  /** Where its objects go that name no namespace. Default: `default`. */
+  readonly namespace?: string;
+}
+
+/** The manifests of the pod network, metrics-server and the add-ons but for bootstraps. Changes of the settings that no run has applied do not count. */
+export function appliedManifests(state: StackState): AppliedManifest[] {
+  const { CNI_MANIFEST = "", CNI_CHART = "{}" } = state.applied("addons") ?? {};
+  const chart = JSON.parse(CNI_CHART) as Pick<Addon, "namespace">;
+  const step = "apply-manifests";
+  const { METRICS_SERVER = "" } = state.applied(step) ?? {};
+  const { summaries, inState } = appliedAddons(state);
+  const all: AppliedManifest[] = [
+    {
+      owner: "pod-network",
+      manager: "kubeadm-ha",
+      step: "addons",
+      manifest: CNI_MANIFEST,
+      ...(chart.namespace !== undefined && { namespace: chart.namespace }),
+    },
+    { owner: "metrics-server", manager: "kubeadm-ha", step, manifest: METRICS_SERVER },
+    ...summaries
+      .filter(({ bootstrap }) => !bootstrap)
+      .map(({ name, namespace, objects }): AppliedManifest => ({
+        ...{ owner: "addons", addon: name, manager: "kubeadm-ha-addons", step, objects },
+        manifest: inState.find((one) => one.name === name)?.manifest,
+        ...(namespace !== undefined && { namespace }),
+      })),
+  ];
+  return all.filter(({ manifest }) => manifest !== "");
+}

@@ -1,0 +1,102 @@
+// The API server notes in `metadata.managedFields` which program has set which field. Each program's fields are a tree, whose keys are
+// `f:NAME` for a field, `k:KEYS` for the entry of a list that has these keys, `v:VALUE` for that of a set, and `.` for the node itself.
+import { isDeepStrictEqual } from "node:util";
+
+import { isTree, valueAt, type Tree } from "../../../config/tree";
+import type { DryRun } from "./objectAnswer";
+
+/** A field of a manifest that has another value in the cluster, or none. */
+export interface ChangedField {
+  /**
+   * Such as `spec.template.spec.containers[0].image`. It names the entries of lists by their position in the cluster, because their keys
+   * are values. An entry that the cluster lacks has the path of its list.
+   */
+  readonly path: string;
+  /** The field managers that have set its present value; none if the field was removed. */
+  readonly managers: readonly string[];
+  /** The cluster lacks it, and the manifest has nothing but `false`, `0` or empty values in it. */
+  readonly isOmittedZero: boolean;
+}
+
+interface ManagedFields {
+  readonly manager: string;
+  readonly operation: string;
+  readonly fieldsV1?: Tree;
+}
+
+/**
+ * The fields that a dry run has changed. Only those that the manifest sets count: controllers change others at any time, also between
+ * the reading of the object and the dry run.
+ *
+ * @param manager the field manager of the dry run.
+ */
+export function changedFields({ live, applied }: DryRun, manager: string): ChangedField[] {
+  const visit = (
+    fields: Tree,
+    keys: readonly string[],
+    path: string,
+    found: unknown,
+    wanted: unknown,
+  ): ChangedField[] => {
+    if (isDeepStrictEqual(found, wanted)) return [];
+    const below = Object.keys(fields).filter((key) => key !== ".");
+    if (below.length === 0 || found === undefined) {
+      const managers = managedFieldsOf(live)
+        .filter(({ fieldsV1 }) => keys.reduce<unknown>(childOf, fieldsV1) !== undefined)
+        .map((one) => one.manager);
+      const isOmittedZero = found === undefined && isZero(wanted);
+      return [{ path: path.replace(/^\./, ""), managers, isOmittedZero }];
+    }
+    return below.flatMap((key) => {
+      const [before, after] = [placeOf(found, key), placeOf(wanted, key)];
+      const inner = [childOf(found, before), childOf(wanted, after)] as const;
+      return visit(fields[key] as Tree, [...keys, key], path + suffixOf(before), ...inner);
+    });
+  };
+  const fields = fieldsOf(applied, manager);
+  return Object.keys(fields).length === 0 ? [] : visit(fields, [], "", live, applied);
+}
+
+/** What the manifest sets, without the object's status. */
+function fieldsOf(applied: Tree, manager: string): Tree {
+  const own = managedFieldsOf(applied).find(
+    (one) => one.manager === manager && one.operation === "Apply",
+  );
+  const fields: Record<string, unknown> = { ...own?.fieldsV1 };
+  delete fields["f:status"];
+  // The API stores a Secret's `stringData` in `data`.
+  if (applied["kind"] === "Secret" && isTree(fields["f:stringData"]))
+    fields["f:data"] = { ...(fields["f:data"] as Tree | undefined), ...fields["f:stringData"] };
+  return fields;
+}
+
+function managedFieldsOf(object: Tree): readonly ManagedFields[] {
+  return (valueAt(object, "metadata.managedFields") ?? []) as readonly ManagedFields[];
+}
+
+/** The name or the position of what a key of the fields' tree means in a value; -1 if a list lacks it. */
+function placeOf(value: unknown, key: string): string | number {
+  if (key.startsWith("f:")) return key.slice(2);
+  const sought: unknown = JSON.parse(key.slice(2));
+  const isIt = (entry: unknown): boolean =>
+    key.startsWith("k:")
+      ? Object.entries(sought as Tree).every(([name, one]) => childOf(entry, name) === one)
+      : isDeepStrictEqual(entry, sought);
+  return Array.isArray(value) ? value.findIndex(isIt) : -1;
+}
+
+function childOf(value: unknown, place: string | number): unknown {
+  const isThere = typeof value === "object" && value !== null && Object.hasOwn(value, place);
+  return isThere ? (value as Tree)[place] : undefined;
+}
+
+function suffixOf(place: string | number): string {
+  if (place === -1) return "";
+  return typeof place === "string" && /^[\w-]+$/.test(place)
+    ? `.${place}`
+    : `[${JSON.stringify(place)}]`;
+}
+
+function isZero(value: unknown): boolean {
+  return typeof value === "object" && value !== null ? Object.values(value).every(isZero) : !value;
+}

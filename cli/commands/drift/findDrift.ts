@@ -1,0 +1,216 @@
+import { hostsOf } from "../../../config/facts/topology";
+import type { HostSpec, Spec } from "../../../config/schema/spec";
+import { onFirst } from "../../shared/hosts/firstHost";
+import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import { appliedHosts, type AppliedHost } from "../../shared/project/appliedHosts";
+import { appliedIn, type ClusterState } from "../../shared/project/state";
+import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
+import { Failure } from "../../shared/terminal/failure";
+import { appliedManifests } from "./appliedManifests";
+import { answerIn, type Difference, type HostAnswer } from "./hostAnswer";
+import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
+import { containerdFile, repairCommand, repairOf, type RepairTarget } from "./repair";
+
+/** What was found on a host. */
+export interface HostDrift {
+  readonly name: string;
+  /** An `incomplete` host could not be checked, or only in part. A `skipped` one is in maintenance. */
+  readonly state: "clean" | "drifted" | "incomplete" | "skipped";
+  /** Why the host is incomplete or skipped, and what to do. */
+  readonly reason?: string;
+  /** A `note` says what the user must know or do before the repair. */
+  readonly differences: readonly (Difference & { readonly note?: string })[];
+}
+
+/** The result of `kubeadm-ha drift`, as `--json` prints it. */
+export interface Drift {
+  /** The worst of the states of the hosts and of the objects. */
+  readonly state: "clean" | "drifted" | "incomplete";
+  readonly hosts: readonly HostDrift[];
+  /** `null` if only some hosts were named. */
+  readonly objects: ObjectDrift | null;
+  /** The command line that undoes the differences; `null` if there is nothing to run. */
+  readonly repair: string | null;
+}
+
+/** A cluster to look at. */
+export interface DriftSource extends Omit<RepairTarget, "component"> {
+  readonly spec: Spec;
+  readonly state: ClusterState;
+  readonly hosts: Pick<StackHosts, "run" | "compareObjects">;
+}
+
+/** A host's result, and the resources that repair it. */
+type Checked = HostDrift & { readonly repairs: readonly string[] };
+
+/** The step may wait a minute for a boot, and another for a step that runs. */
+const secondsPerHost = 180;
+
+/**
+ * Compares hosts and the cluster's objects with what the last runs have put there.
+ *
+ * @param names the hosts; none for all hosts and the objects.
+ * @throws Failure for a name that no host has.
+ */
+export async function findDrift(source: DriftSource, names: readonly string[]): Promise<Drift> {
+  const applied = appliedHosts(source.state);
+  const all = [...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()])];
+  const unknown = names.filter((name) => !all.includes(name));
+  if (unknown.length > 0)
+    throw new Failure(`there is no host ${unknown.join(", ")}\n  fix: choose of ${all.join(", ")}`);
+  const secrets = knownSecretsIn(source.state, source.spec);
+  const checked: Checked[] = [];
+  for (const group of groupsOf(all.filter((name) => names.length === 0 || names.includes(name)))) {
+    checked.push(
+      ...(await Promise.all(group.map((one) => check(source, one, applied.get(one), secrets)))),
+    );
+  }
+  const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
+  const repairs = [...checked, inCluster].flatMap((one) => one?.repairs ?? []);
+  const target = { ...source, component: source.state.component };
+  const worst = (["incomplete", "drifted"] as const).find((one) =>
+    [...checked, inCluster?.objects].some((part) => part?.state === one),
+  );
+  return {
+    state: worst ?? "clean",
+    hosts: checked.map(({ name, state, reason, differences }) => ({
+      name,
+      state,
+      ...(reason !== undefined && { reason }),
+      differences,
+    })),
+    objects: inCluster?.objects ?? null,
+    repair: repairs.length === 0 ? null : repairCommand(target, repairs),
+  };
+}
+
+/** Asks a control plane whose own check has shown that it is the stack's machine, and that no step is changing it. */
+async function checkObjects(
+  { spec, state, hosts }: DriftSource,
+  checked: readonly HostDrift[],
+): Promise<CheckedObjects> {
+  const without = (state: "incomplete" | "skipped", reason: string): CheckedObjects => ({
+    objects: { state, reason, compared: 0, differences: [], ignored: [] },
+    repairs: [],
+  });
+  const planesThatAre = (...states: HostDrift["state"][]): HostSpec[] =>
+    spec.controlPlanes.filter(({ name }) =>
+      checked.some((host) => host.name === name && states.includes(host.state)),
+    );
+  if (planesThatAre("skipped").length === spec.controlPlanes.length)
+    return without("skipped", "all control planes are in maintenance");
+  const applied = appliedIn(state);
+  if (applied.applied("addons") === undefined)
+    return without(
+      "incomplete",
+      "no run has got as far as the pod network\n  fix: run `pulumi up`",
+    );
+  const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
+    const planes = planesThatAre("clean", "drifted");
+    if (planes.length === 0)
+      throw new Failure(
+        "no control plane could be checked\n  fix: follow the advice for one of them, then try again",
+      );
+    const run = ({ name }: HostSpec): Promise<string> =>
+      hosts.compareObjects({ HOST_NAME: name, APPLIED_MANIFESTS });
+    return (await onFirst(planes, run)).printed;
+  };
+  try {
+    return await compareObjects(appliedManifests(applied), ask);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return without("incomplete", error.message.replaceAll(": compare-objects: ", ": "));
+  }
+}
+
+async function check(
+  { spec, hosts }: DriftSource,
+  name: string,
+  applied: AppliedHost | undefined,
+  secrets: readonly string[],
+): Promise<Checked> {
+  const without = (state: "incomplete" | "skipped", reason: string): Checked => ({
+    name,
+    state,
+    reason,
+    differences: [],
+    repairs: [],
+  });
+  const pending = (why: string): Checked =>
+    without("incomplete", `${why}\n  fix: run \`pulumi up\``);
+  const entry = hostsOf(spec).find((host) => host.name === name);
+  if (entry === undefined) return pending("it has left the settings, but no run has removed it");
+  if (entry.maintenance) return without("skipped", "it has `maintenance: true`");
+  if (applied === undefined) return pending("no run has prepared it");
+  if (applied.isOfOlderVersion)
+    return pending(
+      "an older version of kubeadm-ha prepared it, and did not note what it put there",
+    );
+  try {
+    const parameters = { HOST_NAME: name, CLUSTER_ID: applied.clusterId };
+    const limit = AbortSignal.timeout(secondsPerHost * 1000);
+    const answer = answerIn(await hosts.run(name, "drift", parameters, limit), secrets);
+    return answer.inMaintenance
+      ? without("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
+      : compared(name, applied, answer);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return without("incomplete", reasonIn(error, name));
+  }
+}
+
+function reasonIn({ message }: Failure, host: string): string {
+  // An ordinary run would not notice this: the state says that the host is prepared.
+  if (message.includes("kubeadm-ha is not installed")) {
+    const fix = `run its steps again (kubeadm-ha/docs/repair/manual-changes.md); if it was reinstalled, raise its \`generation\` instead`;
+    return `it was prepared, but kubeadm-ha's scripts are gone\n  fix: ${fix}`;
+  }
+  return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");
+}
+
+function compared(name: string, applied: AppliedHost, answer: HostAnswer): Checked {
+  const found = [...answer.baselines].flatMap(([baseline, differences]) =>
+    differences.map((difference) => ({ baseline, difference })),
+  );
+  // A package is expected with and without its version, and a control plane with a load balancer gets its CA from two steps.
+  const differences = found
+    .map(({ difference }) => difference)
+    .filter((one, i, all) => i === all.findLastIndex((other) => isSame(one, other)))
+    .map((one) => ({ ...one, ...noteOn(one, answer) }));
+  const lacking = applied.withBaseline.filter((step) => !answer.baselines.has(step));
+  const repairs = [
+    ...found.flatMap(({ baseline, difference }) => repairOf(name, baseline, difference)),
+    ...lacking.map((step) => `${name}-${step}`),
+  ];
+  const reasons = [
+    applied.missing.length > 0 &&
+      `these steps have never succeeded: ${applied.missing.join(", ")}\n  fix: run \`pulumi up\``,
+    lacking.length > 0 &&
+      `these steps have not noted what they put there: ${lacking.join(", ")}\n  fix: run the repair, which overwrites manual changes of their files`,
+  ].filter((reason) => reason !== false);
+  if (reasons.length > 0)
+    return { name, state: "incomplete", reason: reasons.join("\n"), differences, repairs };
+  return { name, state: differences.length > 0 ? "drifted" : "clean", differences, repairs };
+}
+
+function isSame(one: Difference, other: Difference): boolean {
+  // A unit may be both stopped and disabled.
+  const aspect = ({ kind, expected }: Difference): string => (kind === "unit" ? expected : "");
+  return one.kind === other.kind && one.name === other.name && aspect(one) === aspect(other);
+}
+
+function noteOn({ kind, name, found }: Difference, answer: HostAnswer): { note?: string } {
+  if (kind === "file" && name === containerdFile && answer.hasAddedSettings) {
+    return {
+      note: "no run overwrites added settings: first move them to containerd.settings or /etc/containerd/conf.d, or delete them",
+    };
+  }
+  if (kind === "drop-in")
+    return { note: "no run changes that file: correct or remove it, and restart containerd" };
+  if (kind === "manifest")
+    return { note: "the kubelet may run this file in place of the stack's: move it to /root" };
+  if (kind === "credential") return { note: "the repair resets this node, and lets it join again" };
+  if (kind === "package" && name === "kubeadm" && found !== "missing")
+    return { note: "after a manual upgrade, set kubernetes.version instead of repairing this" };
+  return {};
+}

@@ -1,0 +1,80 @@
+import { redactor } from "../../shared/secrets/redact";
+
+/** One thing on a host that is not as the stack put it there. */
+export interface Difference {
+  readonly kind:
+    | "file"
+    | "mode"
+    | "credential"
+    | "package"
+    | "hold"
+    | "sysctl"
+    | "module"
+    | "swap"
+    | "unit"
+    | "nftables"
+    | "drop-in"
+    | "manifest";
+  /** The path of the file or of the drop-ins' folder, or the name of the package, setting, module, unit or table. */
+  readonly name: string;
+  readonly expected: string;
+  readonly found: string;
+  /** A unified diff from the stack's text to the host's. A secret file has none. */
+  readonly diff?: string;
+}
+
+/** What the step `drift` has printed. */
+export interface HostAnswer {
+  readonly inMaintenance: boolean;
+  /** The differences from each baseline that the host has, by its name. */
+  readonly baselines: ReadonlyMap<string, readonly Difference[]>;
+  /** Somebody has added settings to containerd's configuration, which no run overwrites. */
+  readonly hasAddedSettings: boolean;
+}
+
+/**
+ * Reads the output of `scripts/host/steps/drift.sh`.
+ *
+ * @param secrets the stack's, which are removed from diffs.
+ */
+export function answerIn(printed: string, secrets: readonly string[]): HostAnswer {
+  const lines = printed.split("\n");
+  const baselines = new Map<string, Difference[]>();
+  let current: Difference[] = [];
+  for (const line of lines) {
+    const [word, kind = "", name = "", expected = "", found = "", diff] = line.split("\t");
+    if (word === "baseline") baselines.set(kind, (current = []));
+    if (word !== "differs") continue;
+    current.push({
+      kind: kind as Difference["kind"],
+      name,
+      expected,
+      found,
+      ...(diff !== undefined && {
+        diff: withoutSecrets(Buffer.from(diff, "base64").toString(), secrets),
+      }),
+    });
+  }
+  return {
+    inMaintenance: lines.includes("maintenance"),
+    baselines,
+    hasAddedSettings: lines.includes("added-settings"),
+  };
+}
+
+/**
+ * A diff without what looks like a secret. The stack puts none into the files whose diffs are shown, but a manual change may have: a
+ * password for HAProxy's statistics, for example, or for a registry.
+ *
+ * @param secrets those that the stack knows.
+ */
+export function withoutSecrets(diff: string, secrets: readonly string[]): string {
+  const redact = redactor(secrets);
+  const lines = diff
+    // Settings are recognized by the beginning of their line, which follows the diff's own column.
+    .replace(/(?<=^.).+/gm, (line) => redact(line))
+    // The name of a container's variable is in another line, which the diff may not have.
+    .replace(/^(.\s*(?:- )?value: ).*/gm, "$1[redacted]");
+  // A key has several lines.
+  return redact(lines);
+}

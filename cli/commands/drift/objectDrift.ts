@@ -1,0 +1,167 @@
+import { networkDaemons } from "../../../components/network/daemons";
+import { manifestObjects, type AppliedObject } from "../../../components/render/addons/objects";
+import { groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
+import { readContents } from "../../../config/sources/addonContents";
+import type { AppliedManifest } from "./appliedManifests";
+import { changedFields, type ChangedField } from "./changedFields";
+import { objectAnswersIn, unknownSourcesIn, type ObjectAnswer, type Refusal } from "./objectAnswer";
+
+/** An object, and the manifest that has it. */
+export interface NamedObject extends Pick<AppliedManifest, "owner" | "addon"> {
+  /** As in `addonsMayDelete`, such as `Deployment/shop/web`. */
+  readonly name: string;
+}
+
+/** An object that is not as its manifest says. */
+export interface ObjectDifference extends NamedObject {
+  readonly found: "missing" | "changed";
+  /** The paths of the changed fields, never their values. There are none if the API refuses to set them back. */
+  readonly fields: readonly string[];
+  /** What the user must do before the repair. */
+  readonly note?: string;
+}
+
+/** Fields of a manifest that other programs have taken over, which is no drift. */
+export interface TakenFields extends NamedObject {
+  readonly fields: readonly string[];
+  /** The programs, by the names of their field managers. */
+  readonly managers: readonly string[];
+}
+
+/** What was found of the objects of the pod network, metrics-server and the add-ons. */
+export interface ObjectDrift {
+  /** The state of the objects: `incomplete` if some or all could not be checked. */
+  readonly state: "clean" | "drifted" | "incomplete" | "skipped";
+  /** Why they are incomplete or skipped, and what to do. */
+  readonly reason?: string;
+  /** How many objects were compared. */
+  readonly compared: number;
+  readonly differences: readonly ObjectDifference[];
+  readonly ignored: readonly TakenFields[];
+}
+
+/** The objects' result, and the resources that repair it. */
+export interface CheckedObjects {
+  readonly objects: ObjectDrift;
+  readonly repairs: readonly string[];
+}
+
+/**
+ * Judges the objects of these manifests. The result has no value of any object.
+ *
+ * @param ask runs the step `compare-objects` with its parameter `APPLIED_MANIFESTS`.
+ */
+export async function compareObjects(
+  manifests: readonly AppliedManifest[],
+  ask: (parameter: string) => Promise<string>,
+): Promise<CheckedObjects> {
+  const parameter = manifests.map(({ manager, manifest, addon, namespace }) => ({
+    ...{ manager, manifest, addon, namespace },
+  }));
+  const printed = manifests.length === 0 ? "" : await ask(JSON.stringify(parameter));
+  const answers = objectAnswersIn(printed);
+  const nameOf = namer(manifests);
+  const differences: ObjectDifference[] = [];
+  const ignored: TakenFields[] = [];
+  const unchecked: string[] = [];
+  const repairs = new Set<string>();
+
+  for (const answer of answers) {
+    const source = manifests[answer.source];
+    if (source === undefined || answer.result === "same") continue;
+    const { owner, addon, manager, step } = source;
+    const object = { name: nameOf(answer), owner, ...(addon !== undefined && { addon }) };
+    const differs = (how: Omit<ObjectDifference, keyof NamedObject>): void => {
+      differences.push({ ...object, ...how });
+      repairs.add(step);
+    };
+    if (answer.result === "different") {
+      const changed = changedFields(answer, manager).filter((field) => !isExpected(answer, field));
+      const taken = changed.filter((field) => isTaken(field, manager));
+      const fields = [
+        ...new Set(changed.filter((field) => !taken.includes(field)).map(({ path }) => path)),
+      ];
+      const managers = [...new Set(taken.flatMap((field) => field.managers))];
+      if (fields.length > 0) differs({ found: "changed", fields });
+      if (taken.length > 0)
+        ignored.push({ ...object, fields: taken.map(({ path }) => path), managers });
+    } else if (answer.result === "missing") differs({ found: "missing", fields: [] });
+    else if (answer.result === "invalid")
+      differs({ found: "changed", fields: [], note: cannotBeSetBack });
+    else unchecked.push(`${object.name}: ${refusals[answer.result]}`);
+  }
+
+  const compared = answers.length - unchecked.length;
+  unchecked.push(...unknownSourcesIn(printed).map((source) => lostManifest(manifests[source])));
+  const state = unchecked.length > 0 ? "incomplete" : differences.length > 0 ? "drifted" : "clean";
+  const reason = unchecked.length > 0 && { reason: unchecked.join("\n") };
+  return { objects: { state, ...reason, compared, differences, ignored }, repairs: [...repairs] };
+}
+
+function lostManifest(source: AppliedManifest | undefined): string {
+  return (
+    `the cluster no longer has the manifest of the add-on ${source?.addon ?? ""} in its Secrets of kube-system\n` +
+    "  fix: run `pulumi up --replace '**Command::*-apply-manifests'`, which also undoes all manual changes of the add-ons' objects"
+  );
+}
+
+const cannotBeSetBack =
+  "the API refuses to set it back, for example because a field is immutable: delete the object if it holds no data that you need, or change its manifest";
+
+const wholeAnswer =
+  "`kubectl apply --server-side --force-conflicts --dry-run=server` with its manifest shows the API's answer";
+
+const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
+  webhook:
+    "a webhook does not answer\n  fix: see why its pod does not run (`kubectl get pods -A`), then try again",
+  denied: `an admission policy or a webhook denies the dry run\n  fix: ${wholeAnswer}`,
+  failed: `the API does not answer for it\n  fix: try again; ${wholeAnswer}`,
+};
+
+/** Whether only programs have set the field. People use kubectl or Helm, and each of kubectl's commands has a manager of its own. */
+function isTaken({ managers }: ChangedField, own: string): boolean {
+  return (
+    managers.length > 0 && !managers.some((one) => one === own || /^(kubectl|helm$)/.test(one))
+  );
+}
+
+/** Whether the field also differs in a cluster that nobody has touched. */
+function isExpected(answer: ObjectAnswer, { path, isOmittedZero }: ChangedField): boolean {
+  // A controller that writes a custom resource back often leaves such fields out.
+  if (isOmittedZero && isCustom(typeOf(answer))) return true;
+  // The step `addons` raises this limit if a node is down.
+  return (
+    path === "spec.updateStrategy.rollingUpdate.maxUnavailable" &&
+    answer.kind === "DaemonSet" &&
+    networkDaemons.some(
+      ({ daemonSet: { namespace, name } }) =>
+        namespace === answer.namespace && name === answer.name,
+    )
+  );
+}
+
+function namer(manifests: readonly AppliedManifest[]): (answer: ObjectAnswer) => string {
+  let known: readonly AppliedObject[] | undefined;
+  return (answer) => {
+    // Large manifests take seconds to parse, and most clusters have no object to name.
+    known ??= manifestObjects(
+      manifests.map(({ manifest = "", objects }) => ({
+        name: "",
+        objects: objects ?? readContents({ name: "", manifest }).objects,
+      })),
+    );
+    const { kind, group } = typeOf(answer);
+    const hasNoNamespace = known.some(
+      (one) => one.kind === kind && one.group === group && one.namespace === "",
+    );
+    return [
+      isCustom({ kind, group }) ? `${kind}.${group}` : kind,
+      ...(hasNoNamespace ? [] : [answer.namespace]),
+      answer.name,
+    ].join("/");
+  };
+}
+
+function typeOf({ kind, apiVersion }: ObjectAnswer): GroupKind {
+  return { kind, group: groupOf(apiVersion) };
+}

@@ -1,0 +1,118 @@
+import { withPrintableTexts } from "../../../components/text/printable";
+import type { Drift, HostDrift } from "./findDrift";
+import type { Difference } from "./hostAnswer";
+import type { NamedObject, ObjectDrift } from "./objectDrift";
+
+/** Colors a text, where the output is a terminal. */
+export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
+
+/** The result for people: each host and each object that is not clean, a summary, and the repair. */
+export function report(drift: Drift, paint: Paint): string {
+  const { hosts, objects, repair } = withPrintableTexts(drift);
+  const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
+  const counts = [
+    [count(({ differences }) => differences.length > 0), "with drift"],
+    [count(({ state }) => state === "clean"), "without drift"],
+    [count(({ state }) => state === "incomplete"), "not fully checked"],
+    [count(({ state }) => state === "skipped"), "skipped"],
+  ] as const;
+  const summary = counts
+    .filter(([number]) => number > 0)
+    .map(([number, what]) => `${number} ${number === 1 ? "host" : "hosts"} ${what}`);
+  const paragraphs = [
+    ...hosts.filter(({ state }) => state !== "clean").map((host) => aboutHost(host, paint)),
+    ...(objects === null ? [] : aboutObjects(objects, paint)),
+    [summary.join(", "), ...(objects === null ? [] : objectSummary(objects))].join("\n"),
+    ...(repair === null ? [] : [`To repair it, run:\n  ${repair}`]),
+  ];
+  return `${paragraphs.join("\n\n")}\n`;
+}
+
+function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint): string {
+  const label = state === "skipped" ? "skipped" : "not checked";
+  const lines = [
+    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
+    ...differences.flatMap(({ diff, note, ...difference }) => [
+      sentence(difference),
+      ...(diff === undefined ? [] : [indented(colored(diff.trimEnd(), paint))]),
+      ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
+    ]),
+  ];
+  return `${name}\n${indented(lines.join("\n"))}`;
+}
+
+/** A paragraph, or none if there is nothing to say. */
+function aboutObjects(
+  { state, reason, differences, ignored }: ObjectDrift,
+  paint: Paint,
+): string[] {
+  const label = state === "skipped" ? "skipped" : "not checked";
+  const title = ({ name, owner, addon }: NamedObject): string => {
+    const own = owner === "pod-network" ? "the pod network" : owner;
+    return `${name} of ${addon === undefined ? own : `the add-on ${addon}`}`;
+  };
+  const paths = (fields: readonly string[]): string[] => fields.map((field) => `  ${field}`);
+  const lines = [
+    ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
+    ...differences.flatMap(({ found, fields, note, ...object }) => [
+      `${title(object)} ${found === "missing" ? "is missing" : "differs"}`,
+      ...paths(fields),
+      ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
+    ]),
+    ...ignored.flatMap(({ fields, managers, ...object }) => [
+      `not counted as drift: ${title(object)} has fields that ${managers.join(", ")} has set`,
+      ...paths(fields),
+    ]),
+  ];
+  return lines.length === 0 ? [] : [`objects in the cluster\n${indented(lines.join("\n"))}`];
+}
+
+/** A line, or none if the stack has applied no object. */
+function objectSummary({ state, compared, differences }: ObjectDrift): string[] {
+  const counts = [
+    [differences.length, "with drift"],
+    [compared - differences.length, "without drift"],
+  ] as const;
+  const parts = [
+    ...counts
+      .filter(([number]) => number > 0)
+      .map(([number, what]) => `${number} ${number === 1 ? "object" : "objects"} ${what}`),
+    ...(state === "incomplete" ? [`${compared > 0 ? "other " : ""}objects not checked`] : []),
+  ];
+  return parts.length === 0 ? [] : [parts.join(", ")];
+}
+
+function sentence({ kind, name, expected, found }: Difference): string {
+  switch (kind) {
+    case "file":
+    case "credential":
+      return `${name} ${found === "missing" ? "is missing" : "differs"}`;
+    case "mode":
+      return `${name} has the mode and owner ${found}, not ${expected}`;
+    case "package":
+      return `package ${name} is ${found === "missing" ? found : `${found}, not ${expected}`}`;
+    case "hold":
+      return `package ${name} is not on hold`;
+    case "module":
+      return `kernel module ${name} is not loaded`;
+    case "nftables":
+      return `nftables has no table ${name}`;
+    case "drop-in":
+      return found;
+    case "manifest":
+      return `${name} is ${found}`;
+    case "swap":
+      return "swap is on";
+    case "sysctl":
+    case "unit":
+      return `${kind} ${name} is ${found}, not ${expected}`;
+  }
+}
+
+function colored(diff: string, paint: Paint): string {
+  return diff.replace(/^[-+].*/gm, (line) => paint(line.startsWith("-") ? "red" : "green", line));
+}
+
+function indented(text: string): string {
+  return text.replace(/^/gm, "  ");
+}

@@ -1,0 +1,192 @@
+import { Agent, request } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { loadYaml } from "../../../config/yaml";
+
+/** The labels that Kubernetes recommends, which admission policies often demand. */
+const labels = {
+  "app.kubernetes.io/name": "kubeadm-ha-drill",
+  "app.kubernetes.io/instance": "kubeadm-ha-drill",
+  "app.kubernetes.io/version": "1",
+  "app.kubernetes.io/component": "test",
+  "app.kubernetes.io/part-of": "kubeadm-ha",
+  "app.kubernetes.io/managed-by": "kubeadm-ha",
+};
+
+/** Milliseconds from the start of a client's write to that of the next one, and how long it waits for an answer. */
+const times = { interval: 250, timeout: 1000 };
+
+/** Where the cluster's API is, and the certificates for it. */
+export interface Access {
+  readonly server: string;
+  readonly ca: Buffer;
+  readonly cert: Buffer;
+  readonly key: Buffer;
+}
+
+/** What the stack's kubeconfig contains. It has one cluster and one user. */
+interface Kubeconfig {
+  readonly clusters: readonly [
+    {
+      readonly cluster: { readonly server: string; readonly "certificate-authority-data": string };
+    },
+  ];
+  readonly users: readonly [
+    {
+      readonly user: {
+        readonly "client-certificate-data": string;
+        readonly "client-key-data": string;
+      };
+    },
+  ];
+}
+
+/** The access that a stack's kubeconfig describes. */
+export function accessOf(kubeconfig: string): Access {
+  const { clusters, users } = loadYaml(kubeconfig) as Kubeconfig;
+  const [{ cluster }] = clusters;
+  const [{ user }] = users;
+  return {
+    server: cluster.server,
+    ca: Buffer.from(cluster["certificate-authority-data"], "base64"),
+    cert: Buffer.from(user["client-certificate-data"], "base64"),
+    key: Buffer.from(user["client-key-data"], "base64"),
+  };
+}
+
+/**
+ * A client that writes a ConfigMap up to four times a second. It waits for each answer: an API server that has just started would
+ * otherwise be kept busy by writes that nobody waits for any more.
+ */
+export class Client {
+  private readonly name: string;
+  private readonly path: string;
+  private readonly agent: Agent;
+  private readonly attempts: Attempt[] = [];
+  private readonly writes: Promise<void>;
+  private stopped = false;
+  private error = "no answer yet";
+
+  /**
+   * @param name ends the ConfigMap's name.
+   * @param keepAlive whether it uses its connections again. Otherwise it opens one for each write.
+   */
+  constructor(
+    private readonly access: Access,
+    name: string,
+    keepAlive: boolean,
+  ) {
+    this.name = `kubeadm-ha-drill-${name}`;
+    this.path = `/api/v1/namespaces/kube-system/configmaps/${this.name}`;
+    this.agent = new Agent({ keepAlive });
+    this.writes = this.writeUntilStopped();
+  }
+
+  /** Why there was no successful write yet; undefined after one. */
+  get problem(): string | undefined {
+    return this.attempts.some(acknowledged) ? undefined : this.error;
+  }
+
+  /** The longest time without a successful write from then until now, in seconds. @param begin milliseconds since 1970. */
+  downtimeSince(begin: number): number {
+    return longestGap(this.attempts, { from: begin, to: Date.now() }).seconds;
+  }
+
+  /** Ends it, and deletes its ConfigMap. If that fails, the next drill uses and deletes it. */
+  async stop(): Promise<void> {
+    this.stopped = true;
+    // A late write would create it again.
+    await this.writes;
+    await this.send("DELETE", this.path, 10 * times.timeout);
+    this.agent.destroy();
+  }
+
+  private async writeUntilStopped(): Promise<void> {
+    while (!this.stopped) {
+      const next = Date.now() + times.interval;
+      await this.write();
+      await sleep(Math.max(0, next - Date.now()));
+    }
+  }
+
+  private async write(): Promise<void> {
+    const start = Date.now();
+    const data = { written: new Date(start).toISOString() };
+    // Server-side apply, which creates the ConfigMap if it is missing.
+    const apply = `${this.path}?fieldManager=kubeadm-ha&force=true`;
+    const metadata = { name: this.name, labels };
+    const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
+    const status = await this.send("PATCH", apply, times.timeout, body);
+    this.attempts.push({ start, end: Date.now(), status });
+  }
+
+  /** @returns the answer's HTTP status; 0 without one. */
+  private send(method: string, path: string, timeout: number, body?: string): Promise<number> {
+    const { server, ...certificates } = this.access;
+    const headers = { "Content-Type": "application/apply-patch+yaml" };
+    const signal = AbortSignal.timeout(timeout);
+    // The cluster's CA may be an intermediate one.
+    const tls = { ...certificates, allowPartialTrustChain: true };
+    const options = { ...tls, method, headers, agent: this.agent, signal };
+    return new Promise((resolve) => {
+      const fail = (error: Error): void => {
+        this.error = error.message;
+        resolve(0);
+      };
+      request(new URL(path, server), options, (response) => {
+        const { statusCode = 0 } = response;
+        this.error = `HTTP status ${statusCode}`;
+        // A connection whose answer has been read to its end can be used again.
+        response
+          .on("error", fail)
+          .on("end", () => resolve(statusCode))
+          .resume();
+      })
+        .on("error", fail)
+        .end(body);
+    });
+  }
+}
+
+/** A request of a client and its result. Times are milliseconds since 1970. */
+export interface Attempt {
+  readonly start: number;
+  readonly end: number;
+  /** HTTP status; 0 without a response. */
+  readonly status: number;
+}
+
+/** Whether the API has acknowledged the request. */
+export function acknowledged({ status }: Attempt): boolean {
+  return status >= 200 && status < 300;
+}
+
+/** A period of time. Default: from the start of the first attempt to the end of the last one. */
+export interface Window {
+  readonly from?: number;
+  readonly to?: number;
+}
+
+/**
+ * The longest time without a successful request: between the ends of two acknowledged ones, or between one and the edge of the window.
+ *
+ * @returns its length, and when it began in milliseconds since 1970.
+ */
+export function longestGap(
+  attempts: readonly Attempt[],
+  window: Window = {},
+): { readonly seconds: number; readonly since: number } {
+  const from = window.from ?? Math.min(...attempts.map(({ start }) => start));
+  const to = window.to ?? Math.max(...attempts.map(({ end }) => end));
+  const successes = attempts
+    .filter(acknowledged)
+    .map(({ end }) => end)
+    .filter((end) => end > from && end < to)
+    .sort((a, b) => a - b);
+  const edges = [from, ...successes, to];
+  const gaps = edges.slice(1).map((edge, i) => {
+    const since = edges[i] ?? edge;
+    return { seconds: (edge - since) / 1000, since };
+  });
+  return gaps.reduce((longest, gap) => (gap.seconds > longest.seconds ? gap : longest));
+}

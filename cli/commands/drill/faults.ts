@@ -1,0 +1,115 @@
+import { isIPv4 } from "node:net";
+
+import type { StepParameters } from "../../../components/steps/steps";
+import {
+  endpointOf,
+  hostsOf,
+  majorityOf,
+  managedLoadBalancerOf,
+} from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
+import { Failure } from "../../shared/terminal/failure";
+import { isUp, type Part } from "../status/cluster";
+import { problemLines, type Status } from "../status/status";
+
+/** The faults that can be practiced, and what each does. */
+export const faults = {
+  "virtual-ip": "stops keepalived on the load balancer that has the virtual IP",
+  "load-balancer": "stops HAProxy or nginx on the load balancer that has the virtual IP",
+  "api-server": "kills an API server",
+  "etcd-leader": "kills the etcd member that is the leader",
+  "control-plane": "disconnects a control plane from all other hosts of the cluster",
+} as const;
+
+/** The name of a fault. */
+export type Fault = keyof typeof faults;
+
+/** A fault on a host. */
+export interface PlannedFault {
+  readonly host: string;
+  /** For the step `begin-drill`. */
+  readonly parameters: Pick<StepParameters["begin-drill"], "ACTION" | "TARGET" | "PEERS">;
+}
+
+/**
+ * Chooses the host for a fault.
+ *
+ * @throws Failure if the cluster is not healthy, does not have this part, or could not do without it.
+ */
+export function planFault(fault: Fault, spec: Spec, status: Status): PlannedFault {
+  requireHealth(status);
+  const { loadBalancers, apiServers, etcd } = status;
+  const majority = majorityOf(etcd.length);
+  const balancer = managedLoadBalancerOf(spec);
+  const plan = (host: string, ACTION: Action, TARGET: string, PEERS = ""): PlannedFault => ({
+    host,
+    parameters: { ACTION, TARGET, PEERS },
+  });
+  switch (fault) {
+    case "virtual-ip":
+    case "load-balancer": {
+      const holder = loadBalancers.find(({ hasVirtualIp }) => hasVirtualIp);
+      if (balancer === undefined || holder === undefined)
+        throw new Failure(
+          "this stack has no virtual IP, which another load balancer could take over",
+        );
+      requireOthers(loadBalancers, 1, "load balancer");
+      return plan(holder.name, "stop", fault === "virtual-ip" ? "keepalived" : balancer.kind);
+    }
+    case "api-server":
+      requireOthers(apiServers, 1, "API server");
+      return plan(anyOf(apiServers), "kill", "kube-apiserver");
+    case "etcd-leader": {
+      refuseExistingEtcd(spec, "causes no faults in it", "choose another fault");
+      requireOthers(etcd, majority, "etcd member");
+      const leader = etcd.find((member) => member.leader);
+      if (leader === undefined) throw new Failure("etcd has no leader now; try again");
+      return plan(leader.name, "kill", "etcd");
+    }
+    case "control-plane": {
+      requireOthers(apiServers, 1, "API server");
+      if (spec.etcd.topology === "stacked") requireOthers(etcd, majority, "etcd member");
+      const host = anyOf(apiServers);
+      const hasKeepalived =
+        balancer?.virtualIp !== undefined && loadBalancers.some(({ name }) => name === host);
+      return plan(host, "isolate", hasKeepalived ? "keepalived" : "", peersOf(host, spec));
+    }
+  }
+}
+
+type Action = PlannedFault["parameters"]["ACTION"];
+
+function requireHealth({ state, problems, changing }: Status): void {
+  if (state !== "healthy") {
+    throw new Failure(
+      `the cluster is ${state}, so no fault was caused:\n${problemLines(problems)}`,
+    );
+  }
+  if (changing.length === 0) return;
+  throw new Failure(
+    `a run, a backup, a maintenance or another drill is under way on ${changing.join(", ")}, so no fault was caused\n  fix: try again later`,
+  );
+}
+
+/** Parts in maintenance are no problem for the cluster's health, but cannot replace another one. */
+function requireOthers(parts: readonly Part[], needed: number, what: string): void {
+  const others = parts.filter(isUp).length - 1;
+  if (others >= needed) return;
+  throw new Failure(
+    `if one more ${what} fails, only ${others} of ${parts.length} would work, and ${needed} are needed; no fault was caused`,
+  );
+}
+
+function anyOf(parts: readonly Part[]): string {
+  const up = parts.filter(isUp);
+  return up[Math.floor(Math.random() * up.length)]?.name ?? "";
+}
+
+/** The addresses of all other hosts, and those of the API. */
+function peersOf(host: string, spec: Spec): string {
+  const others = hostsOf(spec).flatMap(({ name, address }) => (name === host ? [] : [address]));
+  // The endpoint may be a DNS name.
+  const addresses = [...others, managedLoadBalancerOf(spec)?.virtualIp, endpointOf(spec).host];
+  return [...new Set(addresses)].filter((one) => one !== undefined && isIPv4(one)).join(",");
+}

@@ -1,0 +1,84 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { Failure } from "../../shared/terminal/failure";
+import { withProgress } from "../../shared/terminal/progress";
+import { problemLines, type Status } from "../status/status";
+import type { Client } from "./client";
+import type { PlannedFault } from "./faults";
+
+/** Time limits of a drill, in seconds. */
+export const limits = {
+  /** For a cluster to be healthy before the fault: one slow answer is no reason to refuse. */
+  health: 15,
+  /** After which the host ends the fault. */
+  fault: 30,
+  /** For which writes may fail without the drill failing. */
+  downtime: 10,
+  /** For the cluster's recovery after the fault. */
+  recovery: 300,
+} as const;
+
+/** What a drill needs. */
+export interface DrillContext {
+  readonly hosts: Pick<StackHosts, "run">;
+  /** Clients that write already. */
+  readonly clients: readonly Pick<Client, "problem" | "downtimeSince">[];
+  /** Waits until the cluster is healthy, or until a time in milliseconds since 1970. */
+  readonly waitForHealth: (deadline: number) => Promise<Status>;
+  /** Proves that the cluster works. @throws Failure if it does not. */
+  readonly requireProof: () => Promise<void>;
+  readonly print: (line: string) => void;
+}
+
+/**
+ * Causes a fault while clients write, and waits until the cluster is healthy again and test pods work in it.
+ *
+ * @throws Failure if the fault could not begin, if writes failed for too long, or if the cluster does not recover.
+ */
+export async function runDrill(
+  { host, parameters }: PlannedFault,
+  { hosts, clients, waitForHealth, requireProof, print }: DrillContext,
+): Promise<void> {
+  await requireWrites(clients);
+  const begin = Date.now();
+  const secondsAfter = (): string => ((Date.now() - begin) / 1000).toFixed(0);
+  const DURATION = String(limits.fault);
+  await hosts.run(host, "begin-drill", { HOST_NAME: host, ...parameters, DURATION });
+  print(`${host}: the fault has begun`);
+  await withProgress(
+    `${host}: the fault lasts ${limits.fault} s`,
+    sleep(begin + limits.fault * 1000 - Date.now()),
+  );
+  const status = await withProgress(
+    "waiting until the cluster is healthy",
+    waitForHealth(Date.now() + limits.recovery * 1000),
+  );
+  const downtime = Math.max(...clients.map((client) => client.downtimeSince(begin)));
+  print(`downtime: ${downtime.toFixed(1)} s`);
+  if (status.state !== "healthy") {
+    throw new Failure(
+      `${secondsAfter()} s after the fault began, the cluster still has problems:\n${problemLines(status.problems)}`,
+    );
+  }
+  const recovery = secondsAfter();
+  await requireProof();
+  print(`healthy after ${recovery} s`);
+  if (downtime > limits.downtime)
+    throw new Failure(`the API accepted no writes for more than ${limits.downtime} s`);
+}
+
+/** Waits until each client has written. @throws Failure if one cannot. */
+async function requireWrites(clients: DrillContext["clients"]): Promise<void> {
+  const deadline = Date.now() + 10_000;
+  for (;;) {
+    const problem = clients.map((client) => client.problem).find((one) => one !== undefined);
+    if (problem === undefined) return;
+    if (Date.now() > deadline) {
+      throw new Failure(
+        `this machine cannot write to the Kubernetes API, so no fault was caused: ${problem}\n  fix: run the drill where kubectl reaches the cluster`,
+      );
+    }
+    await sleep(100);
+  }
+}

@@ -1,0 +1,91 @@
+import { Argument, type Command } from "commander";
+
+import { hostLines } from "../../../components/text/records";
+import { etcdMembersOf } from "../../../config/facts/topology";
+import { jsonText } from "../../../config/json";
+import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
+import { onFirst } from "../../shared/hosts/firstHost";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { confirm, yesOption, type YesOption } from "../../shared/terminal/confirm";
+import { Failure, Unreachable } from "../../shared/terminal/failure";
+import { write } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { membersIn, memberTable } from "./members";
+
+const actions = ["members", "defragment"] as const;
+
+/** `kubeadm-ha etcd`. */
+export function createCommand(): Command {
+  return stackCommand("etcd", {
+    summary: "show etcd's members, or defragment them",
+    description: `Works with a stacked or an external etcd, also while the Kubernetes API is unavailable.
+
+  members     shows each member's health, role, size and alarms
+  defragment  gives unused space back: one member at a time, the leader last, and only while all are healthy
+
+A member does not answer while it is defragmented, so in a terminal, defragment names the cluster and asks first. During the alarm NOSPACE, defragment compacts the history first, and disarms the alarm if a tenth of each quota is free.`,
+    examples: [
+      ["etcd members", "see who leads, and how full etcd is"],
+      ["etcd defragment", "shrink the databases after many objects were deleted"],
+    ],
+  })
+    .addArgument(new Argument("[action]", "what to do").choices(actions).default("members"))
+    .option("--json", "print the members as JSON")
+    .addOption(yesOption("with defragment: do not ask in a terminal"))
+    .action(run);
+}
+
+async function run(
+  action: (typeof actions)[number],
+  options: StackOptions & YesOption & { readonly json?: boolean },
+): Promise<void> {
+  if (options.json === true && action !== "members")
+    throw new Failure("--json is only for members");
+  const stack = await readStack(options);
+  const { spec } = stack.settings;
+  refuseExistingEtcd(spec, "neither checks nor changes its members", "use etcdctl");
+  if (action === "defragment") {
+    const question = "Each etcd member stops answering while it is defragmented. Go on?";
+    await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "go on" });
+  }
+  const all = etcdMembersOf(spec);
+  const hosts = new StackHosts(
+    stack,
+    action === "defragment" ? "a defragmentation that has begun continues on its host\n" : "",
+  );
+  const MEMBERS = hostLines(all);
+  const { host, printed } = await onFirst(
+    all.filter(({ maintenance }) => !maintenance),
+    ({ name }) =>
+      withProgress(
+        `${name}: asking etcd's members`,
+        hosts.run(
+          name,
+          "list-etcd-members",
+          { HOST_NAME: name, MEMBERS },
+          AbortSignal.timeout(90_000),
+        ),
+      ),
+  );
+  if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
+  const members = membersIn(printed, all);
+  const json = jsonText({ version: 1, members });
+  write(options.json === true ? json : memberTable(members));
+}
+
+/** Defragments the members. No other host tries after a failure, because the first one may still be at work. */
+async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
+  await hosts.lock("kubeadm-ha etcd defragment");
+  try {
+    const step = hosts.run(host, "defragment-etcd", { HOST_NAME: host, MEMBERS });
+    write(await withProgress(`${host}: defragmenting etcd's members`, step));
+  } catch (error) {
+    if (error instanceof Failure) write(error.printed);
+    if (!(error instanceof Unreachable)) throw error;
+    throw new Failure(
+      `${error.message}\n  fix: the work may go on there; see \`kubeadm-ha logs ${host}\``,
+    );
+  }
+}

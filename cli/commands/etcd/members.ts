@@ -1,0 +1,110 @@
+import type { HostAddress } from "../../../config/schema/spec";
+import { table } from "../../shared/terminal/table";
+
+/** What is known of a member of etcd. All that it does not report is `null`. */
+export interface Member {
+  readonly name: string;
+  readonly address: string;
+  /** Hexadecimal, as etcdctl takes it. */
+  readonly id: string | null;
+  /** `unhealthy`: it runs, but answers no read. `absent`: the host is in the stack, but etcd does not list it. */
+  readonly state: "healthy" | "unhealthy" | "unreachable" | "absent";
+  readonly role: "leader" | "follower" | "learner" | null;
+  /** Whether the stack has its host. */
+  readonly inStack: boolean;
+  readonly version: string | null;
+  /** The size of its database. */
+  readonly bytes: number | null;
+  /** The size that a defragmentation would leave. */
+  readonly bytesInUse: number | null;
+  readonly quotaBytes: number | null;
+  /** Such as `NOSPACE`. */
+  readonly alarms: readonly string[];
+}
+
+/** A line `status ADDRESS HEALTH QUOTA USED FIELDS`. */
+interface Report {
+  readonly isHealthy: boolean;
+  readonly quota: string;
+  readonly used: string;
+  /** Of `endpoint status -w fields`. Its JSON is of no use, because ids have 64 bits. */
+  readonly fields: ReadonlyMap<string, string>;
+}
+
+/** Reads what the step `list-etcd-members` has printed. @param hosts those with a member, by the stack's settings. */
+export function membersIn(printed: string, hosts: readonly HostAddress[]): readonly Member[] {
+  const listed = new Map(
+    [...printed.matchAll(/^member (\S+) (\S+) https?:\/\/([^\s:]+)\S* (true|false)$/gm)].map(
+      ([, id, name, address = "", learner]) => [address, { id, name, learner }],
+    ),
+  );
+  const reports = reportsIn(printed);
+  const alarms = [...printed.matchAll(/memberID:(\d+)\s+alarm:(\w+)/g)];
+  const names = new Map(hosts.map(({ name, address }) => [address, name]));
+  return [...new Set([...names.keys(), ...listed.keys()])].map((address): Member => {
+    const [entry, report] = [listed.get(address), reports.get(address)];
+    const field = (name: string): string | undefined => report?.fields.get(name);
+    const id = entry?.id ?? hexadecimal(field("MemberID"));
+    const own = alarms.filter(([, of]) => hexadecimal(of) === id).map(([, , name = ""]) => name);
+    const isLearner = (entry?.learner ?? field("IsLearner")) === "true";
+    const leader = field("Leader") ?? "0";
+    const voter = leader === "0" ? null : hexadecimal(leader) === id ? "leader" : "follower";
+    return {
+      name: names.get(address) ?? entry?.name ?? "-",
+      address,
+      id,
+      state: entry === undefined && listed.size > 0 ? "absent" : stateOf(report),
+      role: isLearner ? "learner" : voter,
+      inStack: names.has(address),
+      version: field("Version") ?? null,
+      bytes: numberOf(field("DBSize")),
+      bytesInUse: numberOf(report?.used),
+      quotaBytes: numberOf(report?.quota),
+      alarms: [...new Set(own)],
+    };
+  });
+}
+
+function reportsIn(printed: string): ReadonlyMap<string, Report> {
+  return new Map(
+    [...printed.matchAll(/^status (\S+) (\S+) (\S+) (\S+) (.*)$/gm)].map(
+      ([, address = "", health, quota = "", used = "", rest = ""]) => {
+        const pairs = [...rest.matchAll(/"(\w+)" : "?([^\t"]*)/g)];
+        const fields = new Map(pairs.map(([, name = "", value = ""]) => [name, value]));
+        return [address, { isHealthy: health === "healthy", quota, used, fields }];
+      },
+    ),
+  );
+}
+
+function stateOf(report: Report | undefined): Member["state"] {
+  if (report === undefined) return "unreachable";
+  return report.isHealthy ? "healthy" : "unhealthy";
+}
+
+function hexadecimal(decimal: string | undefined): string | null {
+  return decimal === undefined ? null : BigInt(decimal).toString(16);
+}
+
+function numberOf(text = ""): number | null {
+  return /^\d+$/.test(text) ? Number(text) : null;
+}
+
+/** The members as a table. */
+export function memberTable(members: readonly Member[]): string {
+  const size = (bytes: number | null): string =>
+    bytes === null ? "-" : `${Math.round(bytes / 1024 ** 2)} MiB`;
+  return table([
+    ["NAME", "ADDRESS", "ID", "STATE", "ROLE", "VERSION", "SIZE", "IN USE", "QUOTA", "ALARMS"],
+    ...members.map((member) => [
+      member.inStack ? member.name : `${member.name} (not in the stack)`,
+      member.address,
+      member.id ?? "-",
+      member.state,
+      member.role ?? "-",
+      member.version ?? "-",
+      ...[member.bytes, member.bytesInUse, member.quotaBytes].map(size),
+      member.alarms.join(", ") || "-",
+    ]),
+  ]);
+}

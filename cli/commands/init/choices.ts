@@ -1,0 +1,136 @@
+import { kubernetes } from "../../../config/schema/kubernetes";
+import { hostOrAddress, machineAddress } from "../../../config/schema/values";
+import type { Overrides } from "../../shared/setup/overrides";
+import { checkOf, type Check, type Questions } from "../../shared/setup/questions";
+import type { SurveyedHost } from "../../shared/setup/survey";
+import { parseTarget, targetIn, type Target, type WantedHost } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import type { InitOptions } from "./options";
+import { podNetworkFor } from "./podNetwork";
+import { knownProposal, upstreamProposal } from "./version";
+
+/** Turns the options that stand for settings into these. */
+export function addOptions(options: InitOptions, overrides: Overrides): void {
+  const { kubernetesVersion, virtualIp, existingLoadBalancer } = options;
+  if (kubernetesVersion !== undefined) setVersion(kubernetesVersion, overrides);
+  if (options.podNetwork !== undefined) overrides.set("network.cni.plugin", options.podNetwork);
+  if (virtualIp !== undefined) overrides.set("loadBalancer.virtualIp", virtualIp);
+  if (existingLoadBalancer !== undefined) setExisting(existingLoadBalancer, overrides);
+  // A mistyped value should not wait for the logins.
+  overrides.get("kubernetes.version", kubernetes.shape.version);
+  overrides.get("loadBalancer.virtualIp", machineAddress);
+}
+
+/** Asks for the Kubernetes version, unless the user has chosen one. The proposal depends on the pod network, and so on the hosts. */
+export async function chooseVersion(
+  questions: Questions,
+  overrides: Overrides,
+  hosts: readonly SurveyedHost[],
+): Promise<void> {
+  if (overrides.has("kubernetes.version")) return;
+  // A site with a mirror may have no internet access.
+  const propose = overrides.has("mirror.apt") ? knownProposal : upstreamProposal;
+  const proposal = await propose(podNetworkFor(hosts, overrides), new Date());
+  const version = await questions.text(
+    {
+      message: "Which Kubernetes version?",
+      flag: "--kubernetes-version VERSION",
+      proposal,
+    },
+    (answer) => checkOf(kubernetes.shape.version)(answer.replace(/^v/, "")),
+  );
+  setVersion(version ?? proposal, overrides);
+}
+
+/**
+ * Makes the first hosts control planes, and the others workers. Control planes run the users' pods unless there are two workers, so
+ * that pods have another node if one fails.
+ *
+ * @param wanted the number of control planes, if the user has chosen it.
+ */
+export async function chooseRoles(
+  questions: Questions,
+  targets: readonly Target[],
+  wanted: number | undefined,
+): Promise<WantedHost[]> {
+  const { length: hosts } = targets;
+  if (wanted !== undefined && wanted > hosts) {
+    throw new Failure(`--control-planes ${wanted} needs ${wanted} hosts, and there are ${hosts}`);
+  }
+  const count = wanted ?? (hosts < 3 ? 1 : await askForControlPlanes(questions, hosts));
+  return targets.map((target, i) =>
+    i < count
+      ? { target, role: "control-plane", schedulable: hosts - count < 2 }
+      : { target, role: "worker" },
+  );
+}
+
+async function askForControlPlanes(questions: Questions, hosts: number): Promise<number> {
+  const label = (count: number): string => {
+    const tolerated = count === 1 ? "none" : (count - 1) / 2;
+    return `${count}, of which ${tolerated} may fail; workers: ${hosts - count}`;
+  };
+  const counts = [1, 3, 5, 7].filter((count) => count <= hosts);
+  const answer = await questions.select(
+    { message: "How many control planes?", flag: "--control-planes COUNT", proposal: "3" },
+    Object.fromEntries(counts.map((count) => [count, label(count)])),
+  );
+  return Number(answer);
+}
+
+/**
+ * Asks how clients reach the API, if several hosts would run the load balancer and nothing says which address they share.
+ *
+ * @param given the dedicated hosts that the user has named.
+ * @returns the dedicated hosts.
+ */
+export async function chooseLoadBalancer(
+  questions: Questions,
+  overrides: Overrides,
+  controlPlanes: number,
+  given: readonly Target[],
+): Promise<readonly Target[]> {
+  const isDecided = ["endpoint", "loadBalancer.endpoint", "loadBalancer.virtualIp"].some((path) =>
+    overrides.has(path),
+  );
+  if (isDecided || (given.length || controlPlanes) === 1) return given;
+  const flag = "--virtual-ip ADDRESS";
+  const kinds = {
+    virtual: "a virtual IP that moves between the control planes (not in most clouds)",
+    existing: "a load balancer that you already have",
+    host: "HAProxy on a further host; the API is down when that host is",
+  };
+  const all = `${flag}, --existing-load-balancer ADDRESS or --load-balancer-host HOST`;
+  const kind =
+    given.length > 0
+      ? "virtual"
+      : await questions.select({ message: "How do clients reach the API?", flag: all }, kinds);
+  const isTarget: Check = (answer) => (targetIn(answer) ? undefined : "not a host");
+  if (kind === "virtual") {
+    const message = "Which free address in the hosts' network is the virtual IP?";
+    const address = await questions.text({ message, flag }, checkOf(machineAddress));
+    overrides.set("loadBalancer.virtualIp", address);
+  } else if (kind === "existing") {
+    const message = "What is its ADDRESS[:PORT]?";
+    setExisting((await questions.text({ message, flag: all }, isTarget)) ?? "", overrides);
+  } else if (kind === "host") {
+    const message = "Which host, as [USER@]ADDRESS[:PORT]?";
+    return [parseTarget((await questions.text({ message, flag: all }, isTarget)) ?? "")];
+  }
+  return given;
+}
+
+function setVersion(version: string, overrides: Overrides): void {
+  overrides.set("kubernetes.version", version.replace(/^v/, ""));
+}
+
+function setExisting(text: string, overrides: Overrides): void {
+  const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
+  if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
+    throw new Failure(
+      `${JSON.stringify(text)} is not the address of a load balancer\n  fix: write ADDRESS[:PORT], such as api.example.com:6443`,
+    );
+  }
+  const port = target?.port === undefined ? {} : { port: target.port };
+  overrides.set("loadBalancer", { kind: "existing", endpoint: target?.host, ...port });
+}

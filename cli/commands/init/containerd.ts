@@ -1,0 +1,48 @@
+// Keeps a new cluster from beginning with a containerd that its upgrades cannot use.
+import { coerce, lt, minor } from "semver";
+
+import { distributionsContainerd, lowestContainerdFor } from "../../../config/facts/containerd";
+import { isKubernetesNode } from "../../../config/facts/topology";
+import type { Overrides } from "../../shared/setup/overrides";
+import type { SurveyedHost } from "../../shared/setup/survey";
+
+/** A cluster gets about so many minor versions in its first year. */
+const upgradesAhead = 2;
+
+/** Nodes whose distribution's containerd cannot run a coming version of Kubernetes. */
+export interface DeadEnd {
+  /** The first such minor version, such as 38. */
+  readonly minorVersion: number;
+  readonly nodes: readonly SurveyedHost[];
+}
+
+/** @returns `undefined` if the distributions' containerd can run this version and the next ones. */
+export function containerdDeadEnd(
+  hosts: readonly SurveyedHost[],
+  version: string,
+): DeadEnd | undefined {
+  for (let ahead = 0; ahead <= upgradesAhead; ahead++) {
+    const minorVersion = minor(version) + ahead;
+    const lowest = coerce(lowestContainerdFor(`1.${minorVersion}.0`));
+    const nodes = hosts.filter(({ role, facts }) => {
+      const packaged = coerce(distributionsContainerd.get(facts.system));
+      return isKubernetesNode(role) && packaged !== null && lowest !== null && lt(packaged, lowest);
+    });
+    if (nodes.length > 0) return { minorVersion, nodes };
+  }
+  return undefined;
+}
+
+/**
+ * Whether `init` proposes Docker's package `containerd.io`. It does not if a mirror may lack that package, or if a node already has the
+ * distribution's package, which excludes Docker's.
+ */
+export function proposesContainerdIo(
+  hosts: readonly SurveyedHost[],
+  version: string,
+  overrides: Overrides,
+): boolean {
+  const isExcluded = hosts.some(({ role, facts }) => isKubernetesNode(role) && facts.hasContainerd);
+  if (isExcluded || overrides.has("mirror.apt")) return false;
+  return containerdDeadEnd(hosts, version) !== undefined;
+}

@@ -1,0 +1,63 @@
+import { randomBytes } from "node:crypto";
+
+import type { Subnets } from "../../../config/facts/dualStack";
+import { isKubernetesNode } from "../../../config/facts/topology";
+import { canonicalList } from "../../../config/schema/ipv6";
+import { machineAddress } from "../../../config/schema/values";
+import type { Overrides } from "../../shared/setup/overrides";
+import type { Context, SurveyedHost } from "../../shared/setup/survey";
+import { targetText } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import { say } from "../../shared/terminal/print";
+import { addressOf } from "./identity";
+
+/**
+ * Whether the new cluster gets IPv6 beside IPv4. If all nodes have IPv6, it asks in a terminal, and otherwise only names the option:
+ * the same command line must give the same cluster, whatever addresses the hosts get.
+ *
+ * @param isAsked the option `--dual-stack`.
+ * @throws Failure if the user wants dual stack, and a node has no IPv6 address.
+ */
+export async function chooseDualStack(
+  hosts: readonly SurveyedHost[],
+  { questions, overrides }: Pick<Context, "questions" | "overrides">,
+  isAsked: boolean,
+): Promise<boolean> {
+  const lacking = hosts.filter(
+    (host) => isKubernetesNode(host.role) && ipv6AddressFor(host, overrides) === undefined,
+  );
+  if (isAsked && lacking.length > 0) {
+    const names = lacking.map(({ login }) => targetText(login)).join(", ");
+    throw new Failure(
+      `dual stack needs an IPv6 address on the interface of each node's IPv4 address, and these hosts have none: ${names}\n  fix: give them global or unique local addresses that do not change, or leave out --dual-stack`,
+    );
+  }
+  if (isAsked || overrides.has("network.ipv6")) return true;
+  if (lacking.length > 0) return false;
+  if (!questions.isInteractive) {
+    say(
+      "All nodes have IPv6. With --dual-stack, pods and Services get it, too; a cluster cannot get it later.",
+    );
+    return false;
+  }
+  const message =
+    "All nodes have IPv6. Should pods and Services get it, too? That cannot change later.";
+  return questions.confirm({ message, flag: "--dual-stack" }, false);
+}
+
+/** A node's IPv6 address: the first one on the interface of its IPv4 address. */
+export function ipv6AddressFor(host: SurveyedHost, overrides: Overrides): string | undefined {
+  const { addresses, ipv6Addresses } = host.facts;
+  const own = addressOf(host, overrides.get("loadBalancer.virtualIp", machineAddress));
+  const device = addresses.find(({ address }) => address === own)?.device;
+  return ipv6Addresses.find((one) => one.device === device)?.address;
+}
+
+/** Networks in a random /48 of unique local addresses, which no other site is likely to have (RFC 4193). They have room for 4096 nodes. */
+export function randomIpv6Subnets(): Subnets {
+  const prefix = `fd${randomBytes(5).toString("hex")}`.replace(/.{4}/g, "$&:");
+  return {
+    podSubnet: canonicalList(`${prefix}:/52`),
+    serviceSubnet: canonicalList(`${prefix}ffff::/112`),
+  };
+}

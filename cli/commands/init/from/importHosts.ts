@@ -1,0 +1,79 @@
+import { isTree } from "../../../../config/tree";
+import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
+import { Failure } from "../../../shared/terminal/failure";
+import type { HostList } from "./hostList";
+import { iniInventory } from "./iniInventory";
+import { k0sctlHosts } from "./k0sctl";
+import { kubeOneHosts } from "./kubeOne";
+import { kubesprayHosts } from "./kubespray";
+import { yamlInventory } from "./yamlInventory";
+
+/**
+ * Reads the hosts from a kubespray inventory, a k0sctl.yaml or a KubeOne manifest. The content says which it is.
+ *
+ * @throws Failure
+ */
+export function importHosts(file: string): HostList {
+  const list = read(readUsersFile(file), file);
+  return { ...list, ...withUsableRoles(list, file) };
+}
+
+function withUsableRoles({ hosts, left }: HostList, file: string): HostList {
+  const count = hosts.filter(({ role }) => role === "control-plane").length;
+  if (count === 0) throw new Failure(`${file} has no control plane`);
+  if (count % 2 === 0 && !hosts.some(({ role }) => role === "etcd")) {
+    return withOddControlPlanes({ hosts, left }, count);
+  }
+  // Without a worker, pods would have no node.
+  const hasPlace = hosts.some(({ role, schedulable }) => role === "worker" || schedulable === true);
+  if (hasPlace) return { hosts, left };
+  return {
+    hosts: hosts.map((host) => ({ ...host, schedulable: host.role === "control-plane" })),
+    left: [...left, "the control planes' taints: there is no worker, so they will run your pods"],
+  };
+}
+
+/** Each control plane has an etcd member, and those must be an odd number. Two control planes are common in kubespray's inventories. */
+function withOddControlPlanes({ hosts, left }: HostList, count: number): HostList {
+  const last = hosts.filter(({ role }) => role === "control-plane").at(-1);
+  const changed = count === 2 ? (hosts.find(({ role }) => role === "worker") ?? last) : last;
+  const isPromoted = changed !== last;
+  const role = isPromoted ? "control-plane" : "worker";
+  const name = changed?.name ?? changed?.target.host ?? "";
+  return {
+    hosts: hosts.map((host) =>
+      host === changed ? { ...host, role, schedulable: isPromoted } : host,
+    ),
+    left: [
+      ...left,
+      `the role of ${name}: etcd needs an odd number of control planes, so it will ${isPromoted ? "also be one" : "be a worker"}`,
+    ],
+  };
+}
+
+function read(text: string, file: string): HostList {
+  if (text.startsWith("$ANSIBLE_VAULT")) {
+    throw new Failure(`${file} is encrypted\n  fix: use what \`ansible-vault view\` prints`);
+  }
+  const first = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
+  const isYaml =
+    /\.(ya?ml|json)$/i.test(file) || /^(---|%YAML|\{|["']?[\w-]+["']?\s*:(\s|$))/.test(first);
+  if (!isYaml) return kubesprayHosts(iniInventory(text, file), file);
+  const documents = parseYamlDocuments(text, file).filter(isTree);
+  const readers = documents.map(({ apiVersion: version }) => {
+    if (typeof version !== "string") return undefined;
+    if (version.startsWith("k0sctl.")) return k0sctlHosts;
+    return version.startsWith("kubeone.") ? kubeOneHosts : undefined;
+  });
+  const index = readers.findIndex((reader) => reader !== undefined);
+  const document = documents[Math.max(index, 0)] ?? {};
+  if (index === -1 && "apiVersion" in document) {
+    throw new Failure(`${file} is not a kubespray inventory, a k0sctl.yaml or a KubeOne manifest`);
+  }
+  const { left, ...list } =
+    readers[index]?.(document, file) ?? kubesprayHosts(yamlInventory(document, file), file);
+  return {
+    ...list,
+    left: [...left, ...(documents.length > 1 ? ["its other YAML documents"] : [])],
+  };
+}

@@ -1,0 +1,54 @@
+import { wordsOf } from "../../../shared/setup/words";
+import { Failure } from "../../../shared/terminal/failure";
+import { Inventory } from "./inventory";
+
+/**
+ * Reads an inventory in Ansible's INI format, which libraries for INI files cannot: a host's line has several assignments.
+ *
+ * @throws Failure with the number of the line. It does not quote the line, which may contain a password.
+ */
+export function iniInventory(text: string, file: string): Inventory {
+  const inventory = new Inventory();
+  let [group, kind] = ["ungrouped", "hosts"];
+  for (const [i, whole] of text.split("\n").entries()) {
+    const line = whole.trim();
+    if (line === "" || /^[#;]/.test(line)) continue;
+    const place = `${file}, line ${i + 1}`;
+    const expected = (what: string): Failure => new Failure(`${place}: ${what} is expected`);
+    const heading = /^\[\s*([^\s:\]]+)(?::(hosts|vars|children))?\s*\]\s*([#;].*)?$/.exec(line);
+    if (heading !== null) {
+      [, group = "", kind = "hosts"] = heading;
+      inventory.addVariables(group, {});
+    } else if (/^\[[^\]]*\]?$/.test(line)) {
+      throw expected("[group], [group:vars] or [group:children]");
+    } else if (kind === "vars") {
+      const [, key, value = ""] = /^([^\s=]+)\s*=\s*(.*)$/.exec(line) ?? [];
+      if (key === undefined) throw expected("NAME=VALUE");
+      inventory.addVariables(group, { [key]: unquoted(value) });
+    } else {
+      const words = wordsOf(line);
+      if (words === undefined) throw expected("a closing quotation mark");
+      const comment = words.findIndex((word) => word.startsWith(";"));
+      const [name = "", ...rest] = comment === -1 ? words : words.slice(0, comment);
+      const assignments = rest.map((word) => /^([^=]+)=([^]*)$/.exec(word) ?? []);
+      if (kind === "children") {
+        if (rest.length > 0) throw expected("only the name of a group");
+        inventory.addChild(group, name);
+      } else if (name.includes("=") || assignments.some(({ length }) => length === 0)) {
+        throw expected("HOST NAME=VALUE …");
+      } else {
+        const variables = assignments.map(
+          ([, key = "", value = ""]) => [key, unquoted(value)] as const,
+        );
+        inventory.addHosts(group, name, Object.fromEntries(variables), place);
+      }
+    }
+  }
+  return inventory;
+}
+
+/** Ansible reads a value as a literal of Python if it can. */
+function unquoted(value: string): string {
+  const [, , quoted] = /^(["'])((?:(?!\1)[^\\]|\\.)*)\1\s*(#.*)?$/.exec(value) ?? [];
+  return quoted?.replace(/\\(["'\\])/g, "$1") ?? value.replace(/\s+[#;].*$/, "");
+}

@@ -1,0 +1,144 @@
+import type { Tree } from "../../../../config/tree";
+import { Failure } from "../../../shared/terminal/failure";
+
+interface Group {
+  readonly hosts: Set<string>;
+  readonly children: Set<string>;
+  variables: Tree;
+}
+
+/** More hosts than this are a mistake in a range. */
+const mostHosts = 10_000;
+
+/** An inventory of Ansible: hosts, groups and their variables. */
+export class Inventory {
+  private readonly groups = new Map<string, Group>();
+  private readonly own = new Map<string, Tree>();
+
+  /** All hosts, in the order of the file. */
+  get hosts(): string[] {
+    return [...this.own.keys()];
+  }
+
+  /**
+   * Adds hosts to a group.
+   *
+   * @param pattern a name, which may have ranges such as `[01:03]` and a port.
+   * @param place where it stands, for messages.
+   */
+  addHosts(group: string, pattern: string, variables: Tree, place: string): void {
+    const [, names = pattern, port] = /^((?:[^:[\]]|\[[^\]]*\])+):(\d+)$/.exec(pattern) ?? [];
+    for (const name of expand(names, place)) {
+      this.group(group).hosts.add(name);
+      this.addHostVariables(name, {
+        ...(port !== undefined && { ansible_port: port }),
+        ...variables,
+      });
+    }
+  }
+
+  /** Sets variables of a host. */
+  addHostVariables(name: string, variables: Tree): void {
+    this.own.set(name, { ...this.own.get(name), ...variables });
+  }
+
+  /** Makes a group part of another. */
+  addChild(group: string, child: string): void {
+    this.group(group).children.add(child);
+    this.group(child);
+  }
+
+  /** Sets variables of a group. */
+  addVariables(name: string, variables: Tree): void {
+    const group = this.group(name);
+    group.variables = { ...group.variables, ...variables };
+  }
+
+  /** The hosts of some groups and of all groups below them. */
+  membersOf(...names: readonly string[]): Set<string> {
+    const below = new Set(names);
+    for (const name of below)
+      for (const child of this.groups.get(name)?.children ?? []) below.add(child);
+    return new Set([...below].flatMap((name) => [...(this.groups.get(name)?.hosts ?? [])]));
+  }
+
+  /** The variables of each host. As in Ansible, its own come before a group's, a child's before its parent's, and `b`'s before `a`'s. */
+  variables(): ReadonlyMap<string, Tree> {
+    const ordered = [...this.groups]
+      .map(([name, { variables }]) => ({
+        name,
+        variables,
+        depth: this.depthOf(name, []),
+        members: this.membersOf(name),
+      }))
+      .sort((one, other) => one.depth - other.depth || (one.name < other.name ? -1 : 1));
+    return new Map(
+      [...this.own].map(([host, own]) => {
+        const groups = ordered.filter(({ name, members }) => name === "all" || members.has(host));
+        return [
+          host,
+          [...groups.map(({ variables }) => variables), own].reduce((all, one) => ({
+            ...all,
+            ...one,
+          })),
+        ];
+      }),
+    );
+  }
+
+  /**
+   * The names that a group has as a host although they are another group's, or as a child although they are a host's. A host with the name
+   * of its own group, such as kubespray's `bastion`, is no mistake.
+   */
+  misplacedNames(): {
+    readonly group: string;
+    readonly name: string;
+    readonly is: "group" | "host";
+  }[] {
+    const isMeantAsGroup = (name: string): boolean =>
+      this.membersOf(name).size > 0 && !this.membersOf(name).has(name);
+    const isMeantAsHost = (name: string): boolean =>
+      this.own.has(name) && this.membersOf(name).size === 0;
+    return [...this.groups].flatMap(([group, { hosts, children }]) => [
+      ...[...hosts].filter(isMeantAsGroup).map((name) => ({ group, name, is: "group" as const })),
+      ...[...children].filter(isMeantAsHost).map((name) => ({ group, name, is: "host" as const })),
+    ]);
+  }
+
+  private depthOf(name: string, below: readonly string[]): number {
+    if (below.includes(name)) throw new Failure(`the inventory's group ${name} contains itself`);
+    if (name === "all") return 0;
+    const parents = [...this.groups].filter(([, { children }]) => children.has(name));
+    return 1 + Math.max(0, ...parents.map(([parent]) => this.depthOf(parent, [...below, name])));
+  }
+
+  private group(name: string): Group {
+    const group = this.groups.get(name) ?? { hosts: new Set(), children: new Set(), variables: {} };
+    this.groups.set(name, group);
+    return group;
+  }
+}
+
+/** Ranges are `[1:3]`, `[01:10:2]` with leading zeros and a step, or `[a:c]`. */
+function expand(pattern: string, place: string): string[] {
+  const [, before, range = "", after = ""] = /^([^[]*)\[([^\]]*)\](.*)$/.exec(pattern) ?? [];
+  if (before === undefined) return [pattern];
+  const [, first = "", last = "", step = "1"] =
+    /^(\d*):(\d+)(?::([1-9]\d*))?$/.exec(range) ??
+    /^([a-z]):([a-z])(?::([1-9]\d*))?$/i.exec(range) ??
+    [];
+  const isLetters = /\D/.test(last);
+  const [from = 0, to = 0] = [first, last].map((end) =>
+    isLetters ? end.charCodeAt(0) : Number(end),
+  );
+  const endings = expand(after, place);
+  const length = Math.floor((to - from) / Number(step)) + 1;
+  if (last === "" || length < 1 || length * endings.length > mostHosts) {
+    throw new Failure(
+      `${place}: [${range}] is not a range of hosts\n  fix: write it like node[1:3]`,
+    );
+  }
+  return Array.from({ length }, (_, i) => from + i * Number(step))
+    .map((one) => (isLetters ? String.fromCharCode(one) : String(one).padStart(first.length, "0")))
+    .flatMap((middle) => endings.map((ending) => before + middle + ending));
+}

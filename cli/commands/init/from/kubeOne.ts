@@ -1,0 +1,46 @@
+import type { WantedHost } from "../../../shared/setup/target";
+import { Failure } from "../../../shared/terminal/failure";
+import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+
+/** The hosts of a KubeOne manifest. */
+export function kubeOneHosts(manifest: unknown, file: string): HostList {
+  const top = new Section(manifest, file);
+  top.use("apiVersion", "kind");
+  const controlPlanes = top.section("controlPlane").list("hosts");
+  if (controlPlanes.length === 0) {
+    throw new Failure(
+      `${file} has no controlPlane.hosts\n  fix: if KubeOne gets them from Terraform, use what \`kubeone config dump --manifest ${file} --tfjson tf.json\` prints`,
+    );
+  }
+  const hosts = [
+    ...controlPlanes.map((entry): WantedHost => {
+      // KubeOne taints a control plane, unless it has an empty list of taints.
+      const taints = entry.peek("taints");
+      const schedulable = Array.isArray(taints) && taints.length === 0;
+      if (schedulable) entry.use("taints");
+      return { ...hostOf(entry, file), role: "control-plane", schedulable };
+    }),
+    ...top
+      .section("staticWorkers")
+      .list("hosts")
+      .map((entry): WantedHost => ({ ...hostOf(entry, file), role: "worker" })),
+  ];
+  return { hosts, left: lineAbout("settings", top.unread) };
+}
+
+function hostOf(entry: Section, file: string): Omit<WantedHost, "role"> {
+  const user = entry.text("sshUsername") ?? "root";
+  const bastion = entry.text("bastion");
+  const [bastionUser = user, bastionPort] = [entry.text("bastionUser"), entry.text("bastionPort")];
+  return {
+    target: entry.target(
+      entry.text("publicAddress", "privateAddress"),
+      user,
+      entry.text("sshPort"),
+    ),
+    name: entry.text("hostname"),
+    address: entry.address("privateAddress"),
+    keyFile: keyFileFrom(file, entry.text("sshPrivateKeyFile")),
+    jump: bastion === undefined ? undefined : entry.target(bastion, bastionUser, bastionPort),
+  };
+}

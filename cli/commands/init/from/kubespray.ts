@@ -1,0 +1,129 @@
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import { absolutePath } from "../../../../config/sources/readLocalFile";
+import type { Tree } from "../../../../config/tree";
+import { jumpInArguments } from "../../../shared/setup/jumpOption";
+import type { Target, WantedHost } from "../../../shared/setup/target";
+import { Failure } from "../../../shared/terminal/failure";
+import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
+import type { Inventory } from "./inventory";
+
+/** The hosts of a kubespray inventory. Older releases have other names for the groups. */
+export function kubesprayHosts(inventory: Inventory, file: string): HostList {
+  const controlPlanes = inventory.membersOf(
+    "kube_control_plane",
+    "kube-control-plane",
+    "kube_master",
+    "kube-master",
+  );
+  const nodes = inventory.membersOf("kube_node", "kube-node");
+  const etcd = inventory.membersOf("etcd");
+  const warnings = misplacedNames(inventory, file);
+  if (controlPlanes.size === 0) {
+    const problem = `${file} has no hosts in the group kube_control_plane`;
+    throw new Failure(
+      warnings.length > 0
+        ? [problem, ...warnings].join("\n")
+        : `${problem}\n  fix: name a kubespray inventory, a k0sctl.yaml or a KubeOne manifest`,
+    );
+  }
+  const variables = inventory.variables();
+  const folder = path.dirname(absolutePath(file));
+  const sections: Section[] = [];
+  const sectionOf = (name: string): Section => {
+    const builtIn = { inventory_hostname: name, inventory_dir: folder };
+    return new Section(withReferences(variables.get(name) ?? {}, builtIn), `${file}: ${name}`);
+  };
+  const isInCluster = (name: string): boolean => controlPlanes.has(name) || nodes.has(name);
+  // Here etcd runs on exactly the control planes, or on hosts of its own.
+  const isExternal = etcd.size > 0 && ![...etcd].some(isInCluster);
+  const isStacked =
+    etcd.size === controlPlanes.size && [...etcd].every((name) => controlPlanes.has(name));
+  const used = new Set([...controlPlanes, ...(isExternal ? etcd : []), ...nodes]);
+  const bastionName = [
+    ...inventory.membersOf("bastion"),
+    ...inventory.hosts.filter((name) => name === "bastion"),
+  ][0];
+  const bastion =
+    bastionName === undefined ? undefined : loginOf(bastionName, sectionOf(bastionName));
+
+  const hosts = [...used].map((name): WantedHost => {
+    const host = sectionOf(name);
+    sections.push(host);
+    const address = host.address("ip", "access_ip");
+    if (host.peek("access_ip") === address) host.use("access_ip");
+    // init looks for a key anyway, so one that only Ansible can find is no reason to stop.
+    const keys = ["ansible_ssh_private_key_file", "ansible_private_key_file"];
+    const key = host.text(
+      ...keys.filter((one) => !/\{\{/.test(JSON.stringify(host.peek(one) ?? ""))),
+    );
+    return {
+      name,
+      address,
+      target: loginOf(name, host),
+      keyFile: keyFileFrom(file, key),
+      jump: bastion ?? jumpOf(host),
+      ...(controlPlanes.has(name)
+        ? { role: "control-plane", schedulable: nodes.has(name) }
+        : { role: nodes.has(name) ? "worker" : "etcd" }),
+    };
+  });
+  const folders = ["group_vars", "host_vars"].filter((name) => existsSync(path.join(folder, name)));
+  const others = inventory.hosts.filter((name) => !used.has(name) && name !== bastionName);
+  return {
+    hosts,
+    warnings,
+    left: [
+      ...lineAbout("hosts that are no nodes", others),
+      ...(isExternal || isStacked || etcd.size === 0
+        ? []
+        : [`the group etcd (${[...etcd].join(", ")}): etcd will run on the control planes`]),
+      ...lineAbout(
+        "variables",
+        sections.flatMap(({ unread }) => unread),
+      ),
+      ...lineAbout("the folders beside it", folders),
+    ],
+  };
+}
+
+/** Ansible takes such names as they stand, too, so they only cause a warning. */
+function misplacedNames(inventory: Inventory, file: string): string[] {
+  return inventory
+    .misplacedNames()
+    .map(({ group, name, is }) =>
+      is === "group"
+        ? `${file}: ${name} is a group, but ${group} has it as a host; did you mean [${group}:children]?\n  fix: move ${name} below [${group}:children], or in YAML below that group's \`children:\``
+        : `${file}: ${name} is a host, but ${group} has it as a group, which is empty; did you mean [${group}]?\n  fix: move ${name} below [${group}], or in YAML below that group's \`hosts:\``,
+    );
+}
+
+function loginOf(name: string, host: Section): Target {
+  return host.target(
+    host.text("ansible_ssh_host", "ansible_host") ?? name,
+    host.text("ansible_ssh_user", "ansible_user"),
+    host.text("ansible_ssh_port", "ansible_port"),
+  );
+}
+
+/** The variables stay unread, because they may have other options too. */
+function jumpOf(host: Section): Target | string | undefined {
+  const all = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].map((key) => host.peek(key));
+  return jumpInArguments(all.filter((value) => typeof value === "string").join(" "));
+}
+
+/** Resolves the simplest templates, such as `ip: "{{ ansible_host }}"`. @param builtIn Ansible's own variables. */
+function withReferences(variables: Tree, builtIn: Tree): Tree {
+  const resolved = (text: string): string =>
+    text.replace(/\{\{\s*(\w+)\s*\}\}/g, (template, name: string) => {
+      const value = variables[name] ?? builtIn[name];
+      return typeof value === "string" || typeof value === "number" ? String(value) : template;
+    });
+  return Object.fromEntries(
+    Object.entries(variables).map(([key, value]) => [
+      key,
+      typeof value === "string" ? resolved(value) : value,
+    ]),
+  );
+}

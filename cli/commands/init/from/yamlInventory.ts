@@ -1,0 +1,40 @@
+import { isTree, type Tree } from "../../../../config/tree";
+import { Failure } from "../../../shared/terminal/failure";
+import { Inventory } from "./inventory";
+
+/** Reads an inventory in Ansible's YAML format. @param groups the file's content. */
+export function yamlInventory(groups: Tree, file: string): Inventory {
+  const inventory = new Inventory();
+  const treeOf = (value: unknown, path: string): Tree => {
+    if (isTree(value) || value === null || value === undefined) return value ?? {};
+    throw new Failure(`${file}: ${path} must have keys and values, as in \`node1:\``);
+  };
+  // Ansible takes a single name in place of `name:`.
+  const namesOf = (value: unknown, path: string): [string, unknown][] =>
+    Object.entries(typeof value === "string" ? { [value]: null } : treeOf(value, path));
+  const add = (group: string, content: unknown, path: string, above: readonly string[]): void => {
+    if (above.includes(group)) throw new Failure(`${file}: the group ${group} contains itself`);
+    const { hosts, vars, children, ...others } = treeOf(content, path);
+    const [other] = Object.keys(others);
+    if (other !== undefined) {
+      throw new Failure(
+        `${file}: ${path} has the key ${other}, but a group has only hosts, children and vars\n  fix: check its indentation`,
+      );
+    }
+    inventory.addVariables(group, treeOf(vars, `${path}.vars`));
+    for (const [name, own] of namesOf(hosts, `${path}.hosts`)) {
+      inventory.addHosts(
+        group,
+        name,
+        treeOf(own, `${path}.hosts.${name}`),
+        `${file}: ${path}.hosts`,
+      );
+    }
+    for (const [child, below] of namesOf(children, `${path}.children`)) {
+      inventory.addChild(group, child);
+      add(child, below, `${path}.children.${child}`, [...above, group]);
+    }
+  };
+  for (const [group, content] of Object.entries(groups)) add(group, content, group, []);
+  return inventory;
+}

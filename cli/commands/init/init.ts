@@ -1,0 +1,123 @@
+import { managedLoadBalancerOf } from "../../../config/facts/topology";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../../config/sources/stackSettings";
+import { Connections } from "../../shared/setup/connections";
+import { createStack, planStack, type NewStack } from "../../shared/setup/newStack";
+import { overridesOf } from "../../shared/setup/options";
+import type { Overrides } from "../../shared/setup/overrides";
+import { preflight } from "../../shared/setup/preflight";
+import { docsFolder, findProject, writeProject } from "../../shared/setup/project";
+import { Questions } from "../../shared/setup/questions";
+import { showResult } from "../../shared/setup/result";
+import { plannedStackFile, stackText } from "../../shared/setup/stackText";
+import { survey, type Context, type Survey } from "../../shared/setup/survey";
+import { parseTarget, type WantedHost } from "../../shared/setup/target";
+import { Failure } from "../../shared/terminal/failure";
+import { say } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
+import { chooseDualStack } from "./dualStack";
+import { importHosts } from "./from/importHosts";
+import type { InitOptions } from "./options";
+import { showPlan } from "./report";
+import { settingsOf } from "./settings";
+
+/**
+ * Takes a folder from the addresses of some hosts to `pulumi up`. It writes only at the end, when all questions have answers and the
+ * stack file is valid.
+ *
+ * @throws Failure
+ */
+export async function init(addresses: readonly string[], options: InitOptions): Promise<void> {
+  const overrides = overridesOf(options);
+  addOptions(options, overrides);
+  const jump = options.jump === undefined ? undefined : parseTarget(options.jump);
+  const questions = new Questions(options.yes === true);
+  const project = findProject();
+  const wanted = await chooseHosts(addresses, options, questions, overrides);
+  // If nobody can answer, this question belongs to the open ones that are named before any login.
+  if (options.yes !== true && !questions.isInteractive)
+    await chooseVersion(questions, overrides, []);
+  const stack = await planStack(project, options, questions);
+  questions.requireAnswers();
+
+  const context = { connections: new Connections(), questions, overrides };
+  const found = await survey(wanted, jump, context);
+  await chooseVersion(questions, overrides, found.hosts);
+  const isDualStack = await chooseDualStack(found.hosts, context, options.dualStack === true);
+  const text = stackText(settingsOf(found, overrides, isDualStack), docsFolder());
+  const settings = validated(text, stack);
+  showPlan(settings, found);
+  await checkRequirements(settings, found, context, options.ignoreRequirements === true);
+
+  writeProject(project);
+  await withProgress("creating the stack", createStack(stack, text));
+  showResult(project, stack, "create the cluster");
+}
+
+async function chooseHosts(
+  addresses: readonly string[],
+  { from, controlPlanes, loadBalancerHost = [] }: InitOptions,
+  questions: Questions,
+  overrides: Overrides,
+): Promise<WantedHost[]> {
+  if (addresses.length > 0 === (from !== undefined)) {
+    throw new Failure(
+      `${from === undefined ? "the hosts are missing" : "there are both hosts and --from"}\n  fix: either name the hosts, as in \`kubeadm-ha init admin@192.168.1.11\`, or use --from FILE`,
+    );
+  }
+  const given = loadBalancerHost.map(parseTarget);
+  const hosts =
+    from === undefined
+      ? await chooseRoles(questions, addresses.map(parseTarget), controlPlanes)
+      : imported(from);
+  const count = hosts.filter(({ role }) => role === "control-plane").length;
+  const balancers = await chooseLoadBalancer(questions, overrides, count, given);
+  return [...hosts, ...balancers.map((target) => ({ target, role: "load-balancer" as const }))];
+}
+
+function imported(file: string): readonly WantedHost[] {
+  const { hosts, left, warnings = [] } = importHosts(file);
+  if (warnings.length > 0) say(...warnings.map((text) => `warning: ${text}`));
+  if (left.length > 0) say(`Not taken over from ${file}:`, ...left.map((line) => `  - ${line}`));
+  return hosts;
+}
+
+function validated(text: string, stack: NewStack): StackSettings {
+  try {
+    return resolveSettings(plannedStackFile(text, stack));
+  } catch (error) {
+    if (!(error instanceof InvalidStackFile)) throw error;
+    throw new Failure(
+      `the new ${error.message}\n  fix: run init again with other options; --set PATH=VALUE changes any setting. Add settings that need a secret afterwards`,
+    );
+  }
+}
+
+async function checkRequirements(
+  settings: StackSettings,
+  { hosts, access }: Survey,
+  { connections, questions }: Context,
+  isIgnored: boolean,
+): Promise<void> {
+  const checking = preflight(settings, access, connections);
+  const findings = await withProgress("checking the requirements", checking);
+  if (findings.warnings.length > 0) say(...findings.warnings.map((text) => `warning: ${text}`));
+  const problems = [...findings.problems];
+  if (hosts.some(({ facts }) => facts.seesVirtualIp)) {
+    const { virtualIp = "" } = managedLoadBalancerOf(settings.spec) ?? {};
+    problems.push(
+      `a machine already has the virtual IP ${virtualIp}\n  fix: choose a free address`,
+    );
+  }
+  if (problems.length === 0) return say("All hosts meet the requirements.");
+  say(...problems);
+  const question = { message: "Write the files all the same?", flag: "--ignore-requirements" };
+  if (isIgnored || (questions.isInteractive && (await questions.confirm(question, false)))) return;
+  throw new Failure(
+    "the requirements are not met; nothing was written\n  fix: correct what is listed above, and run init again; --ignore-requirements writes the files now",
+  );
+}

@@ -1,0 +1,21 @@
+import { coerce, satisfies } from "semver";
+import { z } from "zod";
+
+import { ciliumKernel } from "../../../config/facts/cilium";
+import { isKubernetesNode } from "../../../config/facts/topology";
+import type { Overrides } from "../../shared/setup/overrides";
+import type { SurveyedHost } from "../../shared/setup/survey";
+
+/** The nodes whose kernels cannot run Cilium. `init` proposes flannel if there is one. */
+export function unfitForCilium(hosts: readonly SurveyedHost[]): readonly SurveyedHost[] {
+  return hosts.filter(
+    ({ role, facts: { kernel, hasBtf } }) =>
+      isKubernetesNode(role) && !(hasBtf && satisfies(coerce(kernel) ?? "", `>=${ciliumKernel}`)),
+  );
+}
+
+/** The pod network that the user has chosen, or else the proposal for these hosts. */
+export function podNetworkFor(hosts: readonly SurveyedHost[], overrides: Overrides): string {
+  const proposal = unfitForCilium(hosts).length > 0 ? "flannel" : "cilium";
+  return overrides.get("network.cni.plugin", z.string()) ?? proposal;
+}

@@ -1,0 +1,80 @@
+import { objectionText } from "../../../components/plan/text";
+import { adviceOf } from "../../../config/checks/advice";
+import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
+import { ciliumKernel } from "../../../config/facts/cilium";
+import { familiesOf } from "../../../config/facts/dualStack";
+import { loginOf } from "../../../config/facts/logins";
+import {
+  endpointText,
+  etcdMembersOf,
+  hostEntriesOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+} from "../../../config/facts/topology";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { keyText } from "../../shared/setup/loginKeys";
+import type { Survey } from "../../shared/setup/survey";
+import { targetText } from "../../shared/setup/target";
+import { say } from "../../shared/terminal/print";
+import { indentedTable } from "../../shared/terminal/table";
+import { containerdDeadEnd } from "./containerd";
+import { unfitForCilium } from "./podNetwork";
+
+/** Shows the cluster that the new stack file describes, and what it could do better. */
+export function showPlan(settings: StackSettings, { hosts, access }: Survey): void {
+  const { spec } = settings;
+  const { name, kubernetes, network, loadBalancer } = spec;
+  const balancers = loadBalancerHostsOf(spec).map((host) => host.name);
+  const rows = hostEntriesOf(spec).map(({ host, role }) => {
+    const others = [
+      ...(role === "control-plane" && balancers.includes(host.name) ? ["load-balancer"] : []),
+      ...("schedulable" in host && host.schedulable === true ? ["worker"] : []),
+    ];
+    const login = targetText(loginOf(settings, host.name));
+    return [host.name, host.address, [role, ...others].join(", "), login];
+  });
+  const through = access.bastion === undefined ? "" : `, through ${targetText(access.bastion)}`;
+  say(
+    `Cluster ${name}, Kubernetes ${kubernetes.version}:`,
+    ...indentedTable(rows),
+    "",
+    ...indentedTable([
+      ["API", `https://${endpointText(spec)} (load balancer: ${loadBalancer.kind})`],
+      ...familiesOf(network).map(({ section, podSubnet, serviceSubnet }) => [
+        section === "network" ? "networks" : "IPv6 networks",
+        `pods ${podSubnet}, Services ${serviceSubnet}`,
+      ]),
+      ["pod network", network.cni.plugin],
+      ["containerd", `the package ${spec.containerd.package}`],
+      ["login", `${keyText(access.keyFile)}${through}`],
+    ]),
+  );
+  const isFixed =
+    spec.endpoint === undefined && managedLoadBalancerOf(spec)?.virtualIp === undefined;
+  const unfit = unfitForCilium(hosts).map(({ login }) => login.host);
+  const advice = [
+    ...(etcdMembersOf(spec).length === 1
+      ? ["The cluster is not highly available: that takes three control planes."]
+      : []),
+    ...(balancers.length === 1 && isFixed
+      ? [
+          `The API's address is that of ${balancers.join()}, and changing it later takes two runs.\n  fix: use --virtual-ip if other hosts should be able to take it over`,
+        ]
+      : []),
+    ...(network.cni.plugin === "flannel" && unfit.length > 0
+      ? [
+          `flannel does not enforce NetworkPolicy, and Cilium needs Linux ${ciliumKernel} or later with BTF, unlike that of ${unfit.join(", ")}.\n  fix: if you need policies, install another kernel before you create the cluster`,
+        ]
+      : []),
+    ...adviceOf(spec),
+    ...[...versionWarnings(spec, new Date()), ...podNetworkWarnings(spec)].map(objectionText),
+  ];
+  const deadEnd = containerdDeadEnd(hosts, kubernetes.version);
+  if (deadEnd !== undefined && spec.containerd.package === "containerd") {
+    const nodes = deadEnd.nodes.map(({ login }) => login.host).join(", ");
+    advice.push(
+      `The distribution's containerd of ${nodes} cannot run Kubernetes 1.${deadEnd.minorVersion}, and changing it later drains each node.\n  fix: set containerd.package: containerd.io before you create the cluster; a mirror must have that package, and no node may have the package containerd (kubeadm-ha/docs/configure/containerd.md)`,
+    );
+  }
+  if (advice.length > 0) say(...advice.map((text) => `warning: ${text}`));
+}

@@ -1,0 +1,51 @@
+// Which version of Kubernetes `init` proposes.
+import { minor, patch } from "semver";
+
+import { isTestedWithCilium } from "../../../config/facts/cilium";
+import {
+  daysToEndOfLife,
+  highestKnownMinor,
+  knownAsOf,
+  knownMinors,
+} from "../../../config/facts/knownMinors";
+import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
+import { say } from "../../shared/terminal/print";
+
+const timeoutMilliseconds = 3000;
+
+/** The proposal without asking anybody. @param podNetwork the value of `network.cni.plugin`. */
+export function knownProposal(podNetwork: string, now: Date): string {
+  return preferred(candidatesFor(podNetwork, now));
+}
+
+/** The same with upstream's newest patch releases. It says so if upstream does not answer. */
+export async function upstreamProposal(podNetwork: string, now: Date): Promise<string> {
+  const candidates = candidatesFor(podNetwork, now);
+  const answers = await Promise.all(
+    candidates.map((known) => newestUpstreamRelease(minor(known), timeoutMilliseconds)),
+  );
+  const proposal = preferred(candidates.map((known, i) => answers[i] ?? known));
+  if (!answers.includes(proposal)) {
+    say(
+      `The Kubernetes project could not be asked for its newest patch release, so the proposal is ${proposal}, as known on ${knownAsOf}.`,
+    );
+  }
+  return proposal;
+}
+
+/**
+ * The newest known releases of the two newest minor versions that still get fixes, the newer first. If the pod network is tested with
+ * any such version, only those count.
+ */
+function candidatesFor(podNetwork: string, now: Date): string[] {
+  const maintained = knownMinors
+    .filter((known) => daysToEndOfLife(known, now) > 0)
+    .map(({ newest }) => newest);
+  const tested = podNetwork === "cilium" ? maintained.filter(isTestedWithCilium) : [];
+  return (tested.length > 0 ? tested : maintained).toReversed().slice(0, 2);
+}
+
+/** A minor version is proposed from its first patch release on, which corrects the faults that its first users have found. */
+function preferred(releases: readonly string[]): string {
+  return releases.find((release) => patch(release) > 0) ?? releases[0] ?? highestKnownMinor.newest;
+}

@@ -1,0 +1,49 @@
+import { X509Certificate } from "node:crypto";
+
+import { certificatesIn } from "../../../config/sources/pem";
+import { parseYamlValue } from "../../../config/yamlDocument";
+
+/** The lists of a kubeconfig, each with the key that has an entry's fields. */
+export const lists = { clusters: "cluster", users: "user", contexts: "context" } as const;
+
+/** The name of one of these lists. */
+export type List = keyof typeof lists;
+
+/** What a kubeconfig says of a cluster, a user or a context. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** A kubeconfig with one cluster and one user, as the stack and kubeadm create them. */
+export interface Access {
+  readonly clusterName: string;
+  readonly cluster: Fields;
+  readonly userName: string;
+  readonly user: Fields;
+}
+
+/** Reads such a kubeconfig. */
+export function accessIn(kubeconfig: string): Access {
+  const { clusters, users } = parseYamlValue(kubeconfig) as {
+    clusters: [{ name: string; cluster: Fields }];
+    users: [{ name: string; user: Fields }];
+  };
+  const [[{ name: clusterName, cluster }], [{ name: userName, user }]] = [clusters, users];
+  return { clusterName, cluster, userName, user };
+}
+
+/** The certificate of a cluster's CA, or that of a user; `undefined` if the entry does not contain one. */
+export function certificateIn(fields: Fields): X509Certificate | undefined {
+  const data = fields["certificate-authority-data"] ?? fields["client-certificate-data"];
+  try {
+    return new X509Certificate(Buffer.from(String(data), "base64"));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The certificates of a cluster's CAs, of which there are two during a replacement. */
+export function authoritiesIn(cluster: Fields): readonly X509Certificate[] {
+  const data = cluster["certificate-authority-data"];
+  if (typeof data !== "string") return [];
+  const parsed = certificatesIn(Buffer.from(data, "base64").toString());
+  return "value" in parsed ? parsed.value : [];
+}

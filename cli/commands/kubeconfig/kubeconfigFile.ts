@@ -1,0 +1,144 @@
+import { readFileSync, statSync } from "node:fs";
+
+import { isMap, isScalar, isSeq, parseDocument, YAMLMap, type Document, type Pair } from "yaml";
+
+import { jsonText } from "../../../config/json";
+import { encodingOf } from "../../../config/sources/readLocalFile";
+import { ExcessiveAliases } from "../../../config/yaml";
+import { documentValue } from "../../../config/yamlDocument";
+import { writePrivateFile } from "../../shared/project/privateFile";
+import { Failure } from "../../shared/terminal/failure";
+import { lists, type Fields, type List } from "./entries";
+
+/**
+ * A user's kubeconfig, which keeps its comments and all that is not changed. As for kubectl, only the first YAML document counts, and
+ * of a repeated key only the last value.
+ */
+export class KubeconfigFile {
+  private readonly document: Document;
+  private readonly top: YAMLMap;
+  /** The text after the first document. kubectl ignores it, but it may have the only copy of a credential. */
+  private readonly rest: string;
+  private readonly isJson: boolean;
+  private isChanged = false;
+
+  /** A file that does not exist is like an empty one. @throws Failure if it is no kubeconfig. */
+  constructor(readonly path: string) {
+    const text = this.read();
+    this.isJson = /^\s*\{\s*"/.test(text);
+    // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
+    this.document = parseDocument(text, { version: "1.1", uniqueKeys: false });
+    const { errors, range } = this.document;
+    this.document.errors = errors.filter(({ code }) => code !== "MULTIPLE_DOCS");
+    this.rest = this.document.errors.length < errors.length ? text.slice(range?.[2]) : "";
+    // The parser's message quotes the line, which may have a key.
+    const [error] = this.document.errors;
+    if (error !== undefined)
+      throw this.invalid(`line ${error.linePos?.[0].line ?? 1} is not valid YAML`);
+    if (this.value() === null) {
+      this.document.contents = this.document.createNode({ apiVersion: "v1", kind: "Config" });
+    }
+    const top = this.document.contents;
+    if (!isMap(top) || (valueIn(top, "kind") ?? "Config") !== "Config") {
+      throw this.invalid("it is no kubeconfig");
+    }
+    this.top = top;
+    for (const list of Object.keys(lists)) {
+      const entries = valueIn(top, list) ?? undefined;
+      if (entries !== undefined && !isSeq(entries)) throw this.invalid(`${list} is not a list`);
+    }
+  }
+
+  /** The fields of an entry; `undefined` if there is none with this name. */
+  find(list: List, name: string): Fields | undefined {
+    const all = this.value() as Partial<Record<List, (Fields | null)[] | null>>;
+    const entry = all[list]?.find((one) => one?.["name"] === name);
+    return entry === undefined ? undefined : ((entry?.[lists[list]] ?? {}) as Fields);
+  }
+
+  /** Adds an entry, or sets these fields of the one that has this name. */
+  set(list: List, name: string, fields: Fields): void {
+    const { document, top } = this;
+    if (!isSeq(valueIn(top, list))) setIn(top, list, document.createNode([]));
+    const entries = valueIn(top, list);
+    if (!isSeq(entries)) return;
+    const entry = entries.items.find(
+      (one): one is YAMLMap => isMap(one) && valueIn(one, "name") === name,
+    );
+    if (entry === undefined) {
+      if (entries.items.length === 0) entries.flow = false;
+      entries.add(document.createNode({ name, [lists[list]]: fields }));
+    } else {
+      const found = valueIn(entry, lists[list]);
+      const own = isMap(found) ? found : new YAMLMap();
+      setIn(entry, lists[list], own);
+      for (const [key, value] of Object.entries(fields)) setIn(own, key, value);
+    }
+    this.isChanged = true;
+  }
+
+  /** Empty if the file names none. */
+  get currentContext(): string {
+    const name = valueIn(this.top, "current-context");
+    return typeof name === "string" ? name : "";
+  }
+
+  set currentContext(name: string) {
+    this.isChanged ||= name !== this.currentContext;
+    setIn(this.top, "current-context", name);
+  }
+
+  /** Writes the file if it was changed. */
+  save(): void {
+    if (!this.isChanged) return;
+    const text = this.isJson
+      ? jsonText(this.document)
+      : this.document.toString({ lineWidth: 0, indentSeq: false });
+    writePrivateFile(this.path, text + this.rest);
+  }
+
+  private value(): unknown {
+    try {
+      return documentValue(this.document);
+    } catch (error) {
+      // The library's own message names an alias, which may be a password that lacks its quotes.
+      throw this.invalid(
+        error instanceof ExcessiveAliases ? error.reason : "an alias is not valid",
+      );
+    }
+  }
+
+  private read(): string {
+    if (statSync(this.path, { throwIfNoEntry: false })?.isFile() !== true) return "";
+    const bytes = readFileSync(this.path);
+    try {
+      const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+      return text.replace(/\r\n?/g, "\n");
+    } catch {
+      throw this.invalid("its encoding is neither UTF-8 nor UTF-16");
+    }
+  }
+
+  private invalid(why: string): Failure {
+    return new Failure(
+      `${this.path}: ${why}; nothing was changed\n  fix: repair the file, or name another one in $KUBECONFIG`,
+    );
+  }
+}
+
+function lastPair(map: YAMLMap, name: string): Pair | undefined {
+  return map.items.findLast(({ key }) => (isScalar(key) ? key.value : key) === name);
+}
+
+function valueIn(map: YAMLMap, key: string): unknown {
+  const value = lastPair(map, key)?.value;
+  return isScalar(value) ? value.value : value;
+}
+
+/** A single value keeps its comment. */
+function setIn(map: YAMLMap, key: string, value: unknown): void {
+  const pair = lastPair(map, key);
+  if (pair === undefined) map.set(key, value);
+  else if (isScalar(pair.value) && typeof value === "string") pair.value.value = value;
+  else pair.value = value;
+}

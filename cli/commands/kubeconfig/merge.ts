@@ -1,0 +1,137 @@
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
+import path from "node:path";
+
+import { Failure } from "../../shared/terminal/failure";
+import {
+  accessIn,
+  authoritiesIn,
+  certificateIn,
+  type Access,
+  type Fields,
+  type List,
+} from "./entries";
+import { KubeconfigFile } from "./kubeconfigFile";
+
+/** What a merge has done. */
+export interface Merged {
+  /** The file that has the credential. */
+  readonly file: string;
+  /** The merged context, which is the current context now. */
+  readonly context: string;
+  /** The one that was current before; empty if there was none. */
+  readonly formerContext: string;
+}
+
+/** The files that kubectl reads, in its order. */
+export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): readonly string[] {
+  const named = variable.split(path.delimiter).filter(Boolean);
+  const paths = named.length > 0 ? named : [path.join(homedir(), ".kube", "config")];
+  return [...new Set(paths.map((one) => path.resolve(one)))];
+}
+
+/**
+ * Adds a kubeconfig to the user's files by kubectl's rules: the first file with an entry's name counts, and new entries go into the
+ * first file that exists, or else into the last one. Of the existing entries, only the CAs of the same cluster, and an earlier certificate
+ * of the same user of that cluster, are replaced.
+ */
+export function merge(kubeconfig: string, paths: readonly string[]): Merged {
+  const main = paths.find((one) => existsSync(one)) ?? paths.at(-1) ?? "";
+  if (statSync(main, { throwIfNoEntry: false })?.isFile() === false) {
+    throw new Failure(`${main} is not a regular file\n  fix: name a file in $KUBECONFIG`);
+  }
+  mkdirSync(path.dirname(main), { recursive: true, mode: 0o700 });
+  return whileLocked(main, () => {
+    const target = new KubeconfigFile(main);
+    const others = paths.filter((one) => one !== main).map((one) => new KubeconfigFile(one));
+    return mergeInto(accessIn(kubeconfig), target, others);
+  });
+}
+
+function mergeInto(
+  access: Access,
+  target: KubeconfigFile,
+  others: readonly KubeconfigFile[],
+): Merged {
+  const files = [target, ...others];
+  const fileWith = (list: List, name: string): KubeconfigFile | undefined =>
+    files.find((file) => file.find(list, name) !== undefined);
+  const { cluster, context } = namesFor(access, (list, name) =>
+    fileWith(list, name)?.find(list, name),
+  );
+  // An existing cluster or context keeps its other fields: the user may have given it a tunnel's address or a namespace.
+  const clusterFile = fileWith("clusters", cluster) ?? target;
+  const known = clusterFile.find("clusters", cluster);
+  const caData = "certificate-authority-data";
+  const hasOtherCas = known?.[caData] !== access.cluster[caData];
+  if (hasOtherCas) {
+    clusterFile.set("clusters", cluster, {
+      ...(known ?? access.cluster),
+      [caData]: access.cluster[caData],
+    });
+  }
+  const existing = fileWith("contexts", context)?.find("contexts", context);
+  if (existing === undefined) target.set("contexts", context, { cluster, user: context });
+  const user = existing === undefined ? context : String(existing["user"]);
+  const holder = fileWith("users", user) ?? target;
+  holder.set("users", user, access.user);
+  const formerContext = files.map((file) => file.currentContext).find(Boolean) ?? "";
+  if (formerContext !== context) target.currentContext = context;
+  for (const file of new Set([holder, ...(hasOtherCas ? [clusterFile] : []), target])) file.save();
+  return { file: holder.path, context, formerContext };
+}
+
+/**
+ * The first names that belong to nothing else. The user has the context's name, because all clusters of kubeadm call their
+ * administrator the same.
+ */
+function namesFor(
+  access: Access,
+  find: (list: List, name: string) => Fields | undefined,
+): { readonly cluster: string; readonly context: string } {
+  const [cas, own] = [authoritiesIn(access.cluster), certificateIn(access.user)];
+  // A CA keeps its key when it is extended, and stays beside its successor during a replacement.
+  const isOurCluster = (fields: Fields): boolean =>
+    authoritiesIn(fields).some(({ publicKey }) => cas.some((ca) => ca.publicKey.equals(publicKey)));
+  const isOurUser = (fields: Fields): boolean => {
+    const found = certificateIn(fields);
+    if (found === undefined || !cas.some((ca) => found.verify(ca.publicKey))) return false;
+    return found.toLegacyObject().subject.CN === own?.toLegacyObject().subject.CN;
+  };
+  for (let count = 1; ; count++) {
+    const cluster = count === 1 ? access.clusterName : `${access.clusterName}-${count}`;
+    const user = `${access.userName}@${cluster}`;
+    const fits = (list: List, name: string, isOurs: (fields: Fields) => boolean): boolean => {
+      const fields = find(list, name);
+      return fields === undefined || isOurs(fields);
+    };
+    if (
+      fits("clusters", cluster, isOurCluster) &&
+      fits("users", user, isOurUser) &&
+      fits("contexts", user, (one) => {
+        // The context of a kubeconfig that was copied there has the user's short name.
+        const named = find("users", String(one["user"]));
+        const isOurs = one["user"] === user || (named !== undefined && isOurUser(named));
+        return one["cluster"] === cluster && isOurs;
+      })
+    ) {
+      return { cluster, context: user };
+    }
+  }
+}
+
+/** Holds the lock that kubectl takes before it changes a kubeconfig. */
+function whileLocked<T>(file: string, work: () => T): T {
+  const lock = `${file}.lock`;
+  try {
+    writeFileSync(lock, "", { flag: "wx" });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    throw new Failure(`another program is changing ${file}\n  fix: if none is, delete ${lock}`);
+  }
+  try {
+    return work();
+  } finally {
+    rmSync(lock, { force: true });
+  }
+}

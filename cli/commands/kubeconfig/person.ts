@@ -1,0 +1,98 @@
+import type { StepParameters } from "../../../components/steps/steps";
+import { shellQuote } from "../../../components/text/assignments";
+import { yamlDocuments } from "../../../components/text/yaml";
+import { endpointText } from "../../../config/facts/topology";
+import { kubeadmApi } from "../../../config/facts/versions";
+import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
+import { Failure } from "../../shared/terminal/failure";
+import { secondsIn } from "../../shared/terminal/timeSpan";
+
+/** Whom a certificate is for, and for how long. */
+export interface Person {
+  readonly user: string;
+  readonly groups: readonly string[];
+  readonly seconds: number;
+}
+
+/** The options that describe a {@link Person}. */
+export interface PersonOptions {
+  readonly user?: string | undefined;
+  readonly group?: readonly string[] | undefined;
+  readonly ttl?: string | undefined;
+}
+
+/** How long a person's certificate is valid without `--ttl`. */
+export const defaultTtl = "24h";
+
+/** Users and groups of Kubernetes, kubeadm and kubeadm-ha. Their rights cannot be taken away, or not without breaking the cluster. */
+const reserved = /^(system:|kubeadm:|kubeadm-ha[:-]|kube-apiserver|kubernetes-(super-)?admin$)/;
+
+/** @returns `undefined` if the options ask for the administrator's kubeconfig. @throws Failure if they are wrong. */
+export function personOf({ user, group = [], ttl }: PersonOptions): Person | undefined {
+  if (user === undefined) {
+    if (group.length === 0 && ttl === undefined) return undefined;
+    throw new Failure("--group and --ttl are for a person's kubeconfig\n  fix: add --user NAME");
+  }
+  checkName("--user", user);
+  group.forEach((name) => checkName("--group", name));
+  const seconds = secondsIn(ttl ?? defaultTtl, "--ttl");
+  if (seconds < 60 || seconds > 365 * 86_400) {
+    throw new Failure(`--ttl ${ttl ?? ""}: must be from 1m to 365d`);
+  }
+  return { user, groups: [...new Set(group)], seconds };
+}
+
+function checkName(option: string, name: string): void {
+  // kubeadm reads groups as CSV, so a comma would begin another one. X.509 allows 64 characters.
+  if (!/^[^\p{C},"]{1,64}$/u.test(name) || name !== name.trim()) {
+    throw new Failure(
+      `${option} ${JSON.stringify(name)}: a name has 1 to 64 characters, without commas, double quotes, control characters, or spaces at its ends`,
+    );
+  }
+  if (reserved.test(name)) {
+    throw new Failure(
+      `${option} ${name}: this name belongs to the cluster itself, and nobody could take its rights away from the certificate\n  fix: choose a name of your own, and bind a role to it, such as cluster-admin`,
+    );
+  }
+}
+
+/** The parameters with which a control plane issues the person's kubeconfig. */
+export function issueParameters(
+  { user, groups, seconds }: Person,
+  spec: NamedSpec,
+  { name, address }: HostAddress,
+): StepParameters["issue-kubeconfig"] {
+  const { version } = spec.kubernetes;
+  const apiVersion = `kubeadm.k8s.io/${kubeadmApi(version)}`;
+  return {
+    HOST_NAME: name,
+    PERSON: user,
+    PERSON_GROUPS: groups.join(","),
+    VALID_SECONDS: String(seconds),
+    KUBEADM_CONFIG: yamlDocuments([
+      { apiVersion, kind: "InitConfiguration", localAPIEndpoint: { advertiseAddress: address } },
+      {
+        apiVersion,
+        kind: "ClusterConfiguration",
+        kubernetesVersion: `v${version}`,
+        clusterName: spec.name,
+        controlPlaneEndpoint: endpointText(spec),
+      },
+    ]),
+  };
+}
+
+/** What whoever hands out the kubeconfig must know. */
+export function adviceFor({ user, groups }: Person, expires: Date): string {
+  const [group] = groups;
+  const subject = group === undefined ? `--user=${word(user)}` : `--group=${word(group)}`;
+  const binding = `${(group ?? user).toLowerCase().replace(/[^a-z0-9]+/g, "-")}-view`;
+  return `The certificate of ${user} is valid until ${expires.toISOString().replace(/\.\d+/, "")}, and cannot be revoked.
+Its rights come from the bindings of ${group === undefined ? "this user" : "this user and its groups"}; delete these to end its access. To let it read:
+  kubectl create clusterrolebinding ${binding.replace(/^-+/, "")} --clusterrole=view ${subject}
+`;
+}
+
+function word(text: string): string {
+  return /^[\w@:.-]+$/.test(text) ? text : shellQuote(text);
+}

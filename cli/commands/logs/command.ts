@@ -1,0 +1,90 @@
+import type { Command } from "commander";
+
+import type { StepParameters } from "../../../components/steps/steps";
+import type { HostEntry } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { logsOf, stepLogsOf } from "../../shared/hosts/logSources";
+import { namedHost } from "../../shared/hosts/namedHost";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { secondsIn } from "../../shared/terminal/timeSpan";
+
+/** `kubeadm-ha logs`. */
+export function createCommand(): Command {
+  return stackCommand("logs", {
+    summary: "show a log of a host",
+    description: `Reads a log by SSH, so it also works while the Kubernetes API is unavailable.
+
+  steps           what kubeadm-ha has done on the host
+  a step's name   the whole output of its last run, such as join or prepare-node
+  on all nodes    kubelet, containerd, kube-proxy, coredns, flannel or cilium
+  control planes  kube-apiserver, kube-controller-manager, kube-scheduler
+  etcd            on a host with a member
+  load-balancer   HAProxy or nginx, and keepalived`,
+    examples: [
+      ["logs w1", "see which step has failed"],
+      ["logs w1 join", "read all that this step has logged"],
+      ["logs cp1 kube-apiserver --since 10m --follow", "watch an API server, across its restarts"],
+    ],
+  })
+    .argument("<host>", "the host's name")
+    .argument("[log]", "which log", "steps")
+    .option("-f, --follow", "go on with new lines, for up to an hour")
+    .option("--since <time>", "only the last 90s, 10m, 8h or 30d, for example")
+    .option(
+      "-n, --lines <count>",
+      `how many of the last lines, or all (default: ${defaultLines}, with --since all)`,
+    )
+    .action(run);
+}
+
+/** The exit statuses of `timeout`, of a writer whose reader has left, and of `ssh`. */
+const statuses = { timeIsOver: 124, notRead: 141, noConnection: 255 } as const;
+
+async function run(name: string, log: string, options: StackOptions & LogOptions): Promise<void> {
+  const stack = await readStack(options);
+  const { settings } = stack;
+  const parameters = logParameters(namedHost(settings, name), settings.spec, log, options);
+  const status = await new StackHosts(stack).watch(name, "show-logs", parameters);
+  if (status === statuses.noConnection) throw new Failure(`${name}: no connection by SSH`);
+  if (status === statuses.timeIsOver) throw new Failure(`${name}: a log is followed for one hour`);
+  // The host has said why.
+  if (status !== 0 && status !== statuses.notRead) process.exitCode = 1;
+}
+
+/** Which part of a log is wanted. */
+export interface LogOptions {
+  readonly follow?: boolean;
+  readonly since?: string;
+  readonly lines?: string;
+}
+
+/** How many lines are shown without `--lines` and `--since`. */
+const defaultLines = "200";
+
+/** The parameters that show a log of a host. @throws Failure if it has no such log, or if an option is wrong. */
+export function logParameters(
+  { role, host }: HostEntry,
+  spec: Spec,
+  name: string,
+  { follow, since, lines = since === undefined ? defaultLines : "all" }: LogOptions,
+): StepParameters["show-logs"] {
+  const logs = logsOf(role, spec);
+  const source = logs.get(name) ?? stepLogsOf(role, spec).get(name);
+  if (source === undefined) {
+    throw new Failure(
+      `${host.name} has no log ${name}\n  fix: choose one of ${[...logs.keys()].join(", ")}, or the name of a step that \`kubeadm-ha logs ${host.name}\` shows`,
+    );
+  }
+  if (!/^(\d{1,9}|all)$/.test(lines)) throw new Failure(`--lines ${lines}: write a number, or all`);
+  return {
+    HOST_NAME: host.name,
+    JOURNAL: source.journal?.join(" ") ?? "",
+    LOG_FILES: source.files?.join(" ") ?? "",
+    LAST_LINES: lines,
+    SINCE_SECONDS: since === undefined ? "" : String(secondsIn(since, "--since")),
+    FOLLOW: follow === true ? "yes" : "no",
+  };
+}

@@ -1,0 +1,82 @@
+// What a maintenance would do, for `--dry-run`. The command prints these types as JSON, so their fields must keep their meaning.
+import type { Spec } from "../../../config/schema/spec";
+import { inGroups } from "../../shared/hosts/forAll";
+import {
+  chosenHosts,
+  isNode,
+  maintainedHostsOf,
+  outageOf,
+} from "../../shared/hosts/maintainedHosts";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { NodeTurns } from "../../shared/turns/nodeTurns";
+import { previewLines, withMayInterrupt, type TurnPreview } from "../../shared/turns/preview";
+import type { MaintenanceOptions } from "./maintain";
+import { askNeeds, needsWork } from "./needs";
+
+/** What a host would get. */
+export interface HostPreview {
+  readonly name: string;
+  readonly reboot: boolean;
+  /** How many packages are updated. */
+  readonly updates: number;
+  /** The services that restart if the host does not reboot. */
+  readonly restarts: readonly string[];
+  /** Why the API is unavailable meanwhile; `null` if it stays available. */
+  readonly apiAway: string | null;
+}
+
+/** What a maintenance would do. */
+export interface MaintenancePreview extends TurnPreview {
+  /** The hosts that have something to do, in their order. */
+  readonly hosts: readonly HostPreview[];
+}
+
+/** Asks the hosts what they need, and the cluster what that means for its applications. @throws Failure */
+export async function previewMaintenance(
+  spec: Spec,
+  options: MaintenanceOptions,
+  hosts: Pick<StackHosts, "run">,
+  turns: Pick<NodeTurns, "preview">,
+): Promise<MaintenancePreview> {
+  const wanted = chosenHosts(maintainedHostsOf(spec), options.names);
+  const PACKAGES = options.packages ? "yes" : "held";
+  const answers = await inGroups(wanted, async (host) => ({
+    host,
+    needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
+  }));
+  // An interrupted round of reboots goes on where it was.
+  const isContinued = answers.at(-1)?.needs.asked === true;
+  const due = answers
+    .map(({ host, needs }) => {
+      const reboot = needs.reboot || (options.always && (needs.asked || !isContinued));
+      return { host, needs: { ...needs, reboot } };
+    })
+    .filter(({ needs }) => needsWork(needs));
+  const drains = due.flatMap(({ host }) =>
+    isNode(host) ? [{ nodes: [host.name], kind: "drain" } as const] : [],
+  );
+  return {
+    hosts: due.map(({ host, needs: { reboot, updates, restarts = [] } }) => ({
+      ...{ name: host.name, reboot, updates, restarts: reboot ? [] : restarts },
+      apiAway: outageOf(spec, host) ?? null,
+    })),
+    ...(await turns.preview({ turns: drains })),
+  };
+}
+
+/** A preview in words. */
+export function maintenanceLines(preview: MaintenancePreview): string[] {
+  const ofHosts = preview.hosts.map(({ name, reboot, updates, restarts, apiAway }) => {
+    const parts = [
+      updates > 0 && `installs package updates: ${updates}`,
+      reboot && "reboots",
+      restarts.length > 0 && `restarts ${restarts.join(", ")}`,
+      apiAway !== null && `${apiAway}, so the API is unavailable meanwhile`,
+    ];
+    return `${name}: ${parts.filter(Boolean).join("; ")}`;
+  });
+  return [
+    ...(ofHosts.length === 0 ? ["no host has anything to do"] : ofHosts),
+    ...previewLines(preview, withMayInterrupt),
+  ];
+}

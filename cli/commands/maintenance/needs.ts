@@ -1,0 +1,30 @@
+import type { Values } from "../../../components/steps/steps";
+import type { MaintainedHost } from "../../shared/hosts/maintainedHosts";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+
+/** What the step `plan-maintenance` reports. */
+export interface Needs {
+  /** An earlier call was interrupted while the host was out of service. */
+  readonly begun: boolean;
+  /** The host belongs to a round of reboots that was interrupted. */
+  readonly asked: boolean;
+  readonly reboot: boolean;
+  readonly updates: number;
+  /** The services that run with replaced files. Older scripts do not report them. */
+  readonly restarts?: readonly string[];
+}
+
+/** Asks a host what it needs. @throws Failure */
+export async function askNeeds(
+  hosts: Pick<StackHosts, "run">,
+  { name }: MaintainedHost,
+  parameters: Values<"plan-maintenance">,
+): Promise<Needs> {
+  const printed = await hosts.run(name, "plan-maintenance", { HOST_NAME: name, ...parameters });
+  return JSON.parse(printed) as Needs;
+}
+
+/** Whether a host has to leave service. */
+export function needsWork({ reboot, updates, restarts = [] }: Needs): boolean {
+  return reboot || updates > 0 || restarts.length > 0;
+}

@@ -1,0 +1,124 @@
+import { etcdMembersOf, majorityOf, nodesOf } from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { fullness } from "../status/limits";
+import { etcdHealthOf, jobs, seriesOf } from "./jobs";
+import { host, namePattern, ofHosts, ofJob, type Rules } from "./rule";
+
+/** About Kubernetes and etcd. */
+export function componentRules(spec: NamedSpec): Rules {
+  const series = seriesOf(spec);
+  const nodes = namePattern(nodesOf(spec));
+  const ofApiServers = ofJob(jobs.apiServer);
+  const requests = series("apiserver_request_total", ofApiServers);
+  const failed = series("apiserver_request_total", ofApiServers, 'code=~"5.."');
+  const latency = series(
+    "apiserver_request_duration_seconds_bucket",
+    ofApiServers,
+    'verb!~"WATCH|CONNECT"',
+  );
+  // HostUnreachable is about hosts of which nothing answers.
+  const onReachableHost = `and on (host) ${series("up", ofHosts)} == 1`;
+  return {
+    ApiUnavailable: {
+      expr: `${series("up", ofJob(jobs.endpoint))} == 0`,
+      for: "1m",
+      severity: "critical",
+      summary: "the Kubernetes API does not answer at {{ $labels.instance }}",
+    },
+    ApiServerDown: {
+      expr: `${series("up", ofApiServers)} == 0 ${onReachableHost}`,
+      for: "3m",
+      severity: "warning",
+      summary: `the API server on ${host} does not answer`,
+    },
+    ...(spec.etcd.topology === "existing"
+      ? existingEtcdRules(spec)
+      : memberRules(spec, onReachableHost)),
+    NodeNotReady: {
+      // HostUnreachable and ApiServerDown are enough for their nodes: a control plane's kubelet uses the API server beside it.
+      expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")}) > (count(count by (host) (${series("up", `job=~"${jobs.host}|${jobs.apiServer}"`, `host=~"${nodes}"`)} == 0)) or vector(0))`,
+      for: "5m",
+      severity: "warning",
+      summary: "{{ $value }} nodes are not Ready",
+    },
+    ApiServiceUnavailable: {
+      // Each API server asks the aggregated ones itself.
+      expr: `max by (name) (${series("aggregator_unavailable_apiservice", ofApiServers)}) == 1`,
+      for: "10m",
+      severity: "warning",
+      summary: "the APIService {{ $labels.name }} is unavailable, so no namespace can be deleted",
+    },
+    ControllerDown: {
+      expr: `${series("up", `job=~"${jobs.controllerManager}|${jobs.scheduler}"`)} == 0 ${onReachableHost}`,
+      for: "10m",
+      severity: "warning",
+      summary: `{{ $labels.job }} on ${host} does not answer`,
+    },
+    ApiErrors: {
+      expr: `sum(rate(${failed}[5m])) / sum(rate(${requests}[5m])) > 0.03`,
+      for: "10m",
+      severity: "critical",
+      summary: "{{ $value | humanizePercentage }} of the requests to the Kubernetes API fail",
+    },
+    ApiSlow: {
+      expr: `histogram_quantile(0.99, sum by (le) (rate(${latency}[5m]))) > 1`,
+      for: "15m",
+      severity: "warning",
+      summary:
+        "1 % of the requests to the Kubernetes API take longer than {{ $value | humanizeDuration }}",
+    },
+  };
+}
+
+/** About the members of a stacked or an external etcd. */
+function memberRules(spec: NamedSpec, onReachableHost: string): Rules {
+  const series = seriesOf(spec);
+  const members = etcdMembersOf(spec).length;
+  const majority = majorityOf(members);
+  const hasLeader = etcdHealthOf(spec);
+  const working = `sum(${hasLeader})`;
+  return {
+    EtcdNoMajority: {
+      expr: `(${working} or vector(0)) < ${majority}`,
+      for: "1m",
+      severity: "critical",
+      summary: `{{ $value }} of ${members} etcd members have a leader, and ${majority} are needed`,
+    },
+    EtcdMemberDown: {
+      expr: `(${series("up", ofJob(jobs.etcd))} == 0 ${onReachableHost} or ${hasLeader} == 0) and on () ${working} >= ${majority}`,
+      for: "3m",
+      severity: "warning",
+      summary: `the etcd member on ${host} does not work`,
+    },
+    EtcdSpaceLow: {
+      expr: `${series("etcd_mvcc_db_total_size_in_bytes")} / ${series("etcd_server_quota_backend_bytes")} > ${fullness}`,
+      for: "10m",
+      severity: "critical",
+      summary: `etcd on ${host} uses {{ $value | humanizePercentage }} of its quota, at which it refuses all writes`,
+    },
+    EtcdDiskSlow: {
+      expr: `histogram_quantile(0.99, rate(${series("etcd_disk_wal_fsync_duration_seconds_bucket")}[5m])) > 0.5`,
+      for: "10m",
+      severity: "warning",
+      summary: `1 % of etcd's writes to the disk of ${host} take longer than {{ $value | humanizeDuration }}`,
+    },
+    EtcdLeaderUnstable: {
+      expr: `max(increase(${series("etcd_server_leader_changes_seen_total")}[15m])) > 3`,
+      for: "5m",
+      severity: "warning",
+      summary: "etcd has elected {{ $value | humanize }} leaders in 15 minutes",
+    },
+  };
+}
+
+/** Its members are the user's to watch. */
+function existingEtcdRules(spec: NamedSpec): Rules {
+  return {
+    EtcdNoMajority: {
+      expr: `max(${etcdHealthOf(spec)}) == 0`,
+      for: "1m",
+      severity: "critical",
+      summary: "your etcd does not serve the API server",
+    },
+  };
+}

@@ -1,0 +1,165 @@
+import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
+import { managedLoadBalancerOf } from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { jobs, seriesOf } from "./jobs";
+
+/** A panel of the dashboard: one query over time. */
+interface Panel {
+  readonly title: string;
+  readonly expr: string;
+  /** The name of each line, made of the query's labels. */
+  readonly legend: string;
+  /** The unit of the values, as Grafana names it. */
+  readonly unit: string;
+}
+
+const host = "{{host}}";
+const slowest = (buckets: string, by: string): string =>
+  `histogram_quantile(0.99, sum by (le, ${by}) (rate(${buckets}[5m])))`;
+
+/** What the dashboard shows, in the order in which requests flow. */
+function panelsOf(spec: NamedSpec): readonly Panel[] {
+  const series = seriesOf(spec);
+  const balancer = managedLoadBalancerOf(spec);
+  const hasMembers = spec.etcd.topology !== "existing";
+  const inProxy = `proxy="${haproxyBackend}"`;
+  return [
+    {
+      title: "Alerts",
+      expr: `sum by (alertname) (${series("ALERTS", 'alertstate="firing"')}) or vector(0)`,
+      legend: "{{alertname}}",
+      unit: "none",
+    },
+    ...(balancer?.virtualIp === undefined
+      ? []
+      : [
+          {
+            title: "Who has the virtual IP",
+            expr: series("node_network_address_info", `address="${balancer.virtualIp}"`),
+            legend: host,
+            unit: "none",
+          },
+        ]),
+    ...(balancer?.kind === "haproxy"
+      ? [
+          {
+            title: "API servers that each load balancer reaches",
+            expr: series("haproxy_backend_active_servers", inProxy),
+            legend: host,
+            unit: "none",
+          },
+          {
+            title: "Connections through load balancers",
+            expr: series("haproxy_backend_current_sessions", inProxy),
+            legend: host,
+            unit: "none",
+          },
+        ]
+      : []),
+    {
+      title: "Requests to the API, by status",
+      expr: `sum by (code) (rate(${series("apiserver_request_total", `job="${jobs.apiServer}"`)}[5m]))`,
+      legend: "{{code}}",
+      unit: "reqps",
+    },
+    {
+      title: "Slowest 1 % of the requests to the API",
+      expr: slowest(
+        series("apiserver_request_duration_seconds_bucket", 'verb!~"WATCH|CONNECT"'),
+        "verb",
+      ),
+      legend: "{{verb}}",
+      unit: "s",
+    },
+    ...(hasMembers
+      ? [
+          {
+            title: "etcd: size of the database",
+            expr: series("etcd_mvcc_db_total_size_in_bytes"),
+            legend: host,
+            unit: "bytes",
+          },
+          {
+            title: "etcd: slowest 1 % of the writes to disk",
+            expr: slowest(series("etcd_disk_wal_fsync_duration_seconds_bucket"), "host"),
+            legend: host,
+            unit: "s",
+          },
+          {
+            title: "etcd: who is the leader",
+            expr: series("etcd_server_is_leader"),
+            legend: host,
+            unit: "none",
+          },
+        ]
+      : []),
+    {
+      title: "Nodes that are not Ready",
+      expr: `sum(${series("node_collector_unhealthy_nodes_in_zone")})`,
+      legend: "nodes",
+      unit: "none",
+    },
+    {
+      title: "Processors that Kubernetes' components use",
+      expr: `sum by (job) (rate(${series("process_cpu_seconds_total")}[5m]))`,
+      legend: "{{job}}",
+      unit: "none",
+    },
+    {
+      title: "Memory that Kubernetes' components use",
+      expr: `sum by (job) (${series("process_resident_memory_bytes")})`,
+      legend: "{{job}}",
+      unit: "bytes",
+    },
+    {
+      title: "Space left on the fullest file system",
+      expr: `min by (host) (${series("node_filesystem_avail_bytes", 'fstype!="tmpfs"', `job="${jobs.host}"`)} / ${series("node_filesystem_size_bytes")})`,
+      legend: host,
+      unit: "percentunit",
+    },
+    {
+      title: "Time until the first certificate expires",
+      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time()`,
+      legend: host,
+      unit: "s",
+    },
+    ...(hasMembers
+      ? [
+          {
+            title: "Age of etcd's newest backup",
+            expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")})`,
+            legend: "age",
+            unit: "s",
+          },
+        ]
+      : []),
+  ];
+}
+
+/** Grafana's grid is 24 units wide. */
+const size = { w: 12, h: 8 };
+
+/** A dashboard that Grafana can import. It asks for the data source. */
+export function dashboard(spec: NamedSpec): unknown {
+  const datasource = { type: "prometheus", uid: "${datasource}" };
+  return {
+    title: `Kubernetes cluster ${spec.name}`,
+    // Grafana refuses dots here.
+    uid: `kubeadm-ha-${spec.name.replaceAll(".", "_")}`.slice(0, 40),
+    schemaVersion: 39,
+    refresh: "30s",
+    time: { from: "now-3h", to: "now" },
+    templating: {
+      list: [{ name: "datasource", label: "Data source", type: "datasource", query: "prometheus" }],
+    },
+    panels: panelsOf(spec).map(({ title, expr, legend, unit }, i) => ({
+      id: i + 1,
+      type: "timeseries",
+      title,
+      datasource,
+      gridPos: { ...size, x: (i % 2) * size.w, y: Math.floor(i / 2) * size.h },
+      fieldConfig: { defaults: { unit, min: 0 }, overrides: [] },
+      targets: [{ refId: "A", datasource, expr, legendFormat: legend }],
+    })),
+  };
+}

@@ -1,0 +1,155 @@
+import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
+import {
+  etcdHostsOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+} from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { oldBackupOf, soonOf } from "../status/limits";
+import { problemMetric } from "../status/metrics";
+import { seriesOf, type SeriesOf } from "./jobs";
+import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
+
+/** About hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
+export function hostRules(spec: NamedSpec): Rules {
+  const series = seriesOf(spec);
+  const balancer = managedLoadBalancerOf(spec);
+  const written = series("node_textfile_mtime_seconds", ofHosts);
+  const writers = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
+  return {
+    HostUnreachable: {
+      expr: `${series("up", ofHosts)} == 0`,
+      for: "3m",
+      severity: "warning",
+      summary: `${host} does not answer`,
+    },
+    ...(balancer !== undefined && {
+      LoadBalancerDown: {
+        expr: `${series("node_systemd_unit_state", `name=~"(${balancer.kind}|keepalived).service"`, 'state="active"')} == 0`,
+        for: "1m",
+        severity: "warning",
+        summary: `{{ $labels.name }} does not run on ${host}`,
+      },
+    }),
+    ...(balancer?.virtualIp !== undefined && virtualIpRules(spec, balancer.virtualIp)),
+    ...(balancer?.kind === "haproxy" && { LoadBalancerServerDown: serverDown(series) }),
+    KubeletRestarting: {
+      // systemd only counts the restarts after a service has ended by itself.
+      expr: `increase(${series("node_systemd_service_restart_total", 'name=~"(kubelet|containerd).service"', ofHosts)}[5m]) > 3`,
+      for: "1m",
+      severity: "critical",
+      summary: `{{ $labels.name }} on ${host} starts again and again`,
+    },
+    PodsUnreachable: {
+      // Each control plane asks the other nodes every two minutes. One that is cut off itself reaches none of them.
+      expr: `max by (node) (${series("kubeadm_ha_pods_reachable")}) == 0`,
+      for: "6m",
+      severity: "critical",
+      summary: "no control plane reaches {{ $labels.node }} through the pod network",
+    },
+    CertificateExpiresSoon: {
+      expr: `${series("kubeadm_ha_certificate_expiry_timestamp_seconds")} - time() < ${soonOf(spec) / 1000}`,
+      for: "1h",
+      severity: "warning",
+      summary: `a certificate on ${host} expires in {{ $value | humanizeDuration }}`,
+    },
+    ...(spec.backup.enabled &&
+      spec.etcd.topology !== "existing" && {
+        BackupTooOld: {
+          expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")}) >= ${oldBackupOf(spec) / 1000}`,
+          for: "15m",
+          severity: "warning",
+          summary: "etcd has no new backup",
+        },
+      }),
+    ContainerdDropInConflict: {
+      expr: `${series(problemMetric, 'problem="ContainerdDropInConflict"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "a drop-in of containerd cannot be read, or undoes a setting of the stack",
+    },
+    StaticPodDuplicate: {
+      expr: `${series(problemMetric, 'problem="StaticPodDuplicate"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "a static pod has a second manifest",
+    },
+    LastRunFailed: {
+      expr: `${series(problemMetric, 'problem="LastRunFailed"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "the last run of Pulumi has failed",
+    },
+    ProbeFailed: {
+      expr: `${series(problemMetric, 'problem="ProbeFailed"')} == 1`,
+      for: "1m",
+      severity: "critical",
+      summary: "the test pods of `kubeadm-ha status --probe` do not work",
+    },
+    StatusIncomplete: {
+      expr: `${series(problemMetric, 'problem="StatusIncomplete"')} == 1`,
+      for: "15m",
+      severity: "warning",
+      summary: "`kubeadm-ha status` cannot read a part of the cluster",
+    },
+    DiskSpaceLow: {
+      expr: `${series("node_filesystem_avail_bytes", 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series("node_filesystem_size_bytes")} < 0.1 and ${series("node_filesystem_readonly")} == 0`,
+      for: "15m",
+      severity: "warning",
+      summary: `${host}: {{ $labels.mountpoint }} has {{ $value | humanizePercentage }} of its space left`,
+    },
+    ClockWrong: {
+      expr: `${series("node_timex_sync_status", ofHosts)} == 0 or abs(${series("node_timex_offset_seconds", ofHosts)}) > 0.1`,
+      for: "15m",
+      severity: "warning",
+      summary: `the clock of ${host} is not synchronized`,
+    },
+    MetricsOutdated: {
+      expr: `time() - ${written} > 3600 or on (host) (${series("up", ofHosts, `host=~"${writers}"`)} == 1 unless on (host) ${written})`,
+      for: "15m",
+      severity: "warning",
+      summary: `${host} does not update its metrics about certificates and backups`,
+    },
+    MaintenanceDue: {
+      // A reboot or a failed reading leaves a gap, which must not begin the three days again.
+      expr: `max without (what) (max_over_time(${series("kubeadm_ha_waiting_for_maintenance")}[15m])) > 0`,
+      for: "3d",
+      severity: "warning",
+      summary: `updates or restarts on ${host} wait for \`kubeadm-ha maintenance\``,
+    },
+  };
+}
+
+function virtualIpRules(spec: NamedSpec, virtualIp: string): Rules {
+  const series = seriesOf(spec);
+  const balancers = namePattern(loadBalancerHostsOf(spec));
+  const holders = `count(${series("node_network_address_info", `address="${virtualIp}"`, ofHosts)})`;
+  return {
+    VirtualIpMissing: {
+      // One that does not answer may have it.
+      expr: `absent(${holders}) unless on () ${series("up", ofHosts, `host=~"${balancers}"`)} == 0`,
+      for: "1m",
+      severity: "critical",
+      summary: `no load balancer has the virtual IP ${virtualIp}`,
+    },
+    VirtualIpDuplicate: {
+      expr: `${holders} > 1`,
+      for: "1m",
+      severity: "critical",
+      summary: `{{ $value }} load balancers have the virtual IP ${virtualIp}`,
+    },
+  };
+}
+
+function serverDown(series: SeriesOf): Rule {
+  // HAProxy has a second entry for each server, which it does not check.
+  const isServer = [`proxy="${haproxyBackend}"`, 'server!~".*_unchecked"'];
+  const up = series("haproxy_server_status", ...isServer, 'state="UP"');
+  return {
+    // Another load balancer reaches it, so it is ready.
+    expr: `${up} == 0 and on (server) ${up} == 1`,
+    for: "5m",
+    severity: "warning",
+    summary: `${host} does not reach the API server of {{ $labels.server }}`,
+  };
+}

@@ -1,0 +1,133 @@
+import { lt } from "semver";
+
+import { apiServerPort, etcdPorts, metricsPorts } from "../../../config/facts/ports";
+import {
+  endpointOf,
+  etcdMembersOf,
+  hostsOf,
+  loadBalancerHostsOf,
+  managedLoadBalancerOf,
+  nodesOf,
+} from "../../../config/facts/topology";
+import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
+import { isEnabled } from "../status/expected";
+
+/** The files with which Prometheus logs in to Kubernetes' components, beside its configuration. */
+export const accessFiles = {
+  caCertificate: "ca.crt",
+  clientCertificate: "client.crt",
+  clientKey: "client.key",
+} as const;
+
+/** The values of the label `job`. Most dashboards and rules that others have written expect these names of Kubernetes' components. */
+export const jobs = {
+  endpoint: "kubernetes-endpoint",
+  apiServer: "apiserver",
+  controllerManager: "kube-controller-manager",
+  scheduler: "kube-scheduler",
+  kubelet: "kubelet",
+  kubeProxy: "kube-proxy",
+  etcd: "kube-etcd",
+  haproxy: "haproxy",
+  host: "kubeadm-ha-host",
+} as const;
+
+/** A job of Prometheus' scrape configuration. */
+export interface ScrapeJob {
+  /** Must be unique among all jobs of a Prometheus. */
+  readonly job_name: string;
+  readonly scheme?: "https";
+  readonly metrics_path?: string;
+  readonly tls_config?: Readonly<Record<string, string | boolean>>;
+  readonly static_configs: readonly {
+    readonly targets: readonly string[];
+    readonly labels: Readonly<Record<"cluster" | "job" | "host", string>>;
+  }[];
+}
+
+/** Selects a cluster's time series of a metric: one Prometheus may read several clusters. @param matchers further ones, such as `job="apiserver"`. */
+export type SeriesOf = (metric: string, ...matchers: string[]) => string;
+
+/** See {@link SeriesOf}. */
+export function seriesOf({ name }: NamedSpec): SeriesOf {
+  return (metric, ...matchers) => `${metric}{${[`cluster="${name}"`, ...matchers].join(",")}}`;
+}
+
+/** Series that are 1 while etcd works, and otherwise 0. Of an existing etcd, only the API server at the endpoint can tell. */
+export function etcdHealthOf(spec: NamedSpec): string {
+  const series = seriesOf(spec);
+  return spec.etcd.topology === "existing"
+    ? series("kubernetes_healthcheck", `job="${jobs.endpoint}"`, 'name="etcd"', 'type="readyz"')
+    : series("etcd_server_has_leader");
+}
+
+/** Everything of a cluster that Prometheus can read. */
+export function scrapeJobs(spec: NamedSpec): readonly ScrapeJob[] {
+  const { name, controlPlanes, kubernetes } = spec;
+  const endpoint = endpointOf(spec);
+  const nodes = nodesOf(spec);
+  return [
+    {
+      ...secured(
+        issuedByCa,
+        plain(name, jobs.endpoint, [{ name: "endpoint", address: endpoint.host }], endpoint.port),
+      ),
+      // The shortest answer that needs a working API server.
+      metrics_path: "/metrics/slis",
+    },
+    secured(issuedByCa, plain(name, jobs.apiServer, controlPlanes, apiServerPort)),
+    secured(
+      selfSigned,
+      plain(name, jobs.controllerManager, controlPlanes, metricsPorts.controllerManager),
+    ),
+    secured(selfSigned, plain(name, jobs.scheduler, controlPlanes, metricsPorts.scheduler)),
+    // Older API servers do not let the client certificate read a kubelet's metrics. The version of a pool's kubelets does not matter.
+    ...(lt(kubernetes.version, "1.34.0")
+      ? []
+      : [secured(selfSigned, plain(name, jobs.kubelet, nodes, metricsPorts.kubelet))]),
+    ...(isEnabled(spec, "proxy")
+      ? [plain(name, jobs.kubeProxy, nodes, metricsPorts.kubeProxy)]
+      : []),
+    ...(spec.etcd.topology === "existing"
+      ? []
+      : [plain(name, jobs.etcd, etcdMembersOf(spec), etcdPorts.metrics)]),
+    ...hostJobs(spec),
+  ];
+}
+
+/** What the product installs besides Kubernetes: kube-prometheus-stack finds everything else itself. */
+export function hostJobs(spec: NamedSpec): readonly ScrapeJob[] {
+  const { name } = spec;
+  const balancer = managedLoadBalancerOf(spec);
+  return [
+    ...(balancer?.kind === "haproxy"
+      ? [plain(name, jobs.haproxy, loadBalancerHostsOf(spec), balancer.metrics.port)]
+      : []),
+    plain(name, jobs.host, hostsOf(spec), metricsPorts.host),
+  ];
+}
+
+function plain(
+  cluster: string,
+  job: string,
+  targets: readonly HostAddress[],
+  port: number,
+): ScrapeJob {
+  return {
+    job_name: `${cluster}/${job}`,
+    static_configs: targets.map(({ name: host, address }) => ({
+      targets: [`${address}:${port}`],
+      labels: { cluster, job, host },
+    })),
+  };
+}
+
+/** How Prometheus checks a component's certificate. */
+const issuedByCa = { ca_file: accessFiles.caCertificate };
+/** The TLS settings for servers whose certificates no CA has issued. */
+const selfSigned = { insecure_skip_verify: true };
+
+function secured(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {
+  const { clientCertificate: cert_file, clientKey: key_file } = accessFiles;
+  return { ...job, scheme: "https", tls_config: { ...verification, cert_file, key_file } };
+}

@@ -1,0 +1,97 @@
+import { podNetworkOf } from "../../../components/network/podNetwork";
+import { nodesOf } from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { isEnabled, usesLease, type Leader } from "../status/expected";
+import { etcdHealthOf, jobs, seriesOf } from "./jobs";
+import { host, namePattern, ofHosts, ofJob, type Rule, type Rules } from "./rule";
+
+/** About what pods need to start and to work: the leaders, the kubelets, the network and DNS. */
+export function nodeAndPodRules(spec: NamedSpec): Rules {
+  const series = seriesOf(spec);
+  const leading = (job: string): string =>
+    `${series("leader_election_master_status", ofJob(job), `name="${job}"`)} == 1`;
+  const noLeader = (job: Leader): Rule => ({
+    // Without the API nobody can be the leader.
+    expr: `${series("up", ofJob(jobs.endpoint))} == 1 and on () sum(${etcdHealthOf(spec)}) > 0 unless on () ${leading(job)}`,
+    for: "2m",
+    severity: "critical",
+    summary: `no ${job} is the leader`,
+  });
+  const unlessNodesDown = `unless on () sum(${series("node_collector_unhealthy_nodes_in_zone")}) > 0`;
+  const reachableNodes = `${series("up", ofHosts, `host=~"${namePattern(nodesOf(spec))}"`)} == 1`;
+  const failedAtKubelets = series(
+    "apiserver_request_total",
+    ofJob(jobs.apiServer),
+    'subresource=~"log|exec|attach|portforward"',
+    'code=~"5.."',
+  );
+  // Each control plane writes these every two minutes, if its API server answers. So the alerts wait for three of them.
+  const ready = (...matchers: string[]): string => series("kubeadm_ha_pod_ready", ...matchers);
+  const withoutPod = (app: string): string =>
+    `${reachableNodes} unless on (host) label_replace(${ready(`app="${app}"`)} == 1, "host", "$1", "node", "(.*)")`;
+  const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
+  const withoutNetwork = [
+    ...daemonSets.map(withoutPod),
+    // Another pod network may replace kube-proxy.
+    ...(isEnabled(spec, "proxy")
+      ? [
+          withoutPod("kube-proxy") +
+            (needsKubeProxy ? "" : ` and on () ${ready('app="kube-proxy"')}`),
+        ]
+      : []),
+  ];
+  return {
+    ...(usesLease(spec, jobs.controllerManager) && {
+      ControllerManagerMissing: noLeader(jobs.controllerManager),
+    }),
+    ...(usesLease(spec, jobs.scheduler) && { SchedulerMissing: noLeader(jobs.scheduler) }),
+    NodeUnderPressure: {
+      expr: `max by (node, condition) (${series("kubeadm_ha_node_pressure")}) == 1`,
+      for: "6m",
+      severity: "warning",
+      summary: "{{ $labels.node }} has {{ $labels.condition }}",
+    },
+    NoNodeForPods: {
+      expr: `max(${series("kubeadm_ha_pods_without_node")}) > 0`,
+      for: "6m",
+      severity: "critical",
+      summary: "{{ $value }} pods wait, and no node accepts ordinary pods",
+    },
+    KubeletUnreachable: {
+      expr: `(${series("up", ofJob(jobs.kubelet))} == 0 and on (host) ${reachableNodes} or sum by (host) (increase(${failedAtKubelets}[15m])) > 3) ${unlessNodesDown} unless on () increase(${series("node_systemd_service_restart_total", 'name="kubelet.service"')}[5m]) > 3`,
+      for: "10m",
+      severity: "warning",
+      summary: `${host}: its kubelet does not answer, or its API server does not reach kubelets`,
+    },
+    ...(withoutNetwork.length > 0 && {
+      NodeNetworkDown: {
+        expr: `(${withoutNetwork.join(" or ")}) and on () ${ready()} ${unlessNodesDown}`,
+        for: "6m",
+        severity: "critical",
+        summary: `${host} has no working pod of the pod network or of kube-proxy`,
+      },
+    }),
+    ...(isEnabled(spec, "dns") && {
+      DnsDown: {
+        expr: `count(${ready()}) unless on () ${ready('app="kube-dns"')} == 1`,
+        for: "6m",
+        severity: "critical",
+        summary: "no CoreDNS pod is ready",
+      },
+    }),
+    PodRestarting: {
+      // The kubelet waits for up to five minutes between two starts.
+      expr: `max by (pod, node) (increase(${series("kubeadm_ha_pod_restarts_total")}[20m])) > 2`,
+      for: "20m",
+      severity: "warning",
+      summary: "{{ $labels.pod }} on {{ $labels.node }} starts again and again",
+    },
+    PodsNotScheduled: {
+      // The schedulers that are not the leader never look at their queues.
+      expr: `${series("scheduler_pending_pods", 'queue="active"')} > 0 and on (host) ${leading(jobs.scheduler)}`,
+      for: "10m",
+      severity: "critical",
+      summary: `{{ $value }} pods wait for the scheduler on ${host}`,
+    },
+  };
+}

@@ -1,0 +1,121 @@
+import { Option, type Command } from "commander";
+
+import type { Plan } from "../../../components/plan/plan";
+import {
+  markdownList,
+  objectionText,
+  planMarkdown,
+  planText,
+  refusalText,
+} from "../../../components/plan/text";
+import type { Gaps } from "../../shared/gaps/gaps";
+import { gapLines, gapsOf } from "../../shared/gaps/ofPlan";
+import type { StackOptions } from "../../shared/project/stack";
+import { documentedCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { print } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { isBlocked, type TurnPreview } from "../../shared/turns/preview";
+import { checkedPlans, type CheckedPlan } from "./deletions";
+import { askCluster, liveLines } from "./live";
+import { preview } from "./preview";
+
+interface Options {
+  readonly stack?: string;
+  readonly configFile?: string;
+  readonly json?: true;
+  readonly markdown?: true;
+  readonly live?: true;
+}
+
+/** A plan as it is printed. */
+interface ShownPlan extends Plan {
+  /** Only with `--live`, and unless the plan is refused or its cluster has left the program. */
+  readonly live?: TurnPreview;
+  /** Only beside `live`, if the stack has a mirror and the run downloads something. */
+  readonly downloads?: Gaps;
+}
+
+const exitStatus = { accepted: 0, refused: 1, failed: 2 } as const;
+
+/** The exit status after an error. */
+export const failed: number = exitStatus.failed;
+
+/** `kubeadm-ha plan`. */
+export function createCommand(): Command {
+  return documentedCommand("plan", {
+    summary: "say what the next `pulumi up` will restart, erase or refuse",
+    description:
+      "Prints the plan that `pulumi preview` shows, without Pulumi's list of resources. It compares the stack file, or your program's arguments, with the stack's state, and adds the hosts and keys that Pulumi would delete, also those of a cluster that has left your program. It changes nothing, and contacts no host. With --live, it also asks the running cluster which applications would move, pause or block the run, and which volumes are at stake. If the stack has a mirror, --live also asks the hosts which packages, images and archives the run would miss, even before the first run.",
+    examples: [
+      ["plan --stack prod", "see what an edit will do"],
+      ["plan --stack prod --live", "also see what becomes of the applications"],
+      ["plan --markdown > plan.md", "for a comment on a pull request"],
+    ],
+    exitStatus:
+      "0 the run can begin, 1 the change is refused, or with --live it is blocked or something is missing, 2 the command has failed",
+  })
+    .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
+    .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
+    .option(
+      "--live",
+      "add what the running cluster says about applications and volumes, and what a mirror lacks",
+    )
+    .option("--json", "print the plan as JSON")
+    .addOption(new Option("--markdown", "print the plan as Markdown").conflicts("json"))
+    .action(run);
+}
+
+async function run(options: Options): Promise<void> {
+  const plans: ShownPlan[] = [];
+  for (const { run, ...plan } of await withProgress("running the preview", plansOf(options))) {
+    const asks = options.live === true && run !== undefined && !isRefused(plan);
+    const live = asks && (await withProgress("asking the cluster", askCluster(run, options)));
+    const downloads = asks && (await withProgress("asking the hosts", gapsOf(run, options)));
+    plans.push({ ...plan, ...(live && { live }), ...(downloads && { downloads }) });
+  }
+  const asText = (plan: ShownPlan): string =>
+    [
+      isRefused(plan) ? refusalText(plan) : planText(plan, plans.length > 1),
+      ...sectionsOf(plan).flatMap(([heading, lines]) => [
+        heading,
+        ...lines.map((line) => `  ${line}`),
+      ]),
+      ...plan.warnings.map((warning) => `warning: ${objectionText(warning)}`),
+    ].join("\n");
+  const asMarkdown = (plan: ShownPlan): string =>
+    [
+      planMarkdown(plan),
+      ...sectionsOf(plan).flatMap(([heading, lines]) => [`${heading}:`, markdownList(lines)]),
+    ].join("\n\n");
+  const text = options.json
+    ? JSON.stringify({ version: 1, plans }, undefined, 2)
+    : plans.map(options.markdown ? asMarkdown : asText).join("\n\n");
+  print(text);
+  const stops = plans.some(
+    (plan) =>
+      isRefused(plan) || (plan.live && isBlocked(plan.live)) || plan.downloads?.missing.length,
+  );
+  process.exitCode = exitStatus[stops ? "refused" : "accepted"];
+}
+
+/** The heading and the lines of each part that `--live` adds. */
+function sectionsOf({ live, downloads }: ShownPlan): (readonly [string, string[]])[] {
+  return [
+    ...(live ? [["In the running cluster", liveLines(live)] as const] : []),
+    ...(downloads ? [["Downloads", gapLines(downloads)] as const] : []),
+  ];
+}
+
+function isRefused({ refusals }: Plan): boolean {
+  return refusals.length > 0;
+}
+
+/** The plan of each cluster that the program or the stack has. @throws Failure */
+export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
+  const plans = checkedPlans(await preview(options));
+  if (plans.length > 0) return plans;
+  throw new Failure(
+    "the program creates no cluster\n  fix: run this command in the folder of a cluster's project",
+  );
+}

@@ -1,0 +1,95 @@
+// Adds to the plans what the engine would delete for good. A cluster's own plan cannot say that the program no longer has that cluster.
+import { action, withActions, type Action, type Plan } from "../../../components/plan/plan";
+import type { WrittenPlan } from "../../../components/plan/rollout";
+import { wholeCluster } from "../../../components/plan/text";
+import { formatList } from "../../../components/plan/words";
+import { generatedNames } from "../../../components/state/keyState";
+import { clusterType, nameIn } from "../../../components/state/urns";
+import { readAssignments } from "../../../components/text/assignments";
+import { keysInWords, replaceableKeys, type ReplaceableKey } from "../../../config/facts/keys";
+import type { Preview, PreviewStep } from "./preview";
+
+/** The plan of a cluster. One that has left the program has no `run`. */
+export type CheckedPlan = Plan & Partial<Pick<WrittenPlan, "run">>;
+
+/** What the engine would take from the cluster whose component has this name. */
+interface Loss {
+  readonly component: string;
+  /** The component itself is deleted. */
+  readonly isWhole?: true;
+  /** The teardown of this host runs. */
+  readonly host?: string;
+  readonly key?: ReplaceableKey;
+}
+
+const keyResources: Readonly<Record<ReplaceableKey, string>> = {
+  ...generatedNames,
+  encryption: "encryption-key",
+};
+
+/** The plans of the program's clusters, and then those of the clusters that have left it. */
+export function checkedPlans({ plans, steps }: Preview): CheckedPlan[] {
+  const losses = steps.flatMap((step) => lossIn(step) ?? []);
+  const of = (name: string): Loss[] => losses.filter(({ component }) => component === name);
+  const left = new Set(losses.map(({ component }) => component));
+  for (const { run } of plans) left.delete(run.component);
+  return [
+    ...plans.map((plan) => withLosses(plan, of(plan.run.component))),
+    ...[...left].map((cluster) =>
+      withLosses({ cluster, ...withActions([]), warnings: [], refusals: [] }, of(cluster)),
+    ),
+  ];
+}
+
+function lossIn({ op, urn, oldState }: PreviewStep): Loss | undefined {
+  if (oldState === undefined || (op !== "delete" && op !== "replace")) return undefined;
+  const { type, parent = "", inputs = {}, retainOnDelete } = oldState;
+  const name = nameIn(urn);
+  if (type === clusterType) return op === "delete" ? { component: name, isWhole: true } : undefined;
+  if (!urn.includes(`${clusterType}$`)) return undefined;
+  if (type === "command:remote:Command" && name.endsWith("-teardown")) {
+    // A claim keeps a replaced teardown from cleaning its host, and that of a lost host is dropped without running.
+    if (op === "replace" || retainOnDelete === true) return undefined;
+    const [machine, { stdin }] = [nameIn(parent), inputs];
+    const { HOST_NAME: host } = readAssignments(typeof stdin === "string" ? stdin : "");
+    if (host === undefined) return { component: machine, host: machine };
+    return { component: machine.slice(0, -`-${host}`.length), host };
+  }
+  if (!/:ClusterPki\$[^$]*:(PrivateKey|RandomPassword)::/.test(urn)) return undefined;
+  const component = nameIn(parent).replace(/-pki$/, "");
+  const own = name.slice(`${component}-`.length).replace(/-\d+$/, "");
+  const key = replaceableKeys.find((one) => keyResources[one] === own);
+  return key && { component, key };
+}
+
+function withLosses(plan: CheckedPlan, losses: readonly Loss[]): CheckedPlan {
+  const named = plan.actions.flatMap(({ kind, hosts }) => (kind === "erase" ? hosts : []));
+  const hosts = losses.flatMap(({ host }) => (host && !named.includes(host) ? host : [])).sort();
+  const keys = replaceableKeys.filter((one) => losses.some(({ key }) => key === one));
+  const whole = losses.find(({ isWhole }) => isWhole)?.component;
+  const added: Action[] = [];
+  if (whole !== undefined) {
+    const on = hosts.length > 0 ? `: ${formatList(hosts)}` : "";
+    const text = `${wholeCluster} with all its data${on}`;
+    added.push(action("erase", text, hosts, { interrupts: true }));
+  } else if (hosts.length > 0) {
+    added.push(
+      action("erase", `erase ${formatList(hosts)} WITHOUT A DRAIN`, hosts, { interrupts: true }),
+    );
+  }
+  if (keys.length > 0)
+    added.push(
+      action("delete", `delete from the stack for good: ${keysInWords(keys)}`, [], {
+        erases: true,
+      }),
+    );
+  const removal = {
+    problem: `the program no longer has the component ${whole ?? ""} with its former name and parent`,
+    fix: "to keep the cluster, put the component back; to keep it running without this stack, first run `kubeadm-ha release` (kubeadm-ha/docs/operate/releasing.md)",
+  };
+  return {
+    ...plan,
+    ...withActions([...added, ...plan.actions]),
+    warnings: [...plan.warnings, ...(whole === undefined ? [] : [removal])],
+  };
+}

@@ -1,0 +1,83 @@
+// Runs Pulumi's preview, for the plans that the program writes and for what the engine would do.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+
+import { planFileVariable } from "../../../components/plan/plan";
+import type { WrittenPlan } from "../../../components/plan/rollout";
+import { jsonIn } from "../../../config/json";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { runPulumi } from "../../shared/project/pulumi";
+import type { StackOptions } from "../../shared/project/stack";
+import { Failure } from "../../shared/terminal/failure";
+
+/** What the engine would do to a resource. */
+export interface PreviewStep {
+  /** Such as `create`, `replace` or `delete`. */
+  readonly op: string;
+  readonly urn: string;
+  /** The resource as the state has it, with `[secret]` in place of each secret. */
+  readonly oldState?: {
+    readonly type: string;
+    readonly parent?: string;
+    readonly inputs?: Readonly<Record<string, unknown>>;
+    readonly retainOnDelete?: boolean;
+  };
+}
+
+/** What a preview has found. */
+export interface Preview {
+  /** One for each cluster that the program creates. */
+  readonly plans: readonly WrittenPlan[];
+  /** Empty if a plan is refused, because such a run does not begin. */
+  readonly steps: readonly PreviewStep[];
+}
+
+/** What `pulumi preview --json` prints. */
+interface Digest {
+  readonly steps?: readonly PreviewStep[];
+  readonly diagnostics?: readonly { readonly message?: string; readonly severity?: string }[];
+}
+
+/** Only the program knows its arguments, and only the engine knows what the program has left out. @throws Failure */
+export async function preview({ stack, configFile }: StackOptions): Promise<Preview> {
+  const folder = mkdtempSync(join(tmpdir(), "kubeadm-ha-"));
+  const file = join(folder, "plans");
+  const written = (): WrittenPlan[] =>
+    (readLocalFile(file)?.match(/.+/g) ?? []).map((line) => JSON.parse(line) as WrittenPlan);
+  const args = [
+    // Unlike an event log, this goes through a pipe, so the resources' inputs get into no file.
+    ...["preview", "--json", "--color", "never", "--suppress-outputs"],
+    ...(stack === undefined ? [] : ["--stack", stack]),
+    ...(configFile === undefined ? [] : ["--config-file", configFile]),
+  ];
+  const variables = { [planFileVariable]: file, PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "false" };
+  try {
+    const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
+    if (digest !== undefined) return { plans: written(), steps: digest.steps ?? [] };
+    throw new Failure(
+      "Pulumi's preview does not say what a run would delete\n  fix: check that `pulumi preview --json` prints one JSON document",
+    );
+  } catch (error) {
+    const plans = written();
+    if (plans.some(({ refusals }) => refusals.length > 0)) return { plans, steps: [] };
+    throw withDiagnostics(error);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** The errors of the program are in the JSON. What Node.js prints of a crash is there as `info#err`. */
+function withDiagnostics(error: unknown): unknown {
+  if (!(error instanceof Failure)) return error;
+  const messages = ((jsonIn(error.printed) as Digest | undefined)?.diagnostics ?? [])
+    .filter(({ severity }) => severity === "error" || severity === "info#err")
+    .map(({ message = "" }) =>
+      stripVTControlCharacters(message)
+        .trimEnd()
+        .replaceAll(/^(?=.)/gm, "  "),
+    );
+  if (messages.length === 0) return error;
+  return new Failure(`the preview has failed:\n${[...new Set(messages)].join("\n")}`);
+}

@@ -1,0 +1,56 @@
+import type { Command } from "commander";
+
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { confirm, yesOption, type YesOption } from "../../shared/terminal/confirm";
+import { note, print, write } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { refuseHalfDoneChange } from "./halfDoneChanges";
+import { hostsToRelease, refuseRunUnderWay } from "./hosts";
+import { Release } from "./release";
+import { releasePlan, stackAdvice, unfinished } from "./texts";
+
+/** `kubeadm-ha release`. */
+export function createCommand(): Command {
+  return stackCommand("release", {
+    summary: "hand the running cluster over to plain kubeadm",
+    description: `Removes kubeadm-ha's timers, scripts and records from the hosts and the cluster, and restarts nothing. Afterwards Pulumi no longer changes the hosts. This cannot be undone.
+
+It first says what goes, what stays and what becomes your job, and asks. If it is interrupted, run it again. It does not change Pulumi's state.`,
+    examples: [
+      ["release --stack prod", "show what would happen, and ask"],
+      ["release --yes", "in a script"],
+    ],
+  })
+    .addOption(yesOption("do not ask; needed without a terminal"))
+    .action(run);
+}
+
+async function run(options: StackOptions & YesOption): Promise<void> {
+  const stack = await readStack(options);
+  const { spec } = stack.settings;
+  const state = await stack.state();
+  const hosts = new StackHosts(stack);
+  const release = new Release(spec, hostsToRelease(stack.settings, state), hosts, print);
+  const check = async (): Promise<void> => {
+    refuseRunUnderWay(await stack.exportState());
+    await withProgress("checking the hosts", release.check());
+  };
+
+  refuseHalfDoneChange(state);
+  print(releasePlan(spec));
+  if (options.yes !== true) {
+    await check();
+    await confirm({ cluster: spec, question: "Release this cluster?", withoutTerminal: "refuse" });
+  }
+  await hosts.lock("kubeadm-ha release");
+  // The answer may have taken long.
+  await check();
+  // This also covers a signal, which ends the process at once.
+  const remind = (): void => note(unfinished);
+  process.once("exit", remind);
+  await withProgress("releasing the cluster", release.run());
+  process.off("exit", remind);
+  write(`\n${stackAdvice(spec, stack.name, state.component)}`);
+}

@@ -1,0 +1,47 @@
+// Changes that go from host to host. If a run stops between two hosts, or a change waits for its next run, no host has a marker of
+// unfinished work (components/scripts/host/unfinished-work.sh), and only Pulumi's state tells.
+import type { CommandName } from "../../../components/steps/steps";
+import { appliedIn, type ClusterState } from "../../shared/project/state";
+import { Failure } from "../../shared/terminal/failure";
+
+/**
+ * Refuses to release a cluster in the middle of a change of keys or a move of its endpoint. kubeadm can finish neither.
+ *
+ * @throws Failure with the way to finish the change.
+ */
+export function refuseHalfDoneChange(cluster: ClusterState): void {
+  const state = appliedIn(cluster);
+  const steps = cluster.resources.map(
+    ({ name }) => name.slice(cluster.component.length + 1) as CommandName,
+  );
+  const numberOf = (step: CommandName, name: Counter): number =>
+    Number(state.applied(step)?.[name] ?? 0);
+  const highest = (name: Counter): number =>
+    steps.reduce((most, step) => Math.max(most, numberOf(step, name)), 0);
+
+  if (highest("KEYS_STAGE") > numberOf("keys-changed", "KEYS_STAGE")) {
+    refuse("a change of keys has not reached all hosts", "finish it with `pulumi up`");
+  }
+  const phase = state.applied("keys-changed")?.PHASE;
+  if (phase === "trust" || phase === "switch") {
+    refuse(
+      `a replacement of keys is in the phase ${phase}, so the hosts have old and new keys`,
+      "go on to the phase drop, or call the replacement off (kubeadm-ha/docs/operate/replacing-keys.md)",
+    );
+  }
+  // A worker that was in maintenance moves in a later run than the others.
+  const ofNodes = steps.filter((step) => step.endsWith("-use-endpoint"));
+  const move = highest("MOVE");
+  if (["leave-endpoint" as const, ...ofNodes].some((step) => numberOf(step, "MOVE") < move)) {
+    refuse("a move of the endpoint has not ended", "finish it with `pulumi up`");
+  }
+}
+
+/** The parameters that count the changes of keys and the moves of the endpoint. */
+type Counter = "KEYS_STAGE" | "MOVE";
+
+function refuse(problem: string, fix: string): never {
+  throw new Failure(
+    `${problem}; nothing was changed\n  fix: ${fix}, then run \`kubeadm-ha release\` again`,
+  );
+}

@@ -1,0 +1,66 @@
+import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { appliedHosts, parameter } from "../../shared/project/appliedHosts";
+import type { ClusterState } from "../../shared/project/state";
+import { Failure } from "../../shared/terminal/failure";
+
+/** The hosts of a release, and the cluster that they must belong to. */
+export interface ReleasedHosts {
+  readonly clusterId: string;
+  readonly entries: readonly HostEntry[];
+}
+
+/**
+ * All hosts that `pulumi destroy` would clean. One that a release left out would be erased while it is a member.
+ *
+ * @throws Failure if one must not be contacted, or if the settings and the state have different hosts.
+ */
+export function hostsToRelease(
+  { spec, lostHosts }: Pick<StackSettings, "spec" | "lostHosts">,
+  state: ClusterState,
+): ReleasedHosts {
+  const entries = hostEntriesOf(spec);
+  const resting = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
+  if (resting.length > 0) {
+    throw new Failure(
+      `in maintenance: ${resting.join(", ")}; nothing was changed\n  fix: remove \`maintenance: true\`, or set \`gone: true\` for a lost host, and run \`pulumi up\``,
+    );
+  }
+
+  const teardowns = state.resources
+    .filter(({ type, name }) => type === "command:remote:Command" && name.endsWith("-teardown"))
+    .map(({ inputs }) => String(inputs["stdin"]));
+  // A lost host keeps its teardown, which no longer runs once a run has dropped its other steps.
+  const prepared = appliedHosts(state);
+  const dropped = lostHosts.map(({ host }) => host.name).filter((name) => !prepared.has(name));
+  const inState = teardowns
+    .map((stdin) => parameter(stdin, "HOST_NAME"))
+    .filter((name) => !dropped.includes(name));
+  const wanted = entries.map(({ host }) => host.name);
+  const differing = [
+    ...inState.filter((name) => !wanted.includes(name)),
+    ...wanted.filter((name) => !inState.includes(name)),
+  ];
+  if (differing.length > 0) {
+    throw new Failure(
+      `the settings and the last run differ in these hosts: ${differing.join(", ")}; nothing was changed\n  fix: run \`pulumi up\`, or undo that change of the settings`,
+    );
+  }
+  return { clusterId: parameter(teardowns[0] ?? "", "CLUSTER_ID"), entries };
+}
+
+/**
+ * Hosts only know of a run while one of its steps is there, but the state has the operations that Pulumi has begun.
+ *
+ * @param exported what `pulumi stack export` prints.
+ * @throws Failure if it has any.
+ */
+export function refuseRunUnderWay(exported: string): void {
+  const { deployment } = JSON.parse(exported) as {
+    deployment?: { pending_operations?: readonly unknown[] };
+  };
+  if ((deployment?.pending_operations ?? []).length === 0) return;
+  throw new Failure(
+    "a run of Pulumi is under way, or was killed; nothing was changed\n  fix: wait until it has ended; if it was killed, run `pulumi cancel`, `pulumi refresh --clear-pending-creates` and `pulumi up`",
+  );
+}

@@ -1,0 +1,156 @@
+import {
+  etcdMembersOf,
+  loadBalancerHostsOf,
+  majorityOf,
+  managedLoadBalancerOf,
+  nodesOf,
+} from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { Failure, TimedOut } from "../../shared/terminal/failure";
+import type { Answers, HostFacts } from "./facts";
+
+/** Whether a part of the cluster works. `unknown`: its host (a worker: the API) does not answer, or it is unread. */
+export type State = "up" | "down" | "unknown" | "maintenance";
+
+/** A part of the cluster. */
+export interface Part {
+  readonly name: string;
+  readonly state: State;
+  /** Only there if its state is unknown because it, or its host, has accepted the connection and has not answered in time. */
+  readonly unread?: true;
+}
+
+/** A load balancer that the product has installed. */
+export interface LoadBalancerPart extends Part {
+  readonly hasVirtualIp: boolean;
+}
+
+/** Whether a part works. */
+export const isUp = ({ state }: Part): boolean => state === "up";
+
+/** An etcd member. */
+export interface EtcdPart extends Part {
+  readonly leader: boolean;
+  readonly version?: string | undefined;
+  /** The size of its database; it refuses writes at its quota. */
+  readonly bytes?: number | undefined;
+  readonly quotaBytes?: number | undefined;
+}
+
+/** A Node. */
+export interface NodePart extends Part {
+  /** The kubelet's version. */
+  readonly version?: string | undefined;
+}
+
+/** The cluster, in the order in which a request passes it. */
+export interface Cluster {
+  readonly loadBalancers: readonly LoadBalancerPart[];
+  /** Whether the API answers at its endpoint. */
+  readonly apiAnswers: boolean;
+  /** Only there if the API has not answered in time, although nothing shows that it is down. */
+  readonly apiUnread?: true;
+  /** `up`: its API server is ready. */
+  readonly apiServers: readonly Part[];
+  /** None with an existing etcd. */
+  readonly etcd: readonly EtcdPart[];
+  /** Control planes and workers. `up`: Ready. */
+  readonly nodes: readonly NodePart[];
+}
+
+/** Names in a text: at most ten, and how many more there are. */
+export function namesOf(parts: readonly { readonly name: string }[]): string {
+  const names = parts.map(({ name }) => name);
+  const more = names.length > 10 ? ` and ${names.length - 10} more` : "";
+  return `${names.slice(0, 10).join(", ")}${more}`;
+}
+
+/** What a host has answered; nothing if it has not. */
+export function factsOf(answers: Answers, name: string): HostFacts {
+  const answer = answers.get(name);
+  return answer === undefined || answer instanceof Failure ? {} : answer;
+}
+
+/** Whether a host has accepted the login, and then has not answered in time. */
+export function isSlowHost(answer: HostFacts | Failure | undefined): boolean {
+  return answer instanceof TimedOut && answer.hasBegun;
+}
+
+/** Whether the API is known not to answer. */
+export function isApiDown({ apiAnswers, apiUnread }: Cluster): boolean {
+  return !apiAnswers && apiUnread === undefined;
+}
+
+/** Combines the stack file with what the hosts have answered. */
+export function clusterOf(spec: Spec, answers: Answers): Cluster {
+  const needsKeepalived = managedLoadBalancerOf(spec)?.virtualIp !== undefined;
+  const nodes = [...answers.keys()].map((name) => factsOf(answers, name).nodes).find(Boolean);
+  const isSlow = (name: string, reading: keyof HostFacts): boolean =>
+    factsOf(answers, name).slow?.includes(reading) === true;
+  const part = (
+    { name, maintenance }: { readonly name: string; readonly maintenance: boolean },
+    works: boolean | undefined,
+    isUnread: boolean,
+  ): Part => {
+    const answer = answers.get(name);
+    if (maintenance) return { name, state: "maintenance" };
+    if (isUnread || isSlowHost(answer)) return { name, state: "unknown", unread: true };
+    if (answer instanceof Failure) return { name, state: "unknown" };
+    return { name, state: works ? "up" : "down" };
+  };
+  const members = etcdMembersOf(spec);
+  const hasLeader = ({ name }: { readonly name: string }): boolean =>
+    ["leader", "follower"].includes(factsOf(answers, name).etcd?.role ?? "");
+  // A member that starts without a majority accepts connections and never answers, and so do the API servers. They are not slow, but down.
+  const unreadMembers = members.filter(
+    (host) => part(host, false, isSlow(host.name, "etcd")).unread,
+  );
+  const isEtcdLost =
+    members.length > 0 &&
+    nodes === undefined &&
+    !members.some(hasLeader) &&
+    unreadMembers.length < majorityOf(members.length);
+  const etcd = members.map((host) => {
+    const { etcd: seen } = factsOf(answers, host.name);
+    return {
+      ...part(host, hasLeader(host), !isEtcdLost && isSlow(host.name, "etcd")),
+      leader: seen?.role === "leader",
+      version: seen?.version,
+      bytes: seen?.bytes,
+      quotaBytes: seen?.quotaBytes ?? undefined,
+    };
+  });
+  const apiServers = spec.controlPlanes.map((host) => {
+    const lacksEtcd =
+      isEtcdLost || etcd.some(({ name, state }) => name === host.name && state === "down");
+    const isUnread = !lacksEtcd && isSlow(host.name, "apiServerReady");
+    return part(host, factsOf(answers, host.name).apiServerReady, isUnread);
+  });
+  const askers = apiServers.filter(({ name }) => Object.keys(factsOf(answers, name)).length > 0);
+  const apiUnread =
+    nodes === undefined &&
+    !isEtcdLost &&
+    apiServers.some((one) => isUp(one) || one.unread) &&
+    (askers.length === 0 || askers.some(({ name }) => isSlow(name, "nodes")));
+  return {
+    loadBalancers: loadBalancerHostsOf(spec).map((host) => {
+      const { loadBalancer: seen } = factsOf(answers, host.name);
+      const works = seen?.answers && (seen.keepalived || !needsKeepalived);
+      const hasVirtualIp = seen?.virtualIp === true;
+      return { ...part(host, works, isSlow(host.name, "loadBalancer")), hasVirtualIp };
+    }),
+    apiAnswers: nodes !== undefined,
+    ...(apiUnread && { apiUnread }),
+    apiServers,
+    etcd,
+    nodes: nodesOf(spec).map(({ name, maintenance }) => {
+      const node = nodes?.find((one) => one.name === name);
+      const known = node?.ready === true ? "up" : "down";
+      return {
+        name,
+        state: maintenance ? "maintenance" : nodes === undefined ? "unknown" : known,
+        version: node?.version.replace(/^v/, ""),
+      };
+    }),
+  };
+}

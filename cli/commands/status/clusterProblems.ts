@@ -1,0 +1,71 @@
+import path from "node:path";
+
+import { packageFolder } from "../../shared/terminal/packageFolder";
+
+/**
+ * What can be wrong with a running cluster: the name of each problem and its meaning, in the order in which they are reported.
+ * `kubeadm-ha status` shows these names, alerts have them, and docs/runbooks.md has a section for each.
+ */
+export const clusterProblems = {
+  ApiUnavailable: "The Kubernetes API does not answer at its endpoint.",
+  HostUnreachable: "A host does not answer.",
+  LoadBalancerDown: "A load balancer does not answer, or cannot take over the virtual IP.",
+  VirtualIpMissing: "No load balancer has the virtual IP.",
+  VirtualIpDuplicate: "Several load balancers have the virtual IP.",
+  LoadBalancerServerDown: "A load balancer does not reach an API server that is ready.",
+  ApiServerDown: "The API server on a control plane is not ready.",
+  EtcdNoMajority: "etcd has no leader, because a majority of its members does not work.",
+  EtcdMemberDown: "An etcd member does not work. The others are still a majority.",
+  EtcdSpaceLow: "etcd's database has almost reached its quota, or has reached it.",
+  ControllerManagerMissing: "No controller manager is the leader.",
+  SchedulerMissing: "No scheduler is the leader.",
+  KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
+  NodeNotReady: "A node is not Ready.",
+  NodeUnderPressure: "A node lacks disk space, memory or process ids.",
+  KubeletUnreachable: "An API server does not reach the kubelet of a node that is Ready.",
+  NodeNetworkDown: "A node is Ready, but has no working pod of the pod network or of kube-proxy.",
+  PodsUnreachable: "A node is Ready, but the pod network does not carry packets to it and back.",
+  DnsDown: "No CoreDNS pod is ready.",
+  PodRestarting: "A pod of the control plane, of DNS or of the network starts again and again.",
+  PodsNotScheduled: "Pods wait for a scheduler that does not look at them.",
+  NoNodeForPods: "Pods wait, and no node accepts ordinary pods.",
+  ApiServiceUnavailable: "An aggregated API does not answer, so no namespace can be deleted.",
+  ContainerdDropInConflict:
+    "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
+  StaticPodDuplicate:
+    "A static pod has a second manifest, which the kubelet may run in place of the stack's.",
+  CertificateExpiresSoon:
+    "A certificate on a control plane or etcd host expires within 21 days, or a kubelet gets no new one.",
+  BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",
+  LastRunFailed:
+    "The last run of Pulumi has failed, so the cluster may differ from its stack file.",
+  ProbeFailed: "Test pods do not start, or do not reach each other, a Service or DNS.",
+  StatusIncomplete: "A part of the cluster could not be read, so it is unknown whether it works.",
+} as const;
+
+/** Problems that take some time to see. Only alerts are about them: `kubeadm-ha status` looks once. */
+export const lastingProblems = {
+  ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
+  ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
+  ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
+  EtcdDiskSlow: "An etcd member waits for its disk.",
+  EtcdLeaderUnstable: "etcd elects a new leader again and again.",
+  DiskSpaceLow: "A file system has less than 10 % of its space left.",
+  ClockWrong: "A host's clock is not synchronized.",
+  MetricsOutdated: "A host does not update its metrics about certificates and backups.",
+  MaintenanceDue: "Updates, restarts of services or a reboot have waited for three days.",
+} as const;
+
+/** The name of a problem that `kubeadm-ha status` shows. */
+export type ClusterProblem = keyof typeof clusterProblems;
+
+/** The name of a problem that has an alert: any. */
+export type AlertName = ClusterProblem | keyof typeof lastingProblems;
+
+/** The path of the runbooks from the current folder: in a user's project, they are below node_modules. */
+export const runbooksFile: string = path.relative("", path.join(packageFolder, "docs/runbooks.md"));
+
+/** The section of a problem in the documentation. */
+export function runbookOf(problem: AlertName, page = runbooksFile): string {
+  return `${page}#${problem.toLowerCase()}`;
+}

@@ -1,0 +1,52 @@
+import type { Command } from "commander";
+
+import { loginsAtOnce } from "../../shared/hosts/sshClient";
+import { chooseStack } from "../../shared/project/configuration";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { secondsIn } from "../../shared/terminal/timeSpan";
+import type * as Report from "./report";
+
+const exitStatus = { healthy: 0, degraded: 1, unavailable: 2, failed: 3 } as const;
+
+/** The exit status after an error. */
+export const failed: number = exitStatus.failed;
+
+/** `kubeadm-ha status`. */
+export function createCommand(): Command {
+  return stackCommand("status", {
+    summary: "show the state of the cluster, and what is wrong",
+    description: "Shows the state of the cluster, and what is wrong. It changes nothing.",
+    examples: [
+      ["status --stack prod", "look at a cluster"],
+      ["status --wait 10m --probe", "wait until it is healthy, and run the smoke test"],
+      ["status --json", "for scripts"],
+    ],
+    exitStatus:
+      "0 healthy, 1 degraded, 2 the Kubernetes API is unavailable, 3 the command has failed",
+  })
+    .option(
+      "--all-workers",
+      `look for waiting updates and wrong drop-ins of containerd on all workers, not only on the first ${loginsAtOnce}`,
+    )
+    .option("--json", "print it as JSON")
+    .option("--metrics", "print its problems and waiting updates as metrics for Prometheus")
+    .option(
+      "--probe",
+      "also run the smoke test, with test pods on all nodes, which are deleted again",
+    )
+    .option("--wait <time>", "wait until the cluster is healthy, for example 90s or 10m")
+    .action(run);
+}
+
+async function run(options: Report.StatusOptions): Promise<void> {
+  if (options.json && options.metrics) throw new Failure("use either --json or --metrics");
+  const wait = options.wait === undefined ? 0 : secondsIn(options.wait, "--wait") * 1000;
+  // Pulumi needs about as long to read the stack as Node.js needs to load the rest of this command, so both work at the same time.
+  const chosen = chooseStack(options);
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- An import would load it before Pulumi has started.
+  const { report } = require("./report") as typeof Report;
+  const { text, state } = await report(options, chosen, wait);
+  // At once: a request to the internet may still be looking for its server.
+  process.stdout.write(text, () => process.exit(exitStatus[state]));
+}

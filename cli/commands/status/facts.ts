@@ -1,0 +1,146 @@
+import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
+import type { Failure } from "../../shared/terminal/failure";
+
+/** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. */
+export interface HostFacts {
+  /** Only there while a run, a maintenance, a backup or a drill changes the host. */
+  readonly changing?: true;
+  /** The readings that have reached their time limit, although nothing has refused the connection. */
+  readonly slow?: readonly (keyof HostFacts)[];
+  readonly loadBalancer?: {
+    /** Whether HAProxy or nginx answers. */
+    readonly answers: boolean;
+    /** Whether keepalived runs. */
+    readonly keepalived: boolean;
+    readonly virtualIp: boolean;
+    /** The API servers that HAProxy sees down; `null` if it does not say. */
+    readonly down: readonly string[] | null;
+  };
+  readonly apiServerReady?: boolean;
+  /** Only there with an existing etcd, if the API server passes all checks that are not about etcd. */
+  readonly readyApartFromEtcd?: true;
+  /** All Nodes, if the API answers this host at the endpoint. */
+  readonly nodes?: readonly NodeFacts[];
+  /** The leases in kube-system. This and the other lists below are read from the API server on this host. */
+  readonly leases?: readonly LeaseFacts[];
+  /** The pods of the control plane, DNS and the network, without those that have ended or are being deleted. */
+  readonly pods?: readonly PodFacts[];
+  /** Pods that the scheduler has not looked at, and how many seconds ago they were created. */
+  readonly waitingPods?: readonly { readonly name: string; readonly age: number }[];
+  /** Ordinary pods that the scheduler cannot place, as `namespace/name`. */
+  readonly unplacedPods?: readonly string[];
+  /** By node: whether this host reaches it through the pod network. Empty with a network that has no address to ask. */
+  readonly podsReached?: Readonly<Record<string, boolean>>;
+  /** The nodes that count as not reached only because of IPv6. */
+  readonly reachedOnlyByIpv4?: readonly string[];
+  /** By node: how many seconds ago its kubelet started, the last four times at most, the newest first. */
+  readonly kubeletStarts?: Readonly<Record<string, readonly number[]>>;
+  /** How often systemd has started this host's kubelet again since its last deliberate start. Only there if the host was asked for it. */
+  readonly kubeletCrashes?: number;
+  /** By node: the HTTP status of a request through the API server to its kubelet; 0 without an answer. */
+  readonly kubelets?: Readonly<Record<string, number>>;
+  /** The nodes whose requests for serving certificates get no certificate. Only there if control planes approve them. */
+  readonly unapprovedKubelets?: readonly string[];
+  /** The APIServices that are not available, for how many seconds, and what their condition says. */
+  readonly unavailableApis?: readonly {
+    readonly name: string;
+    readonly age: number;
+    readonly why: string;
+  }[];
+  /** Only there if the host was asked for it. */
+  readonly keyReplacement?: KeyReplacementFacts;
+  readonly etcd?: {
+    readonly version: string;
+    readonly role: "leader" | "follower" | "learner" | "leaderless";
+    readonly bytes: number;
+    /** Before etcd 3.6 it is not known. */
+    readonly quotaBytes: number | null;
+    /** Alarms, for example. */
+    readonly errors: readonly string[];
+  };
+  /** The time of etcd's newest backup, in seconds since 1970; `null` if there is none. */
+  readonly newestBackup?: number | null;
+  /** When the first of the host's certificates expires, in seconds since 1970. */
+  readonly certificatesExpire?: number;
+  /** Only there if the host was asked for it. */
+  readonly waiting?: WaitingFacts;
+  /** What is wrong with a node's drop-ins for containerd. It comes with `waiting`, for which workers are asked too. */
+  readonly dropInProblem?: string;
+  /** Further files that define one of the stack's static pods, with paths that are quoted for the shell. Only there if there are any. */
+  readonly secondManifests?: readonly { readonly pod: string; readonly file: string }[];
+}
+
+/** What the cluster has recorded of its last replacement of keys. */
+export interface KeyReplacementFacts {
+  /** The last phase that has ended. */
+  readonly phase: ReplacementPhase | "none";
+  readonly keys: readonly ReplaceableKey[];
+  /** The pods that may depend on an old key, as `namespace/name`. */
+  readonly pods: readonly string[];
+}
+
+/** What waits for `kubeadm-ha maintenance` on a host. */
+export interface WaitingFacts {
+  /** The packages whose update the system holds back. */
+  readonly updates: readonly string[];
+  /** The cluster's services that run with a replaced program or library, or with former settings. */
+  readonly restarts: readonly string[];
+  readonly reboot: boolean;
+}
+
+/** A Node, as the API describes it. */
+export interface NodeFacts {
+  readonly name: string;
+  /** The kubelet's, such as `v1.37.2`. */
+  readonly version: string;
+  readonly ready: boolean;
+  /** Only there if the pod network says that it does not work on this node. */
+  readonly networkUnavailable?: true;
+  /** Which of the conditions `DiskPressure`, `MemoryPressure` and `PIDPressure` hold. Only there if any does. */
+  readonly pressure?: readonly string[];
+  /** What keeps ordinary pods away: `cordoned`, or `taint KEY`. */
+  readonly closedBy?: string;
+}
+
+/** A lease, which a leader renews. */
+export interface LeaseFacts {
+  readonly name: string;
+  /** Seconds since it was renewed. */
+  readonly age: number | null;
+  /** For how long it holds. */
+  readonly seconds: number | null;
+  /** Only there for the cluster's lock: who has it, and since when, in ISO 8601. */
+  readonly holder?: string | null;
+  readonly since?: string | null;
+}
+
+/** A pod. The restarts and times are those of its container with the most restarts. */
+export interface PodFacts {
+  /** `namespace/name`. */
+  readonly name: string;
+  /** `kube-dns`, the name of its DaemonSet, or a component of the control plane. */
+  readonly app: string | null;
+  readonly node: string | null;
+  readonly ready: boolean;
+  /** Why a container does not run, such as `CrashLoopBackOff`. */
+  readonly waitsFor: string | null;
+  readonly restarts: number;
+  /** Seconds since it started; `null` if it does not run. */
+  readonly runsFor: number | null;
+  /** For how many seconds it ran the time before. */
+  readonly ranFor: number | null;
+}
+
+/** What hosts have answered, by name: their facts, or why there are none. Hosts in maintenance are not asked. */
+export type Answers = ReadonlyMap<string, HostFacts | Failure>;
+
+/** Reads what `observe` has printed: an object in each line. */
+export function factsIn(printed: string): HostFacts {
+  const lines = printed.split("\n").filter(Boolean);
+  const parts = lines.map((line) => JSON.parse(line) as HostFacts);
+  const slow = parts.flatMap((part) => part.slow ?? []);
+  return Object.assign({}, ...parts, slow.length > 0 && { slow }) as HostFacts;
+}
+
+/** By node: how often systemd has started its kubelet again since somebody last started it on purpose. */
+export type KubeletCrashes = ReadonlyMap<string, number>;

@@ -1,0 +1,243 @@
+import { podNetworkOf } from "../../../components/network/podNetwork";
+import { duration } from "../../shared/terminal/duration";
+import { Failure } from "../../shared/terminal/failure";
+import { factsOf, isUp, namesOf, type Part } from "./cluster";
+import type { ClusterProblem } from "./clusterProblems";
+import { isEnabled, type Leader } from "./expected";
+import type { PodFacts } from "./facts";
+import { kubeletLoops, podLoops } from "./restarts";
+import type { Seen } from "./seen";
+
+/** In seconds. */
+const limits = {
+  /** For how long a lease holds by default. Another component gets as long again to take over one that has ended. */
+  lease: 15,
+  /** For how long a pod may wait for the scheduler. */
+  scheduling: 60,
+};
+
+/** For each problem of leaders, kubelets and pods, the texts about it. What only follows from another problem is left out. */
+export const kubernetesRules = {
+  ControllerManagerMissing: (seen) => withoutLeader(seen, "kube-controller-manager"),
+  SchedulerMissing: (seen) => withoutLeader(seen, "kube-scheduler"),
+  KubeletRestarting(seen) {
+    const names = [...restartingKubelets(seen)].map((name) => ({ name }));
+    return names.length === 0 ? [] : [`the kubelet starts again and again on ${namesOf(names)}`];
+  },
+  KubeletUnreachable(seen) {
+    const nodes = readyNodes(seen);
+    const failures = [...seen.readings.kubelets].flatMap(([server, codes]) =>
+      [...groupsBy(nodes, ({ name }) => reasonOf(codes[name]))].map(([reason, missed]) => ({
+        name: server,
+        text: `the kubelet of ${namesOf(missed)} (${reason})`,
+      })),
+    );
+    return [...groupsBy(failures, ({ text }) => text)].map(
+      ([text, servers]) => `the API server on ${namesOf(servers)} does not reach ${text}`,
+    );
+  },
+  NodeNetworkDown(seen) {
+    const missing = missingDaemons(seen);
+    const others = workingNodes(seen).filter(
+      ({ name }) =>
+        seen.readings.nodes?.find((node) => node.name === name)?.networkUnavailable === true &&
+        !missing.some((one) => one.name === name),
+    );
+    const texts = groupsBy(
+      missing,
+      ({ app, pod }) =>
+        `${app} ${pod === undefined ? "has no pod" : `is not ready${reasonsOf([pod])}`}`,
+    );
+    return [
+      ...[...texts].map(([text, nodes]) => `${text} on ${namesOf(nodes)}`),
+      ...(others.length === 0
+        ? []
+        : [`the pod network reports that it is unavailable on ${namesOf(others)}`]),
+    ];
+  },
+  DnsDown(seen) {
+    const pods = failedDns(seen);
+    if (pods === undefined) return [];
+    return [
+      pods.length === 0 ? "there is no CoreDNS pod" : `no CoreDNS pod is ready${reasonsOf(pods)}`,
+    ];
+  },
+  PodRestarting(seen) {
+    const { spec, cluster, readings } = seen;
+    const reported = new Set([
+      ...missingDaemons(seen).map(({ pod }) => pod),
+      ...(failedDns(seen) ?? []),
+    ]);
+    const working = new Set(workingNodes(seen).map(({ name }) => name));
+    // The other pods of a control plane fail with its etcd member.
+    if (spec.etcd.topology === "stacked")
+      cluster.etcd.filter((one) => !isUp(one)).forEach(({ name }) => working.delete(name));
+    const pods = refusesWrites(seen)
+      ? []
+      : (readings.pods ?? []).filter(
+          (pod) => podLoops(pod) && working.has(pod.node ?? "") && !reported.has(pod),
+        );
+    return [...groupsBy(pods, ({ app, name }) => app ?? name)].map(([app, own]) => {
+      const places = own.map(({ node, restarts }) => ({
+        name: `${node ?? ""} (${restarts} restarts)`,
+      }));
+      return `${app} starts again and again on ${namesOf(places)}`;
+    });
+  },
+  PodsNotScheduled(seen) {
+    if (refusesWrites(seen) || withoutLeader(seen, "kube-scheduler").length > 0) return [];
+    const pods = (seen.readings.waitingPods ?? []).filter(({ age }) => age > limits.scheduling);
+    if (pods.length === 0) return [];
+    const longest = pods.reduce((most, { age }) => Math.max(most, age), 0);
+    return [
+      `the scheduler has not looked at pods for up to ${duration(longest * 1000)}: ${namesOf(pods)}`,
+    ];
+  },
+} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+
+/** The names of the nodes whose kubelets are in a restart loop, Ready or not. */
+export function restartingKubelets({
+  answers,
+  cluster,
+  readings,
+  kubeletCrashes,
+}: Pick<Seen, "answers" | "cluster" | "readings" | "kubeletCrashes">): ReadonlySet<string> {
+  const codes = [...readings.kubelets.values()];
+  const starts = new Map(Object.entries(readings.kubeletStarts ?? {}));
+  const loops = ({ name, state }: Part): boolean =>
+    state !== "maintenance" &&
+    !(answers.get(name) instanceof Failure) &&
+    kubeletLoops(
+      starts.get(name) ?? [],
+      codes.every((own) => reasonOf(own[name]) === undefined),
+      kubeletCrashes.get(name),
+    );
+  return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
+}
+
+/** The text about kubelets that get no new serving certificate. Theirs is missing, or will expire. */
+export function unapprovedKubelets({ cluster, readings }: Seen): readonly string[] {
+  const nodes = cluster.nodes.filter(
+    ({ name, state }) => state !== "maintenance" && readings.unapprovedKubelets?.includes(name),
+  );
+  if (nodes.length === 0) return [];
+  return [
+    `the kubelet of ${namesOf(nodes)} gets no new serving certificate (\`kubectl describe csr\` says why)`,
+  ];
+}
+
+function withoutLeader(seen: Seen, leader: Leader): readonly string[] {
+  const { age = null, seconds = null } = seen.readings.leases.get(leader) ?? {};
+  // A leader that ends sets the lease's time to one second.
+  const limit = Math.max(seconds ?? 0, limits.lease) + limits.lease;
+  if (age === null || age <= limit || refusesWrites(seen)) return [];
+  return [
+    `no ${leader} has renewed the leader's lease for ${age < 120 ? `${age} s` : duration(age * 1000)}`,
+  ];
+}
+
+/** With a full etcd no lease is renewed, and no pod is placed. */
+function refusesWrites({ answers, cluster }: Seen): boolean {
+  return cluster.etcd.some(({ name }) =>
+    factsOf(answers, name).etcd?.errors.some((text) => text.includes("NOSPACE")),
+  );
+}
+
+/** The nodes that are Ready, and of which no other problem is known. */
+function readyNodes(seen: Seen): readonly Part[] {
+  const { apiServers, nodes } = seen.cluster;
+  const restarting = restartingKubelets(seen);
+  // The kubelet of a control plane uses the API server there.
+  const troubled = new Set(apiServers.filter((one) => !isUp(one)).map(({ name }) => name));
+  return nodes.filter((one) => isUp(one) && !troubled.has(one.name) && !restarting.has(one.name));
+}
+
+/** The Ready nodes without a known problem whose kubelets answer an API server. The others may not report the state of their pods. */
+function workingNodes(seen: Seen): readonly Part[] {
+  const codes = [...seen.readings.kubelets.values()];
+  return readyNodes(seen).filter(
+    ({ name }) => codes.length === 0 || codes.some((own) => reasonOf(own[name]) === undefined),
+  );
+}
+
+/** The working nodes on which nothing is known to be wrong with the pods of the pod network. */
+export function networkedNodes(seen: Seen): readonly Part[] {
+  const missing = new Set(missingDaemons(seen).map(({ name }) => name));
+  return workingNodes(seen).filter(({ name }) => !missing.has(name));
+}
+
+/** Why a request to a kubelet has failed; nothing if it has not, or was not made. */
+function reasonOf(code: number | undefined): string | undefined {
+  if (code === undefined || code === 200) return undefined;
+  if (code === 0) return "no answer";
+  return code === 401 || code === 403 ? "access denied" : `HTTP status ${code}`;
+}
+
+/** A node without a ready pod of a DaemonSet. */
+interface MissingDaemon {
+  readonly name: string;
+  readonly app: string;
+  readonly pod: PodFacts | undefined;
+}
+
+function missingDaemons(seen: Seen): readonly MissingDaemon[] {
+  const {
+    spec,
+    ownNetwork,
+    readings: { pods },
+  } = seen;
+  if (pods === undefined) return [];
+  const { daemonSets, needsKubeProxy } = podNetworkOf(spec);
+  // Another pod network may replace kube-proxy.
+  const hasProxy =
+    isEnabled(spec, "proxy") && (needsKubeProxy || pods.some(({ app }) => app === "kube-proxy"));
+  const everywhere = [...daemonSets, ...(hasProxy ? ["kube-proxy"] : [])];
+  const onNodes = groupsBy(pods, ({ node }) => node ?? undefined);
+  const nodes = workingNodes(seen);
+  return [...new Set([...everywhere, ...ownNetwork])].flatMap((app) =>
+    nodes.flatMap(({ name }) => {
+      const own = onNodes.get(name)?.filter((pod) => pod.app === app) ?? [];
+      // A DaemonSet of the user's manifest may be meant for some nodes only.
+      const isFine = own.length === 0 ? !everywhere.includes(app) : own.some(({ ready }) => ready);
+      return isFine ? [] : [{ name, app, pod: own[0] }];
+    }),
+  );
+}
+
+/** The pods of CoreDNS if none of them is ready, unless the problems of their nodes or of the scheduler explain that. */
+function failedDns(seen: Seen): readonly PodFacts[] | undefined {
+  const pods = seen.readings.pods?.filter(({ app }) => app === "kube-dns");
+  if (pods === undefined || !isEnabled(seen.spec, "dns") || pods.some(({ ready }) => ready))
+    return undefined;
+  const working = new Set(networkedNodes(seen).map(({ name }) => name));
+  const follows = ({ node }: PodFacts): boolean =>
+    node === null
+      ? working.size === 0 || withoutLeader(seen, "kube-scheduler").length > 0
+      : !working.has(node) &&
+        seen.cluster.nodes.some(({ name, state }) => name === node && state !== "maintenance");
+  return pods.length > 0 && pods.every(follows) ? undefined : pods;
+}
+
+/** Why pods do not run, in brackets; nothing if that is unknown. */
+function reasonsOf(pods: readonly PodFacts[]): string {
+  const reasons = new Set(
+    pods.flatMap(({ node, waitsFor }) => (node === null ? "not scheduled" : (waitsFor ?? []))),
+  );
+  return reasons.size === 0 ? "" : ` (${[...reasons].join(", ")})`;
+}
+
+/** Items by their key. Those without one are left out. */
+export function groupsBy<T>(
+  items: readonly T[],
+  keyOf: (item: T) => string | undefined,
+): ReadonlyMap<string, readonly T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key === undefined) continue;
+    const group = groups.get(key) ?? [];
+    group.push(item);
+    groups.set(key, group);
+  }
+  return groups;
+}

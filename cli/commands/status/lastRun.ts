@@ -1,0 +1,37 @@
+import type { Stack } from "../../shared/project/stack";
+import { Failure } from "../../shared/terminal/failure";
+
+/** The last run of Pulumi that was meant to change the cluster. */
+export interface LastRun {
+  readonly command: "up" | "destroy";
+  readonly failed: boolean;
+  readonly ended: Date;
+}
+
+/** An entry of `pulumi stack history --json`. One that is under way has no end. */
+interface Entry {
+  readonly kind: string;
+  readonly result?: string;
+  readonly endTime?: string;
+}
+
+/** The last run that has ended: nothing if there is none, `unknown` if Pulumi cannot read its history. */
+export async function lastRunOf(
+  stack: Pick<Stack, "history">,
+): Promise<LastRun | "unknown" | undefined> {
+  let entries: readonly Entry[];
+  try {
+    entries = JSON.parse(await stack.history()) as readonly Entry[];
+  } catch (error) {
+    if (error instanceof Failure || error instanceof SyntaxError) return "unknown";
+    throw error;
+  }
+  // A refresh or an import neither breaks nor repairs anything on the hosts.
+  const last = entries.find(
+    ({ kind, result = "" }) =>
+      ["update", "destroy"].includes(kind) && ["succeeded", "failed"].includes(result),
+  );
+  if (last?.endTime === undefined) return undefined;
+  const command = last.kind === "update" ? "up" : "destroy";
+  return { command, failed: last.result === "failed", ended: new Date(last.endTime) };
+}

@@ -1,0 +1,161 @@
+import { holderText } from "../../../components/lock/holder";
+import { duration } from "../../shared/terminal/duration";
+import { behindLines } from "./behind";
+import { isUp, namesOf, type Part, type State } from "./cluster";
+import { keyReplacementLines } from "./keyReplacement";
+import { isPartial } from "./probe";
+import type { Status } from "./status";
+import type { Waiting } from "./waiting";
+
+/** Gives a text a color. */
+export type Paint = (color: "green" | "yellow" | "red" | "dim", text: string) => string;
+
+const colors = { healthy: "green", degraded: "yellow", unavailable: "red" } as const;
+
+/**
+ * A status as text, in the order in which a request passes the cluster: a line for everything in a layer that works, and one for each
+ * other state.
+ */
+export function picture(status: Status, now: Date, paint: Paint): string {
+  const { newestBackup, certificatesExpire, newerPatch, probe, unchecked } = status;
+  const until = (time: string): number => Date.parse(time) - now.getTime();
+  const validity = (left: number): string => (left > 0 ? `valid for ${duration(left)}` : "expired");
+  const title = paint(colors[status.state], `${status.name} is ${status.state}`);
+  const lines = [
+    `${title}  ${status.endpoint}`,
+    "",
+    ...layersOf(status, paint),
+    ...row("under way", status.operation ? [paint("yellow", holderText(status.operation))] : []),
+    ...row("behind", behindLines(status.behind ?? [])),
+    ...(newestBackup === null ? [] : row("backup", [`${duration(-until(newestBackup))} ago`])),
+    ...(certificatesExpire === null
+      ? []
+      : row("certificates", [validity(until(certificatesExpire))])),
+    ...(status.keyReplacement === undefined
+      ? []
+      : row("keys", keyReplacementLines(status.keyReplacement))),
+    ...(newerPatch === null ? [] : row("upgrade", [`Kubernetes ${newerPatch} is available`])),
+    ...row("version", status.warnings?.map(({ problem }) => paint("yellow", problem)) ?? []),
+    ...(status.waiting === undefined
+      ? []
+      : row("maintenance", waitingLines(status.waiting, paint))),
+    ...(probe === null
+      ? []
+      : row("probe", [
+          probe.failure === null
+            ? `passed ${isPartial(probe) ? "only in part " : ""}on ${probe.host}`
+            : paint("red", `failed on ${probe.host}`),
+          ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n")),
+        ])),
+    ...row("not checked", [unchecked.length === 0 ? "" : paint("yellow", unchecked.join(", "))]),
+    ...problemsOf(status, paint),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+function layersOf({ loadBalancers, apiServers, etcd, nodes }: Status, paint: Paint): string[] {
+  const isControlPlane = ({ name }: Part): boolean => apiServers.some((one) => one.name === name);
+  const workers = nodes.filter((node) => !isControlPlane(node));
+  const layer = <P extends Part>(
+    label: string,
+    parts: readonly P[],
+    down: string,
+    describe: (up: readonly P[]) => string,
+  ): string[] => {
+    const others = (state: State, word: string, color: "red" | "dim"): string => {
+      const found = parts.filter((part) => part.state === state);
+      return found.length === 0 ? "" : paint(color, `${namesOf(found)}: ${word}`);
+    };
+    const up = parts.filter(({ state }) => state === "up");
+    return row(label, [
+      up.length === 0 ? "" : describe(up),
+      others("down", down, "red"),
+      others("unknown", "unknown", "red"),
+      others("maintenance", "in maintenance", "dim"),
+    ]);
+  };
+  return [
+    ...layer("load balancers", loadBalancers, "down", (up) => {
+      const noted = up.map((one) => noteOf(one, one.hasVirtualIp, "virtual IP"));
+      return `${namesOf(noted)}: up`;
+    }),
+    ...layer("control planes", apiServers, "not ready", (up) => {
+      const own = nodes.filter(({ name }) => up.some((one) => one.name === name));
+      return `${namesOf(up)}: ready${versions(own)}`;
+    }),
+    ...(etcd.length === 0 ? row("etcd", [existingEtcd(apiServers.filter(isUp))]) : []),
+    ...layer("etcd", etcd, "down", (up) => {
+      const used = size(Math.max(...up.map(({ bytes = 0 }) => bytes)));
+      const quota = up.find(({ quotaBytes }) => quotaBytes !== undefined)?.quotaBytes;
+      const noted = up.map((one) => noteOf(one, one.leader, "leader"));
+      const of = quota === undefined ? "" : ` of ${size(quota)}`;
+      return `${namesOf(noted)}: ${used}${of}${versions(up)}`;
+    }),
+    ...layer(
+      "workers",
+      workers,
+      "not Ready",
+      (up) => `${up.length} of ${workers.length} Ready${versions(up)}`,
+    ),
+  ];
+}
+
+/** A line for all hosts where the same is waiting, and lines for those that were not looked at. */
+function waitingLines({ hosts, unchecked, skipped }: Waiting, paint: Paint): string[] {
+  const texts = hosts.map(({ name, updates, restarts, reboot }) => {
+    const parts = [
+      updates.length > 0 && `update ${updates.join(", ")}`,
+      restarts.length > 0 && `restart ${restarts.join(", ")}`,
+      reboot && "reboot",
+    ];
+    return { name, text: parts.filter(Boolean).join("; ") };
+  });
+  const lines = [...new Set(texts.map(({ text }) => text))]
+    .filter((text) => text !== "")
+    .map((text) => `${namesOf(texts.filter((one) => one.text === text))}: ${text}`);
+  const about = (names: readonly string[], text: string): string =>
+    names.length === 0 ? "" : paint("dim", `${namesOf(names.map((name) => ({ name })))}: ${text}`);
+  return [
+    ...lines,
+    lines.length === 0 ? "" : paint("yellow", "this waits for `kubeadm-ha maintenance`"),
+    about(unchecked, "not checked for updates"),
+    about(skipped, "only checked for updates with --all-workers"),
+  ];
+}
+
+/** An etcd without members in the stack is the user's. An API server is only ready while etcd serves it. */
+function existingEtcd(ready: readonly Part[]): string {
+  const serves = ready.length === 0 ? "" : `serves ${namesOf(ready)}; `;
+  return `${serves}its members and backups are yours, and not checked`;
+}
+
+/** Lines with a label in front of the first one. Empty ones are left out. */
+function row(label: string, texts: readonly string[]): string[] {
+  const lines = texts.filter((text) => text !== "");
+  return lines.map((text, i) => `  ${(i === 0 ? label : "").padEnd(14)}  ${text}`);
+}
+
+/** The problems, with a link below the last one of each name. */
+function problemsOf({ problems }: Status, paint: Paint): string[] {
+  return problems.flatMap(({ name, text, runbook }, i) => [
+    ...(i === 0 ? [""] : []),
+    `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`,
+    ...(problems[i + 1]?.name === name ? [] : [`    ${runbook}`]),
+  ]);
+}
+
+/** A part with a note behind its name, if it applies. */
+function noteOf({ name }: Part, applies: boolean, note: string): { readonly name: string } {
+  return { name: applies ? `${name} (${note})` : name };
+}
+
+/** One version, unless the cluster is being upgraded or a pool is held back. */
+function versions(parts: readonly { readonly version?: string | undefined }[]): string {
+  const all = new Set(parts.flatMap(({ version }) => version ?? []));
+  return all.size === 0 ? "" : `, ${[...all].sort().join(" and ")}`;
+}
+
+function size(bytes: number): string {
+  const mib = bytes / 1024 ** 2;
+  return mib < 1024 ? `${Math.round(mib)} MiB` : `${(mib / 1024).toFixed(1)} GiB`;
+}

@@ -1,0 +1,77 @@
+import { networkDaemons } from "../../../components/network/daemons";
+import { isUp, namesOf } from "./cluster";
+import type { ClusterProblem } from "./clusterProblems";
+import type { NodeFacts } from "./facts";
+import { groupsBy, networkedNodes } from "./kubernetesProblems";
+import type { Seen } from "./seen";
+
+/** For each problem that keeps applications from running in a cluster whose own parts work, the texts about it. */
+export const podRules = {
+  NodeUnderPressure({ cluster, readings }) {
+    const nodes = (readings.nodes ?? []).filter(({ name }) =>
+      cluster.nodes.some((one) => one.name === name && isUp(one)),
+    );
+    return [...groupsBy(nodes, ({ pressure }) => pressure?.join(" and "))].map(
+      ([pressure, own]) => `${pressure} on ${namesOf(own)}`,
+    );
+  },
+  NoNodeForPods({ spec, readings: { nodes, unplacedPods = [] } }) {
+    if (nodes === undefined || unplacedPods.length === 0) return [];
+    if (nodes.some(({ ready, closedBy }) => ready && closedBy === undefined)) return [];
+    const reasons = [...groupsBy(nodes, obstacleOf)].map(([why, own]) => `${namesOf(own)}: ${why}`);
+    if (nodes.every(({ name }) => spec.controlPlanes.some((one) => one.name === name)))
+      reasons.unshift("there is no worker");
+    const pods = namesOf(unplacedPods.map((name) => ({ name })));
+    return [`no node accepts ordinary pods (${reasons.join("; ")}), and these wait: ${pods}`];
+  },
+  PodsUnreachable(seen) {
+    const nodes = networkedNodes(seen).map(({ name }) => name);
+    const paths = [...seen.readings.podsReached].flatMap(([from, reached]) =>
+      nodes
+        .filter((to) => nodes.includes(from) && Object.hasOwn(reached, to))
+        .map((to) => ({ from, to, works: reached[to] === true })),
+    );
+    const working = paths.filter(({ works }) => works);
+    const connected = new Set(working.flatMap(({ from, to }) => [from, to]));
+    // A control plane that is cut off reaches no node, which says nothing about those nodes.
+    const broken = paths.filter(
+      ({ from, works }) => !works && (connected.has(from) || connected.size === 0),
+    );
+    const targets = [...groupsBy(broken, ({ to }) => to)].map(([name, own]) => ({
+      name,
+      sources: own.map(({ from }) => ({ name: from })),
+    }));
+    return [...groupsBy(targets, ({ sources }) => namesOf(sources))].map(([sources, own]) => {
+      // Either end may have lost its route, unless one end reaches nothing and the other end something.
+      const ends = own.flatMap((target) =>
+        connected.size > 0 && !connected.has(target.name) ? [target] : [target, ...target.sources],
+      );
+      const suspects = [...new Set(ends.map(({ name }) => name))];
+      const isIpv6 = own.every((target) =>
+        target.sources.every(({ name }) =>
+          seen.readings.reachedOnlyByIpv4.get(name)?.includes(target.name),
+        ),
+      );
+      return `the pods on ${namesOf(own)} cannot be reached from ${sources}${isIpv6 ? " by IPv6" : ""}\n  fix: ${restartOf(seen, suspects)}`;
+    });
+  },
+} satisfies Partial<Record<ClusterProblem, (seen: Seen) => readonly string[]>>;
+
+function obstacleOf({ ready, closedBy }: NodeFacts): string | undefined {
+  return ready ? closedBy : "not Ready";
+}
+
+/** How to make the pod network set up its routes on these nodes again. */
+function restartOf({ readings, ownNetwork }: Seen, nodes: readonly string[]): string {
+  const apps = [...networkDaemons.map(({ daemonSet }) => daemonSet.name), ...ownNetwork];
+  const pods = (readings.pods ?? [])
+    .filter(({ app, node }) => apps.includes(app ?? "") && nodes.includes(node ?? ""))
+    .map(({ name }) => name.split("/"));
+  const commands = [...groupsBy(pods, ([namespace]) => namespace)].map(
+    ([namespace, own]) =>
+      `\`kubectl -n ${namespace} delete pod ${own.map(([, name]) => name).join(" ")}\``,
+  );
+  const where = namesOf(nodes.map((name) => ({ name })));
+  const how = commands.length === 0 ? "" : `: ${commands.join(", ")}`;
+  return `restart the pod network on ${where}, which restores its routes${how}; if that does not help, check the firewalls between the nodes`;
+}

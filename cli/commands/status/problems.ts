@@ -1,0 +1,258 @@
+import { endpointText, majorityOf, managedLoadBalancerOf } from "../../../config/facts/topology";
+import { duration } from "../../shared/terminal/duration";
+import { Failure } from "../../shared/terminal/failure";
+import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
+import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
+import type { Answers } from "./facts";
+import { kubernetesRules, restartingKubelets, unapprovedKubelets } from "./kubernetesProblems";
+import { fullness, oldBackupOf, soonOf } from "./limits";
+import { podRules } from "./podProblems";
+import type { Seen } from "./seen";
+
+/** Something that is wrong. */
+export interface Problem {
+  readonly name: ClusterProblem;
+  /** What is wrong, and where. */
+  readonly text: string;
+  /** The documentation's section about it. */
+  readonly runbook: string;
+}
+
+/** Why an etcd member does not count. */
+const withoutVote: Readonly<Record<string, string>> = {
+  silent: "does not answer",
+  learner: "is a learner, which has no vote",
+  leaderless: "does not reach the other members",
+};
+
+const isDown = ({ state }: Part): boolean => state === "down";
+const hasAnswered = (part: Part): boolean => isUp(part) || isDown(part);
+const mayWork = (part: Part): boolean => isUp(part) || part.unread === true;
+
+/** For each problem, the texts about it. What only follows from another problem is left out. */
+const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>> = {
+  ApiUnavailable({ spec, cluster }) {
+    if (!isApiDown(cluster)) return [];
+    const endpoint = `https://${endpointText(spec)}`;
+    return cluster.apiServers.some(hasAnswered)
+      ? [`the Kubernetes API does not answer at ${endpoint}`]
+      : [`no control plane can be asked whether the Kubernetes API answers at ${endpoint}`];
+  },
+  HostUnreachable: ({ answers, cluster }) =>
+    [...answers].flatMap(([name, answer]) => {
+      if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
+      const [reason = ""] = answer.message.split("\n");
+      const text = reason.startsWith(`${name}: `) ? reason : `${name}: ${reason}`;
+      return [text + (cluster.etcd.some((one) => one.name === name) ? margin(cluster) : "")];
+    }),
+  LoadBalancerDown: ({ spec, answers, cluster }) =>
+    cluster.loadBalancers
+      .filter(isDown)
+      .map(({ name }) =>
+        factsOf(answers, name).loadBalancer?.answers
+          ? `keepalived does not run on ${name}, which cannot take over the virtual IP`
+          : `${spec.loadBalancer.kind} does not answer on ${name}`,
+      ),
+  VirtualIpMissing({ spec, cluster }) {
+    const { loadBalancers } = cluster;
+    const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
+    if (virtualIp === undefined || loadBalancers.some(({ hasVirtualIp }) => hasVirtualIp))
+      return [];
+    // One that has not answered may have it.
+    return loadBalancers.every(hasAnswered) ||
+      (isApiDown(cluster) && !loadBalancers.some(({ unread }) => unread))
+      ? [`no load balancer has the virtual IP ${virtualIp}`]
+      : [];
+  },
+  VirtualIpDuplicate({ cluster }) {
+    const holders = cluster.loadBalancers.filter(({ hasVirtualIp }) => hasVirtualIp);
+    return holders.length > 1
+      ? [`several load balancers have the virtual IP: ${namesOf(holders)}`]
+      : [];
+  },
+  LoadBalancerServerDown: ({ answers, cluster }) =>
+    cluster.loadBalancers.filter(isUp).flatMap(({ name }) => {
+      const down = factsOf(answers, name).loadBalancer?.down ?? [];
+      const missed = cluster.apiServers.filter((one) => isUp(one) && down.includes(one.name));
+      return missed.length === 0
+        ? []
+        : [`${name} does not reach the API server of ${namesOf(missed)}, which is ready`];
+    }),
+  ApiServerDown(seen) {
+    const { spec, cluster } = seen;
+    if (spec.etcd.topology === "existing") {
+      const cutOff = withoutExistingEtcd(seen);
+      // If none is ready, EtcdNoMajority names those.
+      const isOwnFault = (one: Part): boolean =>
+        cluster.apiServers.some(mayWork) || !cutOff.includes(one);
+      return cluster.apiServers
+        .filter((one) => isDown(one) && isOwnFault(one))
+        .map(
+          (one) =>
+            `the API server on ${one.name} ${cutOff.includes(one) ? "does not reach your etcd" : "is not ready"}`,
+        );
+    }
+    const etcdWorks = ({ name }: Part): boolean =>
+      cluster.etcd.some(
+        (one) => isUp(one) && (spec.etcd.topology === "external" || one.name === name),
+      );
+    const down = cluster.apiServers.filter((one) => isDown(one) && etcdWorks(one));
+    return down.map(({ name }) => `the API server on ${name} is not ready`);
+  },
+  EtcdNoMajority(seen) {
+    const { answers, cluster } = seen;
+    const { etcd, apiServers } = cluster;
+    const cutOff = withoutExistingEtcd(seen);
+    if (cutOff.length > 0 && !apiServers.some(mayWork))
+      return [`your etcd does not serve the API server on ${namesOf(cutOff)}`];
+    if (!lacksMajority(cluster) || !etcd.some(isDown)) return [];
+    const running = etcd.filter(({ name }) => factsOf(answers, name).etcd !== undefined);
+    return [`etcd has no leader: ${running.length} of ${etcd.length} members run`];
+  },
+  EtcdMemberDown({ answers, cluster }) {
+    if (lacksMajority(cluster)) return [];
+    return cluster.etcd.filter(isDown).map(({ name }) => {
+      const role = factsOf(answers, name).etcd?.role ?? "silent";
+      return `the etcd member on ${name} ${withoutVote[role] ?? ""}${margin(cluster)}`;
+    });
+  },
+  EtcdSpaceLow({ answers, cluster: { etcd } }) {
+    const errors = etcd.flatMap(({ name }) => factsOf(answers, name).etcd?.errors ?? []);
+    if (errors.some((text) => text.includes("NOSPACE")))
+      return ["etcd refuses all writes, because it has reached its quota (alarm NOSPACE)"];
+    const used = Math.max(
+      ...etcd.map(({ bytes = 0, quotaBytes = Infinity }) => bytes / quotaBytes),
+    );
+    return used > fullness
+      ? [`etcd uses ${Math.round(used * 100)} % of its quota, at which it refuses all writes`]
+      : [];
+  },
+  ...kubernetesRules,
+  ...podRules,
+  NodeNotReady(seen) {
+    const {
+      answers,
+      cluster: { apiServers, nodes },
+    } = seen;
+    const restarting = restartingKubelets(seen);
+    // The kubelet of a control plane uses the API server there.
+    const follows = ({ name }: Part): boolean =>
+      (answers.get(name) instanceof Failure && !isSlowHost(answers.get(name))) ||
+      restarting.has(name) ||
+      apiServers.some((one) => one.name === name && isDown(one));
+    const down = nodes.filter((one) => isDown(one) && !follows(one));
+    return down.length === 0 ? [] : [`not Ready: ${namesOf(down)}`];
+  },
+  ApiServiceUnavailable: unavailableApiServices,
+  ContainerdDropInConflict: ({ waiting }) =>
+    (waiting?.hosts ?? []).flatMap(({ name, dropInProblem }) =>
+      dropInProblem === undefined ? [] : [`${name}: ${dropInProblem}`],
+    ),
+  StaticPodDuplicate: ({ answers }) =>
+    [...answers.keys()].flatMap((name) =>
+      (factsOf(answers, name).secondManifests ?? []).map(
+        ({ pod, file }) => `${name}: ${file} is a second manifest of ${pod}`,
+      ),
+    ),
+  CertificateExpiresSoon(seen) {
+    const { spec, answers, now } = seen;
+    const soon = soonOf(spec);
+    const expiring = [...answers.keys()].flatMap((name) => {
+      const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
+      return left < soon ? [{ name, left }] : [];
+    });
+    if (expiring.length === 0) return unapprovedKubelets(seen);
+    const left = Math.min(...expiring.map((one) => one.left));
+    return [
+      `certificates on ${namesOf(expiring)} ${left > 0 ? `expire in ${duration(left)}` : "have expired"}`,
+      ...unapprovedKubelets(seen),
+    ];
+  },
+  BackupTooOld({ spec, answers, now }) {
+    const newest = newestBackupOf(answers);
+    if (!spec.backup.enabled || newest === undefined) return [];
+    if (newest === null) return ["etcd has no backup"];
+    const age = now.getTime() - newest.getTime();
+    return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
+  },
+  LastRunFailed({ lastRun, now }) {
+    if (lastRun?.failed !== true) return [];
+    const ago = duration(Math.max(0, now.getTime() - lastRun.ended.getTime()));
+    return [`\`pulumi ${lastRun.command}\` failed ${ago} ago`];
+  },
+  ProbeFailed: ({ probe }) => (probe?.failure == null ? [] : [probe.failure]),
+  StatusIncomplete({ spec, answers, cluster, unchecked }) {
+    const hosts = [...answers.keys()].filter((name) => isSlowHost(answers.get(name)));
+    const on = (what: string, parts: readonly Part[]): readonly string[] => {
+      const own = parts.filter(({ name, unread }) => unread && !hosts.includes(name));
+      return own.length === 0 ? [] : [`${what} on ${namesOf(own)}`];
+    };
+    const slow = [
+      ...hosts.map((name) => `the host ${name}`),
+      ...on(spec.loadBalancer.kind, cluster.loadBalancers),
+      ...(cluster.apiUnread ? [`the Kubernetes API at https://${endpointText(spec)}`] : []),
+      ...on("the API server", cluster.apiServers),
+      ...on("the etcd member", cluster.etcd),
+    ];
+    // Today's scripts print both or neither.
+    const isOutdated = [...answers.keys()]
+      .map((name) => factsOf(answers, name))
+      .some(({ waitingPods, unplacedPods }) => waitingPods && !unplacedPods);
+    const fix = isOutdated
+      ? "\n  fix: the hosts have the scripts of an older kubeadm-ha; run `pulumi up`"
+      : "";
+    return [
+      ...slow.map((what) => `${what} has not answered in time`),
+      ...(unchecked.length === 0 ? [] : [`could not be read: ${unchecked.join(", ")}${fix}`]),
+    ];
+  },
+};
+
+/** Everything that is wrong, in the order of {@link clusterProblems}. */
+export function problemsIn(seen: Seen): readonly Problem[] {
+  const names = Object.keys(clusterProblems) as ClusterProblem[];
+  return names.flatMap((name) =>
+    rules[name](seen).map((text) => ({ name, text, runbook: runbookOf(name) })),
+  );
+}
+
+/** The time of etcd's newest backup: `null` if there is none, `undefined` if no member has answered. */
+export function newestBackupOf(answers: Answers): Date | null | undefined {
+  const times = [...answers.keys()].flatMap((name) => factsOf(answers, name).newestBackup ?? []);
+  if (times.length > 0) return new Date(Math.max(...times) * 1000);
+  return [...answers.keys()].some((name) => factsOf(answers, name).newestBackup === null)
+    ? null
+    : undefined;
+}
+
+/** The API servers that would be ready if an existing etcd served them. Nothing else is known of such an etcd. */
+function withoutExistingEtcd({ answers, cluster }: Seen): readonly Part[] {
+  return cluster.apiServers.filter(
+    (one) => isDown(one) && factsOf(answers, one.name).readyApartFromEtcd,
+  );
+}
+
+/** Whether nothing shows that etcd has a leader, and the members that are unread could not have one. */
+function lacksMajority({ apiAnswers, etcd }: Cluster): boolean {
+  return !apiAnswers && !etcd.some(isUp) && etcd.filter(mayWork).length < majorityOf(etcd.length);
+}
+
+/** A warning if etcd's majority has no member to spare. */
+function margin({ etcd }: Cluster): string {
+  const needed = majorityOf(etcd.length);
+  const isLast = etcd.length > 1 && etcd.filter(isUp).length === needed;
+  return isLast ? "; if one more etcd member fails, all writes stop" : "";
+}
+
+/** For how many seconds an APIService may be unavailable: its pod takes some time to start, also after a drain. */
+const patience = 120;
+
+/** The texts about the APIServices that are unavailable. */
+function unavailableApiServices({ readings }: Seen): readonly string[] {
+  return (readings.unavailableApis ?? [])
+    .filter(({ age }) => age > patience)
+    .map(
+      ({ name, age, why }) =>
+        `the APIService ${name} has been unavailable for ${duration(age * 1000)}, so no namespace can be deleted (${why})`,
+    );
+}

@@ -1,0 +1,108 @@
+import type { Spec } from "../../../config/schema/spec";
+import { factsOf, isUp, type Cluster } from "./cluster";
+import { usesLease, type Leader } from "./expected";
+import type { Answers, HostFacts, LeaseFacts } from "./facts";
+
+/** What the control planes have read from their API servers, combined. What none of them could read is missing. */
+export interface Readings extends Pick<
+  HostFacts,
+  | "nodes"
+  | "pods"
+  | "waitingPods"
+  | "unplacedPods"
+  | "kubeletStarts"
+  | "unapprovedKubelets"
+  | "unavailableApis"
+  | "keyReplacement"
+> {
+  readonly leases: ReadonlyMap<Leader, LeaseFacts>;
+  /** By control plane: see {@link HostFacts.kubelets}. */
+  readonly kubelets: ReadonlyMap<string, NonNullable<HostFacts["kubelets"]>>;
+  /** By control plane: see {@link HostFacts.podsReached}. */
+  readonly podsReached: ReadonlyMap<string, NonNullable<HostFacts["podsReached"]>>;
+  /** By control plane: see {@link HostFacts.reachedOnlyByIpv4}. */
+  readonly reachedOnlyByIpv4: ReadonlyMap<string, readonly string[]>;
+  /** What is missing, in words. Nothing if the API is unavailable, which says more. */
+  readonly unchecked: readonly string[];
+}
+
+/** Combines the answers of the control planes that work. */
+export function readingsOf(spec: Spec, answers: Answers, cluster: Cluster): Readings {
+  // An API server without its etcd is ready for some more seconds, and answers some requests from its memory, but none for leases.
+  const witnesses = cluster.apiServers
+    .filter((one) => cluster.apiAnswers && isUp(one))
+    .map(({ name }) => ({ name, ...factsOf(answers, name) }))
+    .filter(({ leases }) => leases !== undefined);
+  const first = <K extends keyof HostFacts>(key: K): HostFacts[K] | undefined =>
+    witnesses.find((one) => one[key] !== undefined)?.[key];
+  const leaders = (["kube-controller-manager", "kube-scheduler"] as const).filter((one) =>
+    usesLease(spec, one),
+  );
+  const leases = new Map(
+    leaders.flatMap((leader) =>
+      witnesses
+        .flatMap((one) => one.leases?.filter(({ name }) => name === leader) ?? [])
+        // The leader's clock has written the time. The lowest age is its own or less, however wrong the other clocks are.
+        .sort((a, b) => (a.age ?? Infinity) - (b.age ?? Infinity))
+        .slice(0, 1)
+        .map((lease) => [leader, lease] as const),
+    ),
+  );
+  const kubelets = new Map(
+    witnesses.flatMap(({ name, kubelets: own, slow = [] }) => {
+      if (own === undefined) return [];
+      // If an API server is slow itself, its silence says nothing about a kubelet.
+      const answered = Object.entries(own).filter(([, code]) => code !== 0 || slow.length === 0);
+      return [[name, Object.fromEntries(answered)] as const];
+    }),
+  );
+  const podsReached = new Map(
+    [...answers.keys()].flatMap((name) => {
+      const { podsReached: own } = factsOf(answers, name);
+      return own === undefined ? [] : [[name, own] as const];
+    }),
+  );
+  const reachedOnlyByIpv4 = new Map(
+    [...answers.keys()].map((name) => [name, factsOf(answers, name).reachedOnlyByIpv4 ?? []]),
+  );
+  const hosts = [...answers.keys()].map((name) => factsOf(answers, name));
+  const readings = {
+    nodes: first("nodes") ?? hosts.find(({ nodes }) => nodes !== undefined)?.nodes,
+    unplacedPods: first("unplacedPods"),
+    pods: first("pods"),
+    waitingPods: first("waitingPods"),
+    kubeletStarts: first("kubeletStarts"),
+    unapprovedKubelets: first("unapprovedKubelets"),
+    unavailableApis: first("unavailableApis"),
+    keyReplacement: first("keyReplacement"),
+  };
+  const wasAsked = ({ name }: { readonly name: string }): boolean =>
+    [...kubelets.values()].some((own) => Object.hasOwn(own, name));
+  const checked = {
+    leaders: leaders.every((leader) => leases.has(leader)),
+    kubelets: readings.kubeletStarts !== undefined && cluster.nodes.filter(isUp).every(wasAsked),
+    "system pods": readings.pods !== undefined,
+    "waiting pods": readings.waitingPods !== undefined && readings.unplacedPods !== undefined,
+    "the pod network": podsReached.size > 0,
+    "the kubelets' requests for certificates":
+      readings.unapprovedKubelets !== undefined ||
+      !witnesses.some(({ slow }) => slow?.includes("unapprovedKubelets")),
+    APIServices:
+      readings.unavailableApis !== undefined ||
+      !witnesses.some(({ slow }) => slow?.includes("unavailableApis")),
+    "the replacement of keys":
+      spec.keys?.replace === undefined || readings.keyReplacement !== undefined,
+    "HAProxy's servers": hosts.every(({ loadBalancer }) => loadBalancer?.down !== null),
+    certificates: hosts
+      .filter(({ apiServerReady, etcd }) => apiServerReady === true || etcd !== undefined)
+      .every(({ certificatesExpire }) => certificatesExpire !== undefined),
+    backups:
+      !spec.backup.enabled ||
+      spec.etcd.topology === "existing" ||
+      hosts.some(({ newestBackup }) => newestBackup !== undefined),
+  };
+  const unchecked = Object.entries(checked).flatMap(([what, is]) =>
+    is || !cluster.apiAnswers ? [] : [what],
+  );
+  return { ...readings, leases, kubelets, podsReached, reachedOnlyByIpv4, unchecked };
+}

@@ -1,0 +1,50 @@
+import { styleText } from "node:util";
+
+import { withPrintableTexts } from "../../../components/text/printable";
+import { jsonText } from "../../../config/json";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import type { ChosenStack, StackOptions } from "../../shared/project/configuration";
+import { readStack } from "../../shared/project/stack";
+import { withProgress } from "../../shared/terminal/progress";
+import { metricsOf } from "./metrics";
+import { picture } from "./picture";
+import type { Status } from "./status";
+import { waitForHealth } from "./waitForHealth";
+
+/** The options of `kubeadm-ha status`. */
+export interface StatusOptions extends StackOptions {
+  readonly allWorkers?: true;
+  readonly json?: true;
+  readonly metrics?: true;
+  readonly probe?: true;
+  readonly wait?: string;
+}
+
+/**
+ * Looks at a stack's cluster, and describes it in the form that the options ask for.
+ *
+ * @param wait how long the cluster may take to become healthy, in milliseconds.
+ */
+export async function report(
+  options: StatusOptions,
+  chosen: Promise<ChosenStack>,
+  wait: number,
+): Promise<{ readonly text: string; readonly state: Status["state"] }> {
+  const stack = await readStack(options, chosen);
+  const hosts = new StackHosts(stack);
+  const looking = waitForHealth(stack, hosts, Date.now() + wait, {
+    lastRun: true,
+    probe: options.probe === true,
+    waiting: { allWorkers: options.allWorkers === true },
+  });
+  // A plain look says nothing on standard error, because scheduled jobs report what is written there.
+  const what =
+    wait > 0 ? "waiting until the cluster is healthy" : options.probe && "running test pods";
+  const status = await (what === undefined ? looking : withProgress(what, looking));
+  const text = options.json
+    ? jsonText(status)
+    : options.metrics
+      ? metricsOf(status)
+      : picture(withPrintableTexts(status), new Date(), (color, words) => styleText(color, words));
+  return { text, state: status.state };
+}

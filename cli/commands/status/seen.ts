@@ -1,0 +1,24 @@
+import type { Spec } from "../../../config/schema/spec";
+import type { Cluster } from "./cluster";
+import type { Answers, KubeletCrashes } from "./facts";
+import type { LastRun } from "./lastRun";
+import type { Probe } from "./probe";
+import type { Readings } from "./readings";
+import type { Waiting } from "./waiting";
+
+/** What problems are found in. */
+export interface Seen {
+  readonly spec: Spec;
+  readonly answers: Answers;
+  readonly cluster: Cluster;
+  readonly readings: Readings;
+  readonly kubeletCrashes: KubeletCrashes;
+  /** The names of the DaemonSets in the user's manifest of the pod network. */
+  readonly ownNetwork: readonly string[];
+  readonly lastRun: LastRun | undefined;
+  /** What could not be read, in words. */
+  readonly unchecked: readonly string[];
+  readonly probe: Probe | undefined;
+  readonly waiting: Waiting | undefined;
+  readonly now: Date;
+}

@@ -1,0 +1,128 @@
+import { plain, type Held } from "../../../components/lock/holder";
+import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
+import { endpointText } from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { behindOf, type Behind } from "./behind";
+import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
+import type { Answers, KubeletCrashes } from "./facts";
+import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
+import type { LastRun } from "./lastRun";
+import type { Probe } from "./probe";
+import { newestBackupOf, problemsIn, type Problem } from "./problems";
+import { readingsOf } from "./readings";
+import type { Waiting } from "./waiting";
+
+/** What `kubeadm-ha status` shows, and prints with `--json`. */
+export interface Status extends Cluster {
+  /** The version of this format. It changes when something is removed or gets another meaning. */
+  readonly version: 1;
+  readonly name: string;
+  /** `unavailable`: the API does not answer. */
+  readonly state: "healthy" | "degraded" | "unavailable";
+  readonly endpoint: string;
+  readonly problems: readonly Problem[];
+  /** ISO 8601; `null` if there is none, or if it is unknown. So are the next ones. */
+  readonly newestBackup: string | null;
+  /** When the first certificate expires. */
+  readonly certificatesExpire: string | null;
+  /** A newer patch release of Kubernetes. */
+  readonly newerPatch: string | null;
+  /** Hosts that a run, a maintenance, a backup or a drill is changing. */
+  readonly changing: readonly string[];
+  /** Only there while an operation has the cluster's lock, which is no problem. */
+  readonly operation?: Held;
+  /** What could not be read although the API answers. Its problems are missing, and StatusIncomplete says so. */
+  readonly unchecked: readonly string[];
+  /** `null` without `--probe`, and if the API is unavailable. */
+  readonly probe: Probe | null;
+  /** What waits for `kubeadm-ha maintenance`, which is no problem. Only `kubeadm-ha status` asks for it. */
+  readonly waiting?: Waiting;
+  /** Only there while the stack file has `keys.replace`. That is no problem either. */
+  readonly keyReplacement?: KeyReplacement;
+  /** Only there while kubelets of workers are older than the control planes'. Nor is that a problem. */
+  readonly behind?: readonly Behind[];
+  /** Only there while a version or a setting is at or near its end, has a known fault, or is unknown. Nor is that a problem. */
+  readonly warnings?: readonly VersionWarning[];
+}
+
+/** The problems for a message, a line each. */
+export function problemLines(problems: readonly Problem[]): string {
+  return problems.map(({ name, text }) => `  ${name}: ${text}`).join("\n");
+}
+
+/** What is known about a cluster. */
+export interface Known {
+  readonly spec: NamedSpec;
+  readonly answers: Answers;
+  readonly newerPatch: string | undefined;
+  /** The names of the DaemonSets in the user's manifest of the pod network. */
+  readonly ownNetwork?: readonly string[];
+  readonly kubeletCrashes?: KubeletCrashes;
+  /** Missing if there is none, or if it does not matter. */
+  readonly lastRun?: LastRun | "unknown" | undefined;
+  readonly probe?: Probe | undefined;
+  readonly waiting?: Waiting;
+  readonly now: Date;
+}
+
+/** Evaluates what the hosts have answered. */
+export function statusOf(known: Known): Status {
+  const { spec, answers, newerPatch, ownNetwork = [], probe, waiting, now } = known;
+  const cluster = clusterOf(spec, answers);
+  const readings = readingsOf(spec, answers, cluster);
+  const lastRun = known.lastRun === "unknown" ? undefined : known.lastRun;
+  const unchecked = [
+    ...readings.unchecked,
+    ...(known.lastRun === "unknown" ? ["the last run"] : []),
+  ];
+  const problems = problemsIn({
+    spec,
+    answers,
+    cluster,
+    readings,
+    kubeletCrashes: known.kubeletCrashes ?? new Map(),
+    ownNetwork,
+    lastRun,
+    unchecked,
+    probe,
+    waiting,
+    now,
+  });
+  const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
+  const behind = behindOf(spec, cluster.nodes);
+  const warnings = versionWarnings(spec, now);
+  const operation = operationOf(answers);
+  const expire = [...answers.keys()].flatMap(
+    (name) => factsOf(answers, name).certificatesExpire ?? [],
+  );
+  return {
+    version: 1,
+    name: spec.name,
+    state: isApiDown(cluster) ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
+    endpoint: `https://${endpointText(spec)}`,
+    problems,
+    ...cluster,
+    newestBackup: newestBackupOf(answers)?.toISOString() ?? null,
+    certificatesExpire:
+      expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
+    newerPatch: newerPatch ?? null,
+    changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
+    ...(operation && { operation }),
+    unchecked,
+    probe: probe ?? null,
+    ...(waiting && { waiting }),
+    ...(keyReplacement && { keyReplacement }),
+    ...(behind.length > 0 && { behind }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+/** Finds the lock among the leases that the control planes have read; `undefined` if it is free. */
+function operationOf(answers: Answers): Held | undefined {
+  const { holder, since } =
+    [...answers.keys()]
+      .flatMap((name) => factsOf(answers, name).leases ?? [])
+      .find(({ holder, age, seconds }) => holder && Math.abs(age ?? Infinity) < (seconds ?? 0)) ??
+    {};
+  return holder && since ? { holder: plain(holder), since } : undefined;
+}

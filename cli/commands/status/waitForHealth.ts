@@ -1,0 +1,123 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import type { Stack } from "../../shared/project/stack";
+import { Failure } from "../../shared/terminal/failure";
+import { note } from "../../shared/terminal/print";
+import { clusterOf, isUp } from "./cluster";
+import { factsIn, type Answers, type KubeletCrashes } from "./facts";
+import { restartingKubelets } from "./kubernetesProblems";
+import { lastRunOf } from "./lastRun";
+import { ownNetworkOf } from "./networkDaemons";
+import { newerPatchOf, observe, observeAgain } from "./observe";
+import { probe } from "./probe";
+import { readingsOf } from "./readings";
+import { hostsInDoubt } from "./secondLook";
+import { statusOf, type Status } from "./status";
+import { waitingIn } from "./waiting";
+
+/** What else a healthy cluster needs. */
+export interface Demands {
+  /** That the last run of Pulumi has not failed. */
+  readonly lastRun?: boolean;
+  /** That test pods work in it. */
+  readonly probe?: boolean;
+  /** That the hosts are asked in the end what waits there, and whether containerd's drop-ins are right: see {@link waitingIn}. */
+  readonly waiting?: { readonly allWorkers: boolean };
+}
+
+/**
+ * Looks until the cluster is healthy or the time is over, at least once. Reports to standard error what it waits for.
+ *
+ * @param deadline milliseconds since 1970.
+ */
+export async function waitForHealth(
+  stack: Pick<Stack, "settings" | "history" | "state">,
+  hosts: Pick<StackHosts, "run">,
+  deadline: number,
+  demands: Demands = {},
+): Promise<Status> {
+  const { spec } = stack.settings;
+  const newer = newerPatchOf(spec);
+  const daemons = await ownNetworkOf(spec, stack);
+  const ownNetwork = daemons.map(({ name }) => name);
+  let reported = "";
+  for (;;) {
+    const [answers, newerPatch, lastRun] = await Promise.all([
+      observe(spec, hosts, daemons, demands.waiting !== undefined),
+      newer,
+      demands.lastRun ? lastRunOf(stack) : undefined,
+    ]);
+    const kubeletCrashes = await kubeletCrashesOf(spec, hosts, answers);
+    let known = { spec, answers, kubeletCrashes, newerPatch, ownNetwork, lastRun, now: new Date() };
+    let status = statusOf(known);
+    const inDoubt = hostsInDoubt(status, answers);
+    if (inDoubt.length > 0) {
+      const [both, run] = await Promise.all([
+        observeAgain(spec, hosts, daemons, answers, inDoubt),
+        lastRun === "unknown" ? lastRunOf(stack) : lastRun,
+      ]);
+      const crashes = new Map([...kubeletCrashes, ...(await kubeletCrashesOf(spec, hosts, both))]);
+      known = { ...known, answers: both, kubeletCrashes: crashes, lastRun: run, now: new Date() };
+      status = statusOf(known);
+    }
+    const isOver = Date.now() >= deadline;
+    // In a cluster that does not work the proof takes minutes, so it is not made while there is something else to wait for.
+    if (demands.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
+      status = statusOf({ ...known, probe: await probe(spec, hosts, proversOf(status)) });
+    }
+    if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline)) {
+      if (demands.waiting === undefined) return status;
+      const { allWorkers } = demands.waiting;
+      const waiting = await waitingIn(spec, status, hosts, allWorkers, known.answers);
+      return statusOf({ ...known, probe: status.probe ?? undefined, waiting });
+    }
+    const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
+    if (problems !== reported) note(`waiting: ${problems}`);
+    reported = problems;
+    await sleep(5000);
+  }
+}
+
+/** The control planes that have answered. The best come first: those that work, and where no other step has the host's lock. */
+function proversOf({ apiServers, changing }: Status): readonly string[] {
+  const best = apiServers.filter((one) => isUp(one) && !changing.includes(one.name));
+  const others = apiServers.filter(
+    ({ state, unread }) => state === "up" || state === "down" || unread,
+  );
+  return [...new Set([...best, ...others])].map(({ name }) => name);
+}
+
+/** How long a host may take, in milliseconds. */
+const limit = 6000;
+
+/**
+ * Asks the nodes whose kubelets have started several times in a row. A kubelet's events do not say why it has started, and only the host's
+ * systemd can tell a crash from a restart by a run. Nodes that do not say it are missing in the result.
+ */
+async function kubeletCrashesOf(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  answers: Answers,
+): Promise<KubeletCrashes> {
+  const cluster = clusterOf(spec, answers);
+  const readings = readingsOf(spec, answers, cluster);
+  const suspects = restartingKubelets({ answers, cluster, readings, kubeletCrashes: new Map() });
+  const crashes = new Map<string, number>();
+  const ask = async (name: string, address: string): Promise<void> => {
+    const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+    const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "kubelet", ...unused };
+    try {
+      const printed = await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit));
+      const { kubeletCrashes } = factsIn(printed);
+      if (kubeletCrashes !== undefined) crashes.set(name, kubeletCrashes);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+    }
+  };
+  for (const group of groupsOf(nodesOf(spec).filter(({ name }) => suspects.has(name))))
+    await Promise.all(group.map(({ name, address }) => ask(name, address)));
+  return crashes;
+}

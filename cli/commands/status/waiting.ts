@@ -1,0 +1,89 @@
+import type { Spec } from "../../../config/schema/spec";
+import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
+import { loginsAtOnce } from "../../shared/hosts/sshClient";
+import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import { Failure } from "../../shared/terminal/failure";
+import { factsOf, type Cluster } from "./cluster";
+import { factsIn, type Answers, type HostFacts, type WaitingFacts } from "./facts";
+
+/** What waits for `kubeadm-ha maintenance` on a host. */
+export interface HostWaiting extends WaitingFacts {
+  readonly name: string;
+  /** Only there if a drop-in of containerd is wrong, which shows at containerd's next start. */
+  readonly dropInProblem?: string;
+}
+
+/** What waits for `kubeadm-ha maintenance`. Hosts with `maintenance: true` are in none of the lists. */
+export interface Waiting {
+  /** The hosts that have answered, also those where nothing waits. */
+  readonly hosts: readonly HostWaiting[];
+  /** The hosts that are down, have not answered in time, or have the scripts of an older kubeadm-ha. */
+  readonly unchecked: readonly string[];
+  /** The workers that are only asked with `--all-workers`. */
+  readonly skipped: readonly string[];
+}
+
+/** How long a host may take, in milliseconds. Its apt gets three seconds. */
+const limit = 6000;
+
+/**
+ * Asks the hosts what waits there. This follows the look at the cluster, so that it neither slows that look nor waits for hosts that are
+ * known to be down.
+ *
+ * @param allWorkers otherwise only as many workers are asked as can be at once, so that the time does not grow with the cluster.
+ * @param looked the answers of that look. Hosts that have said there what waits are not asked again.
+ */
+export async function waitingIn(
+  spec: Spec,
+  cluster: Cluster,
+  hosts: Pick<StackHosts, "run">,
+  allWorkers: boolean,
+  looked: Answers,
+): Promise<Waiting> {
+  const all = maintainedHostsOf(spec);
+  const workers = all.filter(({ role }) => role === "worker");
+  const skipped = allWorkers ? [] : workers.slice(loginsAtOnce);
+  const wanted = [
+    ...all.filter(({ role }) => role !== "worker"),
+    ...workers.filter((one) => !skipped.includes(one)),
+  ];
+  const { loadBalancers, apiServers, etcd, nodes } = cluster;
+  const isAway = (name: string, role: string): boolean =>
+    role === "worker"
+      ? nodes.some((one) => one.name === name && one.state !== "up")
+      : [...loadBalancers, ...apiServers, ...etcd].some(
+          (one) => one.name === name && one.state === "unknown",
+        );
+  const present = wanted.filter(({ name, role }) => !isAway(name, role));
+  const facts = new Map(present.map(({ name }) => [name, factsOf(looked, name)]));
+  for (const group of groupsOf(present.filter(({ name }) => !facts.get(name)?.waiting))) {
+    await Promise.all(
+      group.map(async ({ name, address }) => facts.set(name, await ask(hosts, name, address))),
+    );
+  }
+  const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
+    waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
+  );
+  return {
+    hosts: answered,
+    unchecked: wanted
+      .map(({ name }) => name)
+      .filter((name) => answered.every((one) => one.name !== name)),
+    skipped: skipped.map(({ name }) => name),
+  };
+}
+
+async function ask(
+  hosts: Pick<StackHosts, "run">,
+  name: string,
+  address: string,
+): Promise<HostFacts> {
+  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+  const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "waiting", ...unused };
+  try {
+    return factsIn(await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit)));
+  } catch (error) {
+    if (error instanceof Failure) return {};
+    throw error;
+  }
+}

@@ -1,0 +1,184 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { create } from "tar";
+
+import type { StepParameters } from "../../../components/steps/steps";
+import {
+  hasEtcd,
+  isKubernetesNode,
+  loadBalancerOfRole,
+  type HostEntry,
+} from "../../../config/facts/topology";
+import { jsonText } from "../../../config/json";
+import type { Spec } from "../../../config/schema/spec";
+import { onFirst } from "../../shared/hosts/firstHost";
+import { logsOf } from "../../shared/hosts/logSources";
+import { sectionsIn } from "../../shared/hosts/sections";
+import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import { writePrivateFile } from "../../shared/project/privateFile";
+import { runPulumi } from "../../shared/project/pulumi";
+import type { Stack } from "../../shared/project/stack";
+import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
+import { redactor } from "../../shared/secrets/redact";
+import { Failure } from "../../shared/terminal/failure";
+import { packageVersion } from "../../shared/terminal/packageFolder";
+import { withProgress } from "../../shared/terminal/progress";
+import { waitForHealth } from "../status/waitForHealth";
+import { resourcesText, runsText, settingsText } from "./stackFacts";
+
+/** In seconds. A host starts nothing new after 90 seconds, so it answers within its limit. */
+const limits = { here: 60, host: 150 } as const;
+
+/** What {@link collect} has got. */
+export interface Collected {
+  readonly archive: Archive;
+  /** What is not in the archive, each with its reason. */
+  readonly missing: readonly string[];
+}
+
+/**
+ * Collects all that can be had. What fails is noted, and does not stop the rest.
+ *
+ * @param wanted the hosts to describe.
+ * @param name that of the archive's folder.
+ */
+export async function collect(
+  stack: Pick<Stack, "settings" | "state" | "history">,
+  hosts: Pick<StackHosts, "run" | "inspect">,
+  wanted: readonly HostEntry[],
+  name: string,
+): Promise<Collected> {
+  const { spec } = stack.settings;
+  const missing: string[] = [];
+  const attempt = async <T>(what: string, work: () => Promise<T>): Promise<T | undefined> => {
+    try {
+      return await work();
+    } catch (error) {
+      missing.push(`${what}: ${(error as Error).message}`);
+      return undefined;
+    }
+  };
+  const state = await attempt("Pulumi's state", () => inTime(stack.state()));
+  const redact = redactor(state === undefined ? [] : knownSecretsIn(state, spec));
+  const archive = new Archive(name, redact);
+  const add = (file: string, text: () => Promise<string>): Promise<unknown> =>
+    attempt(file, async () => archive.add(file, await inTime(text())));
+  const addAll = (folder: string, printed: () => Promise<string>): Promise<unknown> =>
+    attempt(folder, async () => {
+      for (const [file, text] of sectionsIn(await printed()))
+        archive.add(`${folder}/${file}`, text);
+    });
+
+  archive.add("settings.yaml", settingsText(stack.settings));
+  if (state !== undefined) archive.add("pulumi/resources.txt", resourcesText(state));
+  // The status comes first, because the collection keeps the hosts busy.
+  await add("status.json", async () => {
+    const status = await waitForHealth(stack, hosts, 0, { lastRun: true });
+    return jsonText(status);
+  });
+  const ofCluster = Promise.all([
+    add("versions.txt", versionsText),
+    add("pulumi/runs.txt", async () => runsText(await stack.history())),
+    addAll("cluster", () => describeCluster(spec, hosts)),
+  ]);
+  await withProgress("reading the cluster's objects", ofCluster);
+  for (const group of groupsOf(wanted)) {
+    const described = group.map((entry) =>
+      addAll(`hosts/${entry.host.name}`, () =>
+        hosts.inspect(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
+      ),
+    );
+    await withProgress(
+      `reading ${group.map(({ host }) => host.name).join(", ")}`,
+      Promise.all(described),
+    );
+  }
+  const lines = missing.map((one) => `${one}\n`).join("");
+  archive.add("missing.txt", lines || "Nothing is missing.\n");
+  return { archive, missing: missing.map(redact) };
+}
+
+/** The parameters that describe a host. */
+export function hostParameters(
+  { role, host }: HostEntry,
+  spec: Spec,
+): StepParameters["describe-host"] {
+  const has = {
+    "load-balancer": loadBalancerOfRole(role, spec) !== undefined,
+    node: isKubernetesNode(role),
+    "control-plane": role === "control-plane",
+    etcd: hasEtcd(role, spec),
+  };
+  const parts = Object.entries(has).flatMap(([part, isThere]) => (isThere ? [part] : []));
+  const logs = [...logsOf(role, spec)].flatMap(([name, { journal, files }]) => [
+    ...(journal ? [`${name} journal ${journal.join(" ")}`] : []),
+    ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),
+  ]);
+  return {
+    HOST_NAME: host.name,
+    ADDRESS: host.address,
+    PARTS: parts.join(" "),
+    LOGS: logs.join("\n"),
+    LAST_LINES: "3000",
+  };
+}
+
+async function describeCluster(spec: Spec, hosts: Pick<StackHosts, "inspect">): Promise<string> {
+  const { printed } = await onFirst(
+    spec.controlPlanes.filter(({ maintenance }) => !maintenance),
+    ({ name, address }) =>
+      hosts.inspect(name, "describe-cluster", { HOST_NAME: name, ADDRESS: address }, hostLimit()),
+  );
+  return printed;
+}
+
+async function versionsText(): Promise<string> {
+  const pulumi = (await runPulumi(["version"])).trim();
+  return `collected ${new Date().toISOString()}
+kubeadm-ha ${packageVersion()}
+Pulumi ${pulumi}
+Node.js ${process.version} on ${process.platform} ${process.arch}
+`;
+}
+
+function hostLimit(): AbortSignal {
+  return AbortSignal.timeout(limits.host * 1000);
+}
+
+function inTime<T>(work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const late = new Failure(`no answer within ${limits.here} s`);
+    setTimeout(() => reject(late), limits.here * 1000).unref();
+    work.then(resolve, reject);
+  });
+}
+
+/** A compressed tar archive with one folder. Every text passes the redaction before it reaches a disk. */
+class Archive {
+  /** The files wait here, because those of a large cluster may not fit into memory. */
+  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+
+  /** @param name that of the folder in the archive. */
+  constructor(
+    private readonly name: string,
+    private readonly redact: (text: string) => string,
+  ) {
+    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+  }
+
+  /** Adds a file. */
+  add(name: string, text: string): void {
+    const file = path.join(this.folder, this.name, name);
+    mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
+    writeFileSync(file, this.redact(text), { mode: 0o600 });
+  }
+
+  /** Writes the archive, which only its owner can read. */
+  save(file: string): void {
+    const packed = path.join(this.folder, "archive");
+    create({ file: packed, cwd: this.folder, gzip: true, sync: true, portable: true }, [this.name]);
+    writePrivateFile(file, readFileSync(packed));
+  }
+}

@@ -1,0 +1,54 @@
+import { accessSync, constants, existsSync } from "node:fs";
+import path from "node:path";
+
+import type { Command } from "commander";
+
+import { hostEntriesOf } from "../../../config/facts/topology";
+import { namedHost } from "../../shared/hosts/namedHost";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { warn } from "../../shared/terminal/print";
+import { collect } from "./collect";
+
+/** `kubeadm-ha support`. */
+export function createCommand(): Command {
+  return stackCommand("support", {
+    summary: "collect logs and facts in one archive, without secrets",
+    description:
+      "Collects what somebody needs to find a fault: versions, settings, status, Pulumi's last runs, the cluster's objects and events, and each host's logs, units, network and disks. It reads no keys, kubeconfigs or Secrets, and removes what looks like a secret from the rest. Names and addresses stay. It changes nothing, and goes on if a host does not answer.",
+    examples: [
+      ["support", "collect everything"],
+      ["support cp1 w7 --output fault.tar.gz", "in a large cluster, only some hosts"],
+    ],
+  })
+    .argument("[hosts...]", "the hosts to describe (default: all that are not in maintenance)")
+    .option("-o, --output <file>", "a new file (default: support-<cluster>-<time>.tar.gz)")
+    .action(run);
+}
+
+async function run(
+  names: string[],
+  options: StackOptions & { readonly output?: string },
+): Promise<void> {
+  const stack = await readStack(options);
+  const { settings } = stack;
+  const wanted =
+    names.length > 0
+      ? [...new Set(names)].map((name) => namedHost(settings, name))
+      : hostEntriesOf(settings.spec).filter(({ host }) => !host.maintenance);
+  const time = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
+  const name = `support-${settings.spec.name}-${time}`;
+  const file = options.output ?? `${name}.tar.gz`;
+  if (existsSync(file)) throw new Failure(`${file} exists\n  fix: choose another name`);
+  // A wrong folder is reported before the minutes that the collection may take.
+  accessSync(path.dirname(file), constants.W_OK);
+  const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);
+  archive.save(file);
+  for (const one of missing) warn(`the archive lacks ${one}`);
+  // At once: a program that has passed its time limit may still be running.
+  process.stdout.write(`wrote ${file}; look through it before you pass it on\n`, () =>
+    process.exit(0),
+  );
+}

@@ -1,0 +1,66 @@
+import { yamlDocument } from "../../../components/text/yaml";
+import type { ChartSpec } from "../../../config/schema/chart";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import type { ClusterState } from "../../shared/project/state";
+import { table } from "../../shared/terminal/table";
+
+/** The settings with their defaults. Of `kubernetes.files`, static pods, add-ons' manifests and charts' values there are only the sizes: they may have credentials. */
+export function settingsText({ spec, lostHosts }: StackSettings): string {
+  const sizes = Object.entries(spec.kubernetes.files).map(([name, text]) => [
+    name,
+    `${text.length} characters`,
+  ]);
+  const kubernetes = { ...spec.kubernetes, files: Object.fromEntries(sizes) as object };
+  const addons = spec.addons.map((addon) => ({
+    ...addon,
+    manifest: addon.manifest && `${addon.manifest.length} characters`,
+    chart: addon.chart && withoutValues(addon.chart),
+  }));
+  const { cni } = spec.network;
+  const network = {
+    ...spec.network,
+    cni: cni.plugin === "chart" ? { ...cni, chart: withoutValues(cni.chart) } : cni,
+  };
+  const staticPods = spec.staticPods?.map((pod) => ({
+    ...pod,
+    manifest: `${pod.manifest.length} characters`,
+    files: pod.files.map((file) => ({ ...file, text: `${file.text.length} characters` })),
+  }));
+  const gone = lostHosts.map(({ host }) => host.name);
+  // YAML has no `undefined`.
+  return yamlDocument(
+    JSON.parse(JSON.stringify({ ...spec, kubernetes, network, staticPods, addons, gone })),
+  );
+}
+
+function withoutValues(chart: ChartSpec): object {
+  return { ...chart, values: chart.values && `${JSON.stringify(chart.values).length} characters` };
+}
+
+/** A run as `pulumi stack history --json` prints it. */
+interface Run {
+  readonly kind?: string;
+  readonly result?: string;
+  readonly startTime?: string;
+  readonly endTime?: string;
+  readonly resourceChanges?: Readonly<Record<string, number>>;
+}
+
+/** Pulumi's last runs, without their configuration, messages and authors. */
+export function runsText(history: string): string {
+  const rows = (JSON.parse(history) as readonly Run[]).map((run) => [
+    ...[run.startTime, run.endTime, run.kind, run.result].map((text) => text ?? "-"),
+    Object.entries(run.resourceChanges ?? {})
+      .map(([change, count]) => `${count} ${change}`)
+      .join(", "),
+  ]);
+  return table([["BEGIN", "END", "KIND", "RESULT", "RESOURCES"], ...rows]);
+}
+
+/** The names of the resources that exist, which show how far a run has come. Their inputs and outputs are left out. */
+export function resourcesText({ resources }: ClusterState): string {
+  return table([
+    ["NAME", "TYPE"],
+    ...resources.map(({ name, type }) => [name, type.replace(/.*:/, "")]),
+  ]);
+}

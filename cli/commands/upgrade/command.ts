@@ -1,0 +1,41 @@
+import type { Command } from "commander";
+
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { yesOption } from "../../shared/terminal/confirm";
+import { Failure } from "../../shared/terminal/failure";
+import { requireOnTheWay } from "./route";
+import { upgrade, type UpgradeOptions } from "./upgrade";
+import { versionOf, versionsOf } from "./versionArgument";
+
+/** `kubeadm-ha upgrade`. */
+export function createCommand(): Command {
+  return stackCommand("upgrade", {
+    summary: "upgrade Kubernetes through all minor versions up to a version",
+    description:
+      "Shows the route, the checksums, packages and images that are missing for it, and the plan of its first run. Then, for each minor version, it sets kubernetes.version in the stack file and runs `pulumi up`. After a failure or an interruption, the same command continues. There is no way back from a minor version.",
+    examples: [
+      ["upgrade 1.37.4 --dry-run", "see the route, and what a mirror lacks for it"],
+      ["upgrade 1.37.4", "upgrade, after a question"],
+      ["upgrade 1.37.4 --via 1.35.4,1.36.3 --yes", "choose the releases on the way"],
+    ],
+    exitStatus:
+      "0 the cluster has the version, or with --dry-run nothing stands against the route; 1 otherwise",
+  })
+    .argument("<version>", "the exact version of Kubernetes, such as 1.37.4", versionOf)
+    .option(
+      "--via <versions>",
+      "releases on the way, separated by commas (default: of each minor version, the newest that the package source has and kubeadm-ha knows)",
+      versionsOf,
+    )
+    .option("--dry-run", "only show the route")
+    .option("--json", "with --dry-run: print the route as JSON")
+    .addOption(yesOption("do not ask; needed without a terminal"))
+    .action(run);
+}
+
+async function run(target: string, options: UpgradeOptions): Promise<void> {
+  const { via = [], json, dryRun } = options;
+  if (json && !dryRun) throw new Failure("--json only prints the route\n  fix: add --dry-run");
+  requireOnTheWay(via, target);
+  await upgrade(target, options);
+}

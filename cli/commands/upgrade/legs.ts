@@ -1,0 +1,114 @@
+// Works out from the stack file what each run of a route installs, and what stands against it.
+import { minor } from "semver";
+
+import { startsOnCgroupV1 } from "../../../components/render/hosts/requirements";
+import { pendingIntermediate, wantedEtcdRelease } from "../../../components/state/intermediateEtcd";
+import type { StackState } from "../../../components/state/state";
+import { lowestContainerdFor } from "../../../config/facts/containerd";
+import { intermediateBetween } from "../../../config/facts/etcdReleases";
+import { areImagesKnown } from "../../../config/facts/kubeadmImages";
+import { heldPoolsOf } from "../../../config/facts/pools";
+import { unknownMinor } from "../../../config/facts/versions";
+import type { Spec } from "../../../config/schema/spec";
+import type { StackFile } from "../../../config/sources/stackFile";
+import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
+import { isTree, valueAt } from "../../../config/tree";
+import { Failure } from "../../shared/terminal/failure";
+
+/** One run of a route. */
+export interface Leg {
+  /** The settings of that run. */
+  readonly spec: Spec;
+  /** The release of etcd afterwards; `undefined` if it is not known. */
+  readonly etcd: string | undefined;
+  /** The release that etcd gets before that one; `undefined` if it needs none. */
+  readonly intermediate: string | undefined;
+}
+
+/**
+ * The runs for these versions.
+ *
+ * @throws Failure if the stack file is not valid with one of them.
+ */
+export function legsOf(file: StackFile, state: StackState, versions: readonly string[]): Leg[] {
+  const legs: Leg[] = [];
+  for (const version of versions) {
+    const previous = legs.at(-1);
+    const spec = specWith(file, version, previous?.spec.kubernetes.version);
+    // Only the kubeadm of an unknown minor version can tell which etcd it brings.
+    const isGuess =
+      minor(version) === unknownMinor &&
+      spec.etcd.topology === "stacked" &&
+      valueAt(spec, tagSetting) === undefined;
+    const etcd = isGuess ? undefined : wantedEtcdRelease(spec);
+    const intermediate =
+      previous === undefined
+        ? pendingIntermediate(state, spec)
+        : previous.etcd && etcd && intermediateBetween(previous.etcd, etcd);
+    legs.push({ spec, etcd, intermediate });
+  }
+  return legs;
+}
+
+function specWith(file: StackFile, version: string, previous: string | undefined): Spec {
+  const given = file.values["kubernetes"];
+  const values = { ...file.values, kubernetes: { ...(isTree(given) && given), version } };
+  const refusal = (problems: readonly string[]): Failure => {
+    const stop =
+      previous === undefined
+        ? ""
+        : `; if the cluster needs such a setting until then, first run \`kubeadm-ha upgrade ${previous}\``;
+    const lines = problems.map((problem) => `  ${problem}\n`).join("");
+    return new Failure(
+      `${file.fileName} does not fit Kubernetes ${version}; nothing was changed:\n${lines}  fix: correct the file${stop}`,
+    );
+  };
+  try {
+    // The checksums are looked at later, for all runs at once.
+    const { spec } = resolveSettings({ ...file, values, unreadSecrets: ["pki"] }, false);
+    // From 1.36 on, kubeadm renders arguments that etcd 3.5 does not have.
+    const isTooOld = minor(version) >= 36 && wantedEtcdRelease(spec)?.startsWith("3.5.") === true;
+    if (spec.etcd.topology !== "stacked" || !isTooOld) return spec;
+    throw refusal([`${tagSetting}: kubeadm ${version} cannot start etcd 3.5; remove this setting`]);
+  } catch (error) {
+    if (!(error instanceof InvalidStackFile)) throw error;
+    throw refusal(error.problems.map(({ path, message }) => `${path}: ${message}`));
+  }
+}
+
+const tagSetting = "kubernetes.cluster.etcd.local.imageTag";
+
+/** What the user should know of a route, although it may be no obstacle. @param from the cluster's version. */
+export function remarksOn(from: string, legs: readonly Leg[]): string[] {
+  const specs = legs.map(({ spec }) => spec);
+  const [first] = specs;
+  if (first === undefined) return [];
+  const tag = valueAt(first.kubernetes.cluster, "etcd.local.imageTag");
+  // etcd's own repositories, such as quay.io/coreos, have none of kubeadm's tags.
+  const repository = valueAt(first.kubernetes.cluster, "etcd.local.imageRepository");
+  const hasOtherTags = String(tag).startsWith("v") && repository !== undefined;
+  const versionWhere = (applies: (spec: Spec) => boolean): string | undefined =>
+    specs.find(applies)?.kubernetes.version;
+  const cgroups = minor(from) < 35 && versionWhere((spec) => !startsOnCgroupV1(spec));
+  const containerd =
+    lowestContainerdFor(from) === undefined &&
+    first.containerd.package === "containerd" &&
+    versionWhere(({ kubernetes }) => lowestContainerdFor(kubernetes.version) !== undefined);
+  const unknown = versionWhere(({ kubernetes }) => !areImagesKnown(kubernetes.version));
+  return [
+    ...heldPoolsOf(specs.at(-1) ?? first).map(
+      ({ pool, kubeletVersion }) =>
+        `the pool ${pool} keeps its kubelets at ${kubeletVersion} of its kubeletVersion; without that setting, they follow Kubernetes`,
+    ),
+    typeof tag === "string" &&
+      `etcd keeps the tag ${tag} of ${tagSetting}; without that setting${hasOtherTags ? " and imageRepository" : ""}, etcd follows Kubernetes`,
+    first.etcd.topology === "external" &&
+      first.etcd.version !== undefined &&
+      `etcd keeps ${first.etcd.version} of etcd.version; without that setting, etcd follows Kubernetes`,
+    cgroups && `the run for ${cgroups} is refused if a node has cgroup v1`,
+    containerd &&
+      `the run for ${containerd} is refused if a node has containerd 1 (kubeadm-ha/docs/configure/containerd.md)`,
+    unknown &&
+      `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${unknown} has, so the hosts may need others than those that were checked`,
+  ].filter((remark) => typeof remark === "string");
+}

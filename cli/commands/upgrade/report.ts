@@ -1,0 +1,81 @@
+// The route of an upgrade as text.
+import { addChecksumsCommand } from "../../../config/facts/etcdReleases";
+import type { Spec } from "../../../config/schema/spec";
+import { shellPath } from "../../../config/sources/shellPath";
+import type { Download } from "../../shared/downloads/downloads";
+import { uncheckedLabel } from "../../shared/gaps/finding";
+import type { Gaps } from "../../shared/gaps/gaps";
+import { gapLines } from "../../shared/gaps/ofPlan";
+import { table } from "../../shared/terminal/table";
+import type { Missing } from "./survey";
+
+/** What `kubeadm-ha upgrade --dry-run --json` prints. */
+export interface Report {
+  /** The version of this format. */
+  readonly version: 1;
+  /** The version with which a run has last verified the cluster. */
+  readonly from: string;
+  readonly runs: readonly {
+    readonly kubernetes: string;
+    /** The release of etcd afterwards; `null` if it is not known. */
+    readonly etcd: string | null;
+    /** The release that etcd gets before that one; `null` if it needs none. */
+    readonly intermediateEtcd: string | null;
+  }[];
+  readonly missing: Missing;
+  /** A sentence for each API that clients have used, and that a version on the route has removed. */
+  readonly removedApis: readonly string[];
+  readonly warnings: readonly string[];
+  /** What each host says about the first run. Only if the stack has a mirror, and nothing else stands against the route. */
+  readonly downloads?: Gaps | undefined;
+}
+
+/** Whether nothing stands against the route. Of `downloads`, only a package is certain to stop a run: an add-on may never use an image. */
+export function isClear({ missing, removedApis, downloads }: Report): boolean {
+  const { checksums, packages, images, archives } = missing;
+  return (
+    [checksums, packages, images, archives, removedApis].every(({ length }) => length === 0) &&
+    !downloads?.missing.some(({ kind }) => kind === "package" || kind === "conflict")
+  );
+}
+
+/** The runs, what is missing for them, and the warnings. */
+export function reportText(report: Report, spec: Spec & { readonly name: string }): string {
+  const { from, runs, missing, removedApis, warnings, downloads } = report;
+  const count = runs.length === 1 ? "one run" : `${runs.length} runs`;
+  const rows = runs.map(({ kubernetes, etcd, intermediateEtcd }, i) => [
+    `${i + 1}.`,
+    `Kubernetes ${kubernetes}`,
+    etcd === null ? "" : `etcd ${intermediateEtcd ? `${intermediateEtcd}, then ` : ""}${etcd}`,
+  ]);
+  const file = spec.etcd.topology === "external" ? (spec.etcd.checksumsFile ?? "") : "";
+  const places = (all: readonly Download[]): string =>
+    table(all.map(({ source, mirror }) => [source, mirror === null ? "" : `belongs at ${mirror}`]));
+  const lines = (all: readonly string[]): string => table(all.map((line) => [line]));
+  const hasGaps = downloads && downloads.missing.length + downloads.unchecked.length > 0;
+  const isComplete =
+    isClear({ ...report, removedApis: [] }) &&
+    !hasGaps &&
+    !warnings.some((warning) => warning.startsWith(uncheckedLabel));
+  return [
+    section(`The cluster ${spec.name} goes from Kubernetes ${from} in ${count}:`, table(rows)),
+    section(
+      `${file} lacks checksums of etcd; these commands add them:`,
+      lines(missing.checksums.map((release) => addChecksumsCommand(release, shellPath(file)))),
+    ),
+    section(
+      `${spec.mirror.apt?.url ?? "pkgs.k8s.io"} does not offer these packages to the nodes:`,
+      table(missing.packages.map(({ name, version }) => [name, version])),
+    ),
+    section("The nodes cannot pull these images:", places(missing.images)),
+    section("etcd's hosts cannot fetch these archives:", places(missing.archives)),
+    hasGaps ? section("Downloads of the first run:", lines(gapLines(downloads))) : "",
+    isComplete ? "No checksum, package or image is missing.\n" : "",
+    section("Clients use APIs that the route removes:", lines(removedApis)),
+    ...warnings.map((warning) => `warning: ${warning}\n`),
+  ].join("");
+}
+
+function section(heading: string, body: string): string {
+  return body === "" ? "" : `${heading}\n${body.replaceAll(/^(?=.)/gm, "  ")}`;
+}

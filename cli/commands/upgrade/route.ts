@@ -1,0 +1,85 @@
+// Chooses the versions through which a cluster goes. It reads nothing but its arguments.
+import { compare, gt, lt, minor } from "semver";
+
+import type { StackState } from "../../../components/state/state";
+import { knownMinorOf } from "../../../config/facts/knownMinors";
+import { areImagesKnown } from "../../../config/facts/kubeadmImages";
+import { nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { Failure } from "../../shared/terminal/failure";
+
+/** How far the runs have brought a cluster. */
+export interface Position {
+  /** The version with which a run has last verified the cluster. */
+  readonly verified: string;
+  /** A newer version for which a run has begun to prepare nodes; `undefined` if there is none. */
+  readonly begun: string | undefined;
+}
+
+/** @throws Failure if no run has verified the cluster. */
+export function positionOf(state: StackState, spec: Spec): Position {
+  const verified = state.applied("verify")?.KUBERNETES_VERSION;
+  if (verified === undefined) {
+    throw new Failure(
+      "no run has finished this cluster yet\n  fix: run `pulumi up` with the version that the cluster has, and upgrade afterwards",
+    );
+  }
+  // A node in maintenance may still have the preparation of an upgrade that was given up.
+  const prepared = nodesOf(spec).flatMap(({ name, maintenance }) =>
+    maintenance ? [] : (state.applied(`${name}-prepare`)?.KUBERNETES_VERSION ?? []),
+  );
+  const newest = prepared.sort(compare).at(-1);
+  return { verified, begun: newest !== undefined && gt(newest, verified) ? newest : undefined };
+}
+
+/**
+ * The minor versions between the cluster's and the target's.
+ *
+ * @throws Failure if the cluster has a newer minor version than the target.
+ */
+export function minorsBetween({ verified }: Position, target: string): number[] {
+  if (minor(target) < minor(verified)) {
+    throw new Failure(
+      `the cluster has Kubernetes ${verified}, and cannot go back to an older minor version\n  fix: name ${verified} or a later version`,
+    );
+  }
+  const length = Math.max(0, minor(target) - minor(verified) - 1);
+  return Array.from({ length }, (_, i) => minor(verified) + 1 + i);
+}
+
+/** @throws Failure unless the releases of `--via` are of different minor versions before the target's. */
+export function requireOnTheWay(via: readonly string[], target: string): void {
+  const minors = [...via, target].map((version) => minor(version));
+  if (new Set(minors).size < minors.length || Math.max(...minors) > minor(target)) {
+    throw new Failure(
+      `--via ${via.join(",")} is not on the way to ${target}\n  fix: name at most one release of each minor version before 1.${minor(target)}`,
+    );
+  }
+}
+
+/** What decides about the patch releases on the way. */
+export interface Choices {
+  /** The releases that the user has named. */
+  readonly via: readonly string[];
+  /** The releases whose packages the hosts can get. */
+  readonly offered: readonly string[];
+}
+
+/** The version of each run, with the target last. An upgrade that has begun is finished first. */
+export function versionsOnRoute(position: Position, target: string, choices: Choices): string[] {
+  const { begun } = position;
+  const first = begun !== undefined && lt(begun, target) ? [begun] : [];
+  const between = minorsBetween(position, target).flatMap((one) => {
+    const named = choices.via.find((version) => minor(version) === one);
+    if (first.every((version) => minor(version) !== one)) return named ?? releaseOf(one, choices);
+    return named !== undefined && first.every((version) => gt(named, version)) ? named : [];
+  });
+  return [...first, ...between, target];
+}
+
+/** The newest offered release. One whose images are known comes first, so that the list of missing images is right. */
+function releaseOf(minorVersion: number, { offered }: Choices): string {
+  const own = offered.filter((version) => minor(version) === minorVersion).sort(compare);
+  const first = `1.${minorVersion}.0`;
+  return own.findLast(areImagesKnown) ?? own.at(-1) ?? knownMinorOf(first)?.newest ?? first;
+}

@@ -1,0 +1,61 @@
+// Runs `pulumi up` for one version after the other.
+import { spawn } from "node:child_process";
+
+import { holderVariable } from "../../../components/lock/holder";
+import { Failure } from "../../shared/terminal/failure";
+import { endingSignals } from "../../shared/terminal/signals";
+import type { VersionInFile } from "./versionInFile";
+
+/** What the runs of a route work with. */
+export interface Runs {
+  readonly versions: readonly string[];
+  readonly file: Pick<VersionInFile, "set">;
+  /** Runs `pulumi up`. @returns whether it has succeeded, and was not interrupted. */
+  readonly up: () => Promise<boolean>;
+  readonly print: (text: string) => void;
+}
+
+/** @throws Failure at the first run that fails. The stack file keeps the version of that run. */
+export async function runInTurn({ versions, file, up, print }: Runs): Promise<void> {
+  for (const [i, version] of versions.entries()) {
+    file.set(version);
+    print(`\nRun ${i + 1} of ${versions.length}: Kubernetes ${version}\n`);
+    if (await up()) continue;
+    throw new Failure(
+      `the run for Kubernetes ${version} has not finished; the stack file has that version\n` +
+        "  fix: correct what Pulumi has reported above, if anything, and run this command again; it continues with that run",
+    );
+  }
+}
+
+/**
+ * Runs `pulumi up` with this process's terminal. After a signal it waits for Pulumi, which finishes its running steps and saves the state.
+ *
+ * @param options those that choose the stack.
+ * @param holder that of the cluster's lock, which the run shares.
+ */
+export async function pulumiUp(options: readonly string[], holder: string): Promise<boolean> {
+  const env = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true", [holderVariable]: holder };
+  const args = ["up", "--yes", "--skip-preview", ...options];
+  const child = spawn("pulumi", args, { env, stdio: "inherit" });
+  let isInterrupted = false;
+  const interrupt = (signal: NodeJS.Signals): void => {
+    // Ctrl-C has reached Pulumi too, and a second interrupt would end it at once.
+    if (signal !== "SIGINT" && !isInterrupted) child.kill("SIGINT");
+    isInterrupted = true;
+  };
+  // The usual listeners end this process at once.
+  const usual = endingSignals.map((signal) => [signal, process.rawListeners(signal)] as const);
+  for (const signal of endingSignals) process.removeAllListeners(signal).on(signal, interrupt);
+  try {
+    const code = await new Promise((resolve, reject) => {
+      child.once("error", reject).once("close", resolve);
+    });
+    return code === 0 && !isInterrupted;
+  } finally {
+    for (const [signal, listeners] of usual) {
+      process.off(signal, interrupt);
+      for (const listener of listeners) process.on(signal, listener as () => void);
+    }
+  }
+}

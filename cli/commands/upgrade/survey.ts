@@ -1,0 +1,169 @@
+// Asks the hosts what they can download, and the cluster what stands against an upgrade.
+import { minor, valid } from "semver";
+
+import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
+import { kubernetesPackages } from "../../../components/render/hosts/packages";
+import type { StackState } from "../../../components/state/state";
+import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
+import type { Architecture } from "../../../config/facts/etcdReleases";
+import { etcdMembersOf } from "../../../config/facts/topology";
+import type { HostSpec, Spec } from "../../../config/schema/spec";
+import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
+import { releaseDownloads, type Download } from "../../shared/downloads/downloads";
+import { archiveFinding } from "../../shared/gaps/files";
+import { uncheckedLabel, type Finding } from "../../shared/gaps/finding";
+import { HostProbe, linesAfter } from "../../shared/gaps/hostProbe";
+import { ImageCheck, isAbsent } from "../../shared/gaps/images";
+import { aptKeyOf } from "../../shared/gaps/needs";
+import { onFirst } from "../../shared/hosts/firstHost";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { Leg } from "./legs";
+
+/** What a route needs, and the hosts cannot get. */
+export interface Missing {
+  /** The releases of an external etcd that `etcd.checksumsFile` lacks. */
+  readonly checksums: readonly string[];
+  readonly packages: readonly { readonly name: string; readonly version: string }[];
+  readonly images: readonly Download[];
+  readonly archives: readonly Download[];
+}
+
+/** The packages of Kubernetes that the hosts' package source has. */
+export interface Offer {
+  /** Whether it has this package. */
+  has(name: string, version: string): boolean;
+  /** The releases of which it has all packages. */
+  readonly releases: readonly string[];
+  /** apt's messages about sources that it could not read. */
+  readonly complaints: readonly string[];
+}
+
+/** One control plane answers for all nodes, and one etcd host for all of those. */
+export class Survey {
+  /** Why images or archives are missing, where that is more than their absence, and what could not be checked. */
+  readonly causes = new Set<string>();
+
+  constructor(
+    private readonly spec: Spec,
+    private readonly hosts: Pick<StackHosts, "readRoute">,
+    private readonly passwordsFor: (host: string) => RegistryPasswords,
+    private readonly state: Pick<StackState, "applied">,
+  ) {}
+
+  /** @param minors such as 34. */
+  async offer(minors: readonly number[]): Promise<Offer> {
+    const { apt } = this.spec.mirror;
+    const entries = new Set(minors.map((one) => `deb ${kubernetesRepository(`1.${one}.0`)} /`));
+    const sources = apt
+      ? { APT_SOURCE: mirrorSource(apt), APT_KEY: aptKeyOf(this.spec) }
+      : { SOURCES: [...entries].join("\n") };
+    const { lines } = await this.first(this.spec.controlPlanes, (one) =>
+      one.ask("packages", kubernetesPackages, sources),
+    );
+    const has = (name: string, version: string): boolean => lines.includes(`${name} ${version}`);
+    const versions = new Set(lines.map((line) => line.split(" ")[1] ?? ""));
+    return {
+      has,
+      releases: [...versions].filter(
+        (version) =>
+          valid(version) !== null && kubernetesPackages.every((name) => has(name, version)),
+      ),
+      complaints: linesAfter("source", lines),
+    };
+  }
+
+  /** @param from the version that the cluster has, whose packages are installed. */
+  async missing(from: string, legs: readonly Leg[], offer: Offer): Promise<Missing> {
+    const downloads = legs.map(({ spec, intermediate }) => releaseDownloads(spec, intermediate));
+    const images = distinct(downloads.flatMap((one) => one.images));
+    const archives = distinct(downloads.flatMap((one) => one.archives));
+    const [noImages, { architecture, noArchives }] = await Promise.all([
+      this.missingImages(images),
+      this.missingArchives(archives),
+    ]);
+    const releases = legs.flatMap(({ intermediate, etcd }) => [intermediate ?? [], etcd ?? []]);
+    const lacksChecksum = (release: string): boolean =>
+      archives.length > 0 && !etcdChecksumsOf(this.spec, release)[architecture as Architecture];
+    return {
+      checksums: [...new Set(releases.flat())].filter(lacksChecksum),
+      packages: legs
+        .map(({ spec }) => spec.kubernetes.version)
+        .filter((version) => version !== from)
+        .flatMap((version) => kubernetesPackages.map((name) => ({ name, version })))
+        .filter(({ name, version }) => !offer.has(name, version)),
+      images: noImages,
+      archives: noArchives,
+    };
+  }
+
+  /**
+   * The APIs that clients have used and the target lacks. A run only checks those of its own version, and then restarts the API servers,
+   * which forget all others.
+   */
+  async removedApis(from: string, target: string): Promise<string[]> {
+    if (minor(from) === minor(target) || this.ignores("RemovedAPIs")) return [];
+    return (await this.first(this.spec.controlPlanes, (one) => one.ask("apis", [target]))).lines;
+  }
+
+  private ignores(check: string): boolean {
+    const names = this.spec.kubernetes.ignorePreflightErrors.map((name) => name.toLowerCase());
+    return names.includes("all") || names.includes(check.toLowerCase());
+  }
+
+  private async missingImages(images: readonly Download[]): Promise<Download[]> {
+    const { probe, lines } = await this.first(this.spec.controlPlanes, (one) =>
+      one.ask("host", []),
+    );
+    const [[architecture = ""], has] = [
+      linesAfter("architecture", lines),
+      linesAfter("has", lines),
+    ];
+    const check = new ImageCheck(probe, architecture, this.spec, this.passwordsFor(probe.name));
+    const findings = await check.ofImages(
+      images.map(({ source }) => source).filter((image) => isAbsent(image, has)),
+    );
+    return images.filter(({ source }) => this.isGap(findings.get(source)));
+  }
+
+  private async missingArchives(
+    archives: readonly Download[],
+  ): Promise<{ readonly architecture: string; readonly noArchives: Download[] }> {
+    if (archives.length === 0) return { architecture: "", noArchives: [] };
+    const { probe, lines } = await this.first(etcdMembersOf(this.spec), (one) =>
+      one.ask("host", []),
+    );
+    const [architecture = ""] = linesAfter("architecture", lines);
+    const own = archives.filter(({ source }) => source.endsWith(`-${architecture}.tar.gz`));
+    const findings = await Promise.all(
+      own.map(({ source, mirror }) => archiveFinding(probe, mirror ?? source)),
+    );
+    return { architecture, noArchives: own.filter((_, i) => this.isGap(findings[i])) };
+  }
+
+  /** Whether a finding is certain. Its cause is kept for a warning. */
+  private isGap(finding: Finding | undefined): boolean {
+    if (finding === undefined) return false;
+    const { kind, problem } = finding;
+    if (!problem.endsWith("(status 404)") || kind === "unchecked")
+      this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
+    return kind !== "unchecked";
+  }
+
+  /** The first of these hosts that answers a question, and its answer. New hosts come last, because they have no containerd. */
+  private async first(
+    hosts: readonly HostSpec[],
+    ask: (probe: HostProbe) => Promise<string[]>,
+  ): Promise<{ readonly probe: HostProbe; readonly lines: string[] }> {
+    const probeOf = ({ name }: HostSpec): HostProbe => new HostProbe(name, this.spec, this.hosts);
+    const isNew = ({ name }: HostSpec): number => (this.state.applied(`${name}-prepare`) ? 0 : 1);
+    const { host, printed } = await onFirst(
+      hosts.filter(({ maintenance }) => !maintenance).sort((a, b) => isNew(a) - isNew(b)),
+      async (one) => (await ask(probeOf(one))).join("\n"),
+    );
+    return { probe: probeOf(host), lines: printed.split("\n").filter(Boolean) };
+  }
+}
+
+function distinct(downloads: readonly Download[]): Download[] {
+  return [...new Map(downloads.map((one) => [one.source, one])).values()];
+}

@@ -1,0 +1,181 @@
+// The order of `kubeadm-ha upgrade`. It stores nothing: the stack's state says where an interrupted upgrade goes on.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { minor } from "semver";
+
+import type { Plan } from "../../../components/plan/plan";
+import { objectionText, planText, refusalText } from "../../../components/plan/text";
+import { heldKubeletsParameter } from "../../../components/render/kubernetes/versions";
+import type { StackState } from "../../../components/state/state";
+import { heldPoolsOf } from "../../../config/facts/pools";
+import { jsonText } from "../../../config/json";
+import type { NamedSpec } from "../../../config/schema/spec";
+import type { StackFile } from "../../../config/sources/stackFile";
+import type { Gaps } from "../../shared/gaps/gaps";
+import { gapsOf, passwordsFor } from "../../shared/gaps/ofPlan";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readConfiguration } from "../../shared/project/configuration";
+import { readStack, type StackOptions } from "../../shared/project/stack";
+import { appliedIn, type ClusterState } from "../../shared/project/state";
+import { confirm } from "../../shared/terminal/confirm";
+import { Failure } from "../../shared/terminal/failure";
+import { write as print } from "../../shared/terminal/print";
+import { withProgress } from "../../shared/terminal/progress";
+import { plansOf } from "../plan/command";
+import { legsOf, remarksOn } from "./legs";
+import { isClear, reportText, type Report } from "./report";
+import { minorsBetween, positionOf, versionsOnRoute, type Position } from "./route";
+import { pulumiUp, runInTurn } from "./runs";
+import { Survey } from "./survey";
+import { VersionInFile } from "./versionInFile";
+
+/** The options of `kubeadm-ha upgrade`. */
+export interface UpgradeOptions extends StackOptions {
+  readonly via?: readonly string[];
+  readonly dryRun?: true;
+  readonly json?: true;
+  readonly yes?: true;
+}
+
+/** Shows the route to a version, and takes it. @throws Failure if something stands against it, or a run fails. */
+export async function upgrade(target: string, options: UpgradeOptions): Promise<void> {
+  const stack = await readStack(options);
+  const { spec } = stack.settings;
+  const selected = options.stack === undefined ? [] : ["--stack", options.stack];
+  const { stackFile } = await readConfiguration(stack.name, selected, options.configFile);
+  if (!("controlPlanes" in stackFile.values)) {
+    throw new Failure(
+      "your program passes the cluster's settings as arguments, which this command cannot change\n  fix: raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
+    );
+  }
+  const file = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
+  const cluster = await stack.state();
+  const state = appliedIn(cluster);
+  const position = positionOf(state, spec);
+  const arrived = arrivalText(spec, target);
+  const isThere = [position.verified, position.begun ?? target, spec.kubernetes.version].every(
+    (version) => version === target,
+  );
+  // A pool whose kubeletVersion was raised or removed still needs a run.
+  const havePoolsFollowed =
+    state.applied("verify")?.["HELD_KUBELETS"] === heldKubeletsParameter(spec).HELD_KUBELETS;
+  if (isThere && havePoolsFollowed && hasEnded(cluster)) {
+    print(options.json ? jsonText(withoutRuns(target)) : arrived);
+    return;
+  }
+
+  const hosts = new StackHosts(stack);
+  const survey = new Survey(spec, hosts, (host) => passwordsFor(stack, host), state);
+  const asked = { target, via: options.via ?? [], position, stackFile, state };
+  let report = await withProgress("asking the hosts", reportOf(asked, survey));
+  const versions = report.runs.map(({ kubernetes }) => kubernetes);
+  let plans: Plan[] = [];
+  try {
+    if (isClear(report)) {
+      const text = file.textWith(versions[0] ?? target);
+      const first = await withProgress("running the preview", firstRunOf(text, stackFile, options));
+      [plans, report] = [first.plans, { ...report, downloads: first.downloads }];
+    }
+  } finally {
+    print(options.json ? jsonText(report) : reportText(report, spec));
+  }
+  if (!isClear(report)) {
+    throw new Failure(
+      "the route is not clear; nothing was changed\n  fix: provide or correct what is listed above, and run this command again",
+    );
+  }
+  const refused = plans.filter(({ refusals }) => refusals.length > 0);
+  if (refused.length > 0) throw new Failure(refused.map(refusalText).join("\n"));
+  if (!options.json) print(plans.map(firstRunText).join(""));
+  if (options.dryRun) return;
+  const question = "There is no way back from a minor version. Go on?";
+  await confirm({ cluster: spec, question, yes: options.yes, withoutTerminal: "refuse" });
+
+  const lock = await hosts.lock("kubeadm-ha upgrade");
+  const { configFile } = options;
+  const flags = [...selected, ...(configFile === undefined ? [] : ["--config-file", configFile])];
+  const up = (): Promise<boolean> => lock.confirm().then(() => pulumiUp(flags, lock.holder));
+  await runInTurn({ versions, file, print, up });
+  print(`\n${arrived}`);
+}
+
+function arrivalText(spec: NamedSpec, version: string): string {
+  const held = heldPoolsOf({ ...spec, kubernetes: { ...spec.kubernetes, version } }).map(
+    ({ pool, kubeletVersion }) => `The pool ${pool} holds its kubelets at ${kubeletVersion}.\n`,
+  );
+  return `The cluster ${spec.name} has Kubernetes ${version}.\n${held.join("")}`;
+}
+
+interface Asked {
+  readonly target: string;
+  readonly via: readonly string[];
+  readonly position: Position;
+  readonly stackFile: StackFile;
+  readonly state: StackState;
+}
+
+async function reportOf(asked: Asked, survey: Survey): Promise<Report> {
+  const { target, via, position } = asked;
+  const from = position.verified;
+  const ends = [position.begun ?? target, target].map((version) => minor(version));
+  const offer = await survey.offer([...minorsBetween(position, target), ...ends]);
+  const versions = versionsOnRoute(position, target, { via, offered: offer.releases });
+  const legs = legsOf(asked.stackFile, asked.state, versions);
+  const missing = await survey.missing(from, legs, offer);
+  return {
+    version: 1,
+    from,
+    runs: legs.map(({ spec, etcd = null, intermediate = null }) => ({
+      kubernetes: spec.kubernetes.version,
+      etcd,
+      intermediateEtcd: intermediate,
+    })),
+    missing,
+    // An upgrade that has begun has passed this check, and the API may be waiting for its end.
+    removedApis: position.begun === undefined ? await survey.removedApis(from, target) : [],
+    warnings: [
+      ...remarksOn(from, legs),
+      ...(missing.packages.length > 0 ? offer.complaints : []),
+      ...survey.causes,
+    ],
+  };
+}
+
+function withoutRuns(from: string): Report {
+  const missing = { checksums: [], packages: [], images: [], archives: [] };
+  return { version: 1, from, runs: [], missing, removedApis: [], warnings: [] };
+}
+
+/** Whether the last run that has begun to change hosts has reached its end. */
+function hasEnded({ component, resources }: ClusterState): boolean {
+  const recordOf = (point: string): unknown =>
+    resources.find(({ name }) => name === `${component}-run-${point}`)?.outputs["record"];
+  return recordOf("begun") === recordOf("ended");
+}
+
+/** The plans for another text of the stack file, and what hosts would miss for them. They also show the user's other edits. */
+async function firstRunOf(
+  text: string,
+  file: StackFile,
+  { stack }: StackOptions,
+): Promise<{ plans: Plan[]; downloads: Gaps | undefined }> {
+  const folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  const configFile = path.join(folder, path.basename(file.fileName));
+  try {
+    writeFileSync(configFile, text);
+    const plans = await plansOf({ stack, configFile });
+    let downloads: Gaps | undefined;
+    for (const { run, refusals } of plans)
+      if (run && refusals.length === 0) downloads ??= await gapsOf(run, { stack, configFile });
+    return { plans, downloads };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function firstRunText(plan: Plan): string {
+  const warnings = plan.warnings.map((warning) => `warning: ${objectionText(warning)}\n`);
+  return `${planText(plan).replace("This run", "The first run")}\n${warnings.join("")}`;
+}

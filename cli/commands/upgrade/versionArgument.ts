@@ -1,0 +1,23 @@
+// Reads versions of Kubernetes from the command line.
+import { InvalidArgumentError } from "commander";
+import { minor, valid } from "semver";
+
+import { tooNewMessage } from "../../../config/checks/rules/versions";
+import { supportedMinors, unknownMinor } from "../../../config/facts/versions";
+
+/** An exact version that a stack file can have, without a `v`. @throws InvalidArgumentError */
+export function versionOf(text: string): string {
+  const version = text.replace(/^v/, "");
+  if (!/^1\.\d+\.\d+$/.test(version) || valid(version) === null)
+    throw new InvalidArgumentError("It must be an exact version, such as 1.37.4.");
+  const { lowest, highest } = supportedMinors;
+  if (minor(version) < lowest)
+    throw new InvalidArgumentError(`Choose a version from 1.${lowest} to 1.${highest}.`);
+  if (minor(version) > unknownMinor) throw new InvalidArgumentError(`${tooNewMessage(version)}.`);
+  return version;
+}
+
+/** Collects the versions of an option that separates them by commas, and can be repeated. */
+export function versionsOf(text: string, former: readonly string[] = []): string[] {
+  return [...former, ...text.split(",").map(versionOf)];
+}

@@ -1,0 +1,68 @@
+// Changes `kubernetes.version` in a stack file, and no other character. `pulumi config set` would format the whole file anew.
+import {
+  chmodSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+
+import { isMap, isScalar, parseAllDocuments } from "yaml";
+
+import { settingOf } from "../../../config/sources/stackText";
+import { Failure } from "../../shared/terminal/failure";
+
+/** A stack file whose version can be changed. */
+export class VersionInFile {
+  /** The text before and after the version. */
+  private readonly around: readonly [string, string];
+
+  /** @throws Failure if the file does not have the version itself. */
+  constructor(
+    private readonly file: string,
+    private readonly project: string,
+  ) {
+    this.around = this.read();
+  }
+
+  /** The file's text with another version. */
+  textWith(version: string): string {
+    return this.around.join(version);
+  }
+
+  /**
+   * Writes the file as a whole, so that an interruption cannot leave a part of it.
+   *
+   * @throws Failure if somebody has changed the rest of the file, which a run would apply without anybody having seen its plan.
+   */
+  set(version: string): void {
+    if (this.read().some((part, i) => part !== this.around[i])) {
+      throw new Failure(
+        `${this.file} has changed since the route was shown\n  fix: run this command again, which shows the plan for the changed file`,
+      );
+    }
+    const target = realpathSync(this.file);
+    const draft = `${target}.new`;
+    writeFileSync(draft, this.textWith(version), { mode: 0o600, flush: true });
+    chmodSync(draft, statSync(target).mode);
+    renameSync(draft, target);
+  }
+
+  private read(): readonly [string, string] {
+    const text = readFileSync(this.file, "utf8");
+    const config = parseAllDocuments(text)[0]?.get("config", true);
+    const section = (isMap(config) ? config.items : []).find(
+      ({ key }) => isScalar(key) && settingOf(String(key.value), this.project) === "kubernetes",
+    )?.value;
+    const version = isMap(section) ? section.get("version", true) : undefined;
+    const [begin = 0, end = 0] = (isScalar(version) && version.range) || [];
+    const [, quote] = /^(["']?)\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end)) ?? [];
+    if (quote === undefined) {
+      throw new Failure(
+        `${this.file} does not have kubernetes.version as a plain value in UTF-8, so this command cannot change it\n  fix: write the version into that file, below \`config\` and \`kubernetes\``,
+      );
+    }
+    return [text.slice(0, begin + quote.length), text.slice(end - quote.length)];
+  }
+}

@@ -1,0 +1,103 @@
+import { existsSync } from "node:fs";
+import path from "node:path";
+
+import type { Command } from "commander";
+
+import {
+  fileOfStack,
+  projectAt,
+  selectedStack,
+  stackOfFile,
+  stacksOf,
+  type Project,
+} from "../../shared/project/project";
+import { documentedCommand } from "../../shared/terminal/commandLine";
+import { Failure } from "../../shared/terminal/failure";
+import { note } from "../../shared/terminal/print";
+import { validateFile, type Target } from "./validateFile";
+
+interface Options {
+  readonly stack?: string;
+  readonly configFile?: string;
+  readonly localFiles: boolean;
+}
+
+/** `kubeadm-ha validate`. */
+export function createCommand(): Command {
+  return documentedCommand("validate", {
+    summary: "check a stack file, without Pulumi and without the hosts",
+    description:
+      "Checks stack files as `pulumi preview` does, and gives the same advice. It needs neither Pulumi nor its passphrase, so it only sees that secrets are there and encrypted; the keys in `pki` are checked if Pulumi can decrypt them. It does not know the running cluster: only `pulumi preview` refuses a change that the cluster cannot make.",
+    examples: [
+      ["validate", "check the selected stack's file, or all if none is selected"],
+      ["validate --no-local-files Pulumi.*.yaml", "in CI or a pre-commit hook"],
+    ],
+    exitStatus:
+      "0 valid, 1 invalid, 2 nothing was checked, because the cluster's settings are in your own program",
+  })
+    .argument("[files...]", "the stack files")
+    .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
+    .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
+    .option(
+      "--no-local-files",
+      "do not check what this machine must have: the SSH key, known_hosts, the files that settings name, and the passphrase for `pki`",
+    )
+    .action(run);
+}
+
+function run(files: readonly string[], options: Options): void {
+  const verdicts = targetsOf(files, options).map((target) => {
+    try {
+      return validateFile(target, options);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      note(`error: ${error.message}`);
+      return "invalid";
+    }
+  });
+  if (verdicts.includes("invalid")) process.exitCode = 1;
+  else if (!verdicts.includes("valid")) process.exitCode = 2;
+}
+
+function targetsOf(files: readonly string[], { stack, configFile }: Options): readonly Target[] {
+  const here = (): Project => projectAt(process.cwd()) ?? noProject();
+  const named = (file: string, project: Project): Target =>
+    targetOf(project, file, stack ?? stackOfFile(file) ?? selectedStack(project));
+  const targets = [
+    // A hook runs at the top of a repository, which may have several projects.
+    ...files.map((file) => named(file, projectAt(path.dirname(path.resolve(file))) ?? here())),
+    ...(configFile === undefined ? [] : [named(configFile, here())]),
+  ];
+  return targets.length > 0 ? targets : usualTargets(here(), stack);
+}
+
+/** The file of the named or selected stack, or else all stack files. */
+function usualTargets(project: Project, stack = selectedStack(project)): readonly Target[] {
+  const all = stacksOf(project);
+  const fileOf = (name: string): string => fileOfStack(project, name);
+  const names = stack === undefined ? all : [shortName(stack)];
+  const isThere = names.length > 0 && names.every((name) => existsSync(fileOf(name)));
+  if (isThere) return names.map((name) => targetOf(project, fileOf(name), name));
+  // A cluster in the user's own program needs no stack file.
+  if (project.readsStackFile === false) return [targetOf(project, project.file, stack)];
+  const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
+  const fix =
+    all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "run `kubeadm-ha init`";
+  throw new Failure(`there is no ${missing}\n  fix: ${fix}`);
+}
+
+/** A file of no known stack is checked as that of a stack with a valid name. */
+function targetOf(project: Project, fileName: string, stack = "cluster"): Target {
+  return { project, fileName, stack, defaultName: shortName(stack) };
+}
+
+/** A stack may have an organization and a project in front of its name. */
+function shortName(stack: string): string {
+  return stack.slice(stack.lastIndexOf("/") + 1);
+}
+
+function noProject(): never {
+  throw new Failure(
+    "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder",
+  );
+}

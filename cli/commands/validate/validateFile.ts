@@ -1,0 +1,90 @@
+import { spawnSync } from "node:child_process";
+import path from "node:path";
+
+import { objectionText } from "../../../components/plan/text";
+import { chartsOf } from "../../../config/charts/chartsOf";
+import { versionWarnings } from "../../../config/checks/versionWarnings";
+import { warningsOf } from "../../../config/checks/warnings";
+import { secretKeys, type SecretKey, type StackFile } from "../../../config/sources/stackFile";
+import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
+import type { Project } from "../../shared/project/project";
+import { sealedStackFile } from "../../shared/project/sealedStackFile";
+import { Failure } from "../../shared/terminal/failure";
+import { note, print, warn } from "../../shared/terminal/print";
+
+/** A stack file to check. Its name is its path from the current folder. */
+export interface Target extends Pick<StackFile, "fileName" | "defaultName"> {
+  readonly project: Project;
+  /** The stack's name for Pulumi, which may have an organization. */
+  readonly stack: string;
+}
+
+/**
+ * Checks a stack file. It prints the warnings, the result, and what it could not check.
+ *
+ * @throws Failure with the file's problems.
+ */
+export function validateFile(
+  { project, stack, ...names }: Target,
+  { localFiles }: { readonly localFiles: boolean },
+): "valid" | "not checked" {
+  const { fileName } = names;
+  const sealed =
+    project.readsStackFile === false
+      ? undefined
+      : sealedStackFile(project, path.resolve(fileName), names);
+  if (sealed === undefined || !(project.readsStackFile ?? "controlPlanes" in sealed.values)) {
+    note(
+      `${fileName} was not checked: the program does not take its cluster from a stack file\n  fix: run \`pulumi preview\`, which checks the arguments of HighlyAvailableCluster`,
+    );
+    return "not checked";
+  }
+  const file = localFiles ? withOpenedKeys(sealed, project, stack) : sealed;
+  const isChecked = (key: SecretKey): boolean =>
+    file[key] === undefined || (key === "pki" && file.unreadSecrets?.includes(key) !== true);
+  const hasEnvironment = file.text !== undefined && "environment" in file.text.top;
+  const here = process.cwd();
+  let hasCharts: boolean;
+  process.chdir(project.programFolder);
+  try {
+    const { spec } = resolveSettings(file, localFiles);
+    hasCharts = chartsOf(spec).length > 0;
+    for (const warning of warningsOf(file, spec)) warn(warning);
+    for (const warning of versionWarnings(spec, new Date())) warn(objectionText(warning));
+  } catch (error) {
+    if (!(error instanceof InvalidStackFile)) throw error;
+    const doubt =
+      "\nWhat the file's `environment` adds was not read; if settings are there, only `pulumi preview` can check them.";
+    throw new Failure(error.message + (hasEnvironment ? doubt : ""));
+  } finally {
+    process.chdir(here);
+  }
+  const unchecked = [
+    ...secretKeys.filter((key) => !isChecked(key)).map((key) => `the content of ${key}`),
+    ...(hasEnvironment ? ["what `environment` adds"] : []),
+    ...(localFiles ? [] : ["the SSH key and local files"]),
+    ...(hasCharts ? ["the charts and their digests"] : []),
+    "the hosts",
+    "changes to a running cluster",
+  ];
+  print(`${fileName} is valid\n  not checked: ${unchecked.join(", ")}`);
+  return "valid";
+}
+
+/** The stack file with its secret `pki` decrypted. If Pulumi is missing or cannot do that without asking, the secret stays unread. */
+function withOpenedKeys(file: StackFile, project: Project, stack: string): StackFile {
+  if (file.unreadSecrets?.includes("pki") !== true) return file;
+  const selected = ["--stack", stack, "--config-file", path.resolve(file.fileName)];
+  const { status, stdout } = spawnSync(
+    "pulumi",
+    ["config", "get", "pki", ...selected, "--non-interactive"],
+    {
+      cwd: path.dirname(project.file),
+      env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" },
+      encoding: "utf8",
+      timeout: 30_000,
+    },
+  );
+  if (status !== 0) return file;
+  return { ...file, pki: stdout, unreadSecrets: file.unreadSecrets.filter((key) => key !== "pki") };
+}

@@ -1,0 +1,172 @@
+import { YAMLException } from "js-yaml";
+
+import { podNetworkOf } from "../../../components/network/podNetwork";
+import { metricsServerImage } from "../../../components/render/addons/metricsServer";
+import {
+  etcdReleases,
+  kubernetesPackages,
+  packagesOf,
+} from "../../../components/render/hosts/packages";
+import type { RenderedCharts } from "../../../config/charts/renderCharts";
+import {
+  areImagesKnown,
+  etcdImageOf,
+  expectedImages,
+  sandboxImageOf,
+} from "../../../config/facts/kubeadmImages";
+import { heldPoolsOf } from "../../../config/facts/pools";
+import { allPodsOf, imagesOf } from "../../../config/facts/staticPods";
+import { etcdVersionOf, hostEntriesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import {
+  addonsOf,
+  hookEvents,
+  hooksOf,
+  objectsOf,
+  type Addon,
+} from "../../../config/sources/addons";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { loadYamlDocuments } from "../../../config/yaml";
+import { Failure } from "../terminal/failure";
+import { imagesIn } from "./imagesIn";
+import { firstMirrorOf, parseReference, prefixOf } from "./reference";
+
+/** An image or an archive. */
+export interface Download {
+  /** Where it is published. */
+  readonly source: string;
+  /** Where hosts look for it; `null` if the stack has no mirror for its kind. */
+  readonly mirror: string | null;
+}
+
+/** All that the hosts of a cluster download: what `kubeadm-ha images --json` prints. */
+export interface Downloads {
+  /** The version of this format. */
+  readonly version: 1;
+  readonly images: readonly Download[];
+  /** Without their dependencies. `version` is Kubernetes' own, without the package's revision; `null` where any will do. */
+  readonly packages: readonly { readonly name: string; readonly version: string | null }[];
+  /** The release archives of an external etcd, for each processor architecture. */
+  readonly archives: readonly Download[];
+  /** Why the list may be incomplete. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * What a cluster with these settings needs. It contacts no host.
+ *
+ * @param intermediate a release that etcd gets before the wanted one.
+ * @param charts those of these settings, if they have any.
+ */
+export function downloadsOf(spec: Spec, intermediate?: string, charts?: RenderedCharts): Downloads {
+  const { kubernetes, network } = spec;
+  const ofRelease = releaseDownloads(spec, intermediate);
+  const images = new Set([
+    ...ofRelease.images.map(({ source }) => source),
+    ...podNetworkOf(spec).images,
+    ...(network.cni.plugin === "manifest" ? imagesOfManifest(network.cni.file) : []),
+    ...(charts?.network ? imagesOfAddon(charts.network.shown) : []),
+    ...imagesOf(allPodsOf(spec)),
+    ...(spec.metricsServer ? [metricsServerImage] : []),
+    ...addonsOf(spec, (name) => charts?.addons.get(name)?.shown).flatMap(imagesOfAddon),
+  ]);
+  const ofRoles = hostEntriesOf(spec).flatMap(({ role }) =>
+    packagesOf(role, spec).PACKAGES.split(" "),
+  );
+  const ofSystem = [...new Set([...ofRoles, spec.containerd.package])].sort();
+  return {
+    version: 1,
+    images: [...images].map((source) => ({
+      source,
+      mirror: inMirror(source, spec),
+    })),
+    packages: [
+      ...kubernetesPackages.map((name) => ({ name, version: kubernetes.version })),
+      ...heldVersionsOf(spec).map((version) => ({ name: "kubelet", version })),
+      ...ofSystem.map((name) => ({ name, version: null })),
+    ],
+    archives: ofRelease.archives,
+    warnings: warningsOf(spec),
+  };
+}
+
+/** The images and archives of {@link downloadsOf} that depend on the version of Kubernetes. */
+export function releaseDownloads(
+  spec: Spec,
+  intermediate: string | undefined,
+): Pick<Downloads, "images" | "archives"> {
+  const { etcd, mirror } = spec;
+  const { version, cluster } = spec.kubernetes;
+  const first = intermediate === undefined ? [] : [intermediate];
+  const images = new Set([
+    ...expectedImages(version, cluster, etcd.topology !== "external"),
+    ...heldVersionsOf(spec).map((held) => sandboxImageOf(held, cluster)),
+    ...(etcd.topology === "stacked" ? first.map((one) => etcdImageOf(one, version, cluster)) : []),
+  ]);
+  const releases = etcd.topology === "external" ? [...first, etcdVersionOf(spec, etcd)] : [];
+  return {
+    images: [...images].map((source) => ({ source, mirror: inMirror(source, spec) })),
+    archives: releases.flatMap((release) => archivesOf(release, mirror.files)),
+  };
+}
+
+/** The versions at which pools hold their kubelets. A new worker of such a pool downloads them. */
+function heldVersionsOf(spec: Spec): string[] {
+  return [...new Set(heldPoolsOf(spec).map(({ kubeletVersion }) => kubeletVersion))];
+}
+
+function archivesOf(version: string, files: string | undefined): readonly Download[] {
+  return ["amd64", "arm64"].map((architecture) => {
+    const name = `v${version}/etcd-v${version}-linux-${architecture}.tar.gz`;
+    return {
+      source: `${etcdReleases}/${name}`,
+      mirror: files === undefined ? null : `${files}/etcd/${name}`,
+    };
+  });
+}
+
+/** containerd asks the first mirror for an image's path without its registry. */
+function inMirror(image: string, spec: Spec): string | null {
+  const { registry, path, tag, digest } = parseReference(image);
+  const url = firstMirrorOf(registry, spec);
+  const version = (tag === undefined ? "" : `:${tag}`) + (digest === undefined ? "" : `@${digest}`);
+  return url === undefined ? null : `${prefixOf(url)}/${path}${version}`;
+}
+
+function imagesOfManifest(file: string): readonly string[] {
+  try {
+    // Like kubectl, this accepts a key that is there twice.
+    return imagesIn(loadYamlDocuments(readLocalFile(file) ?? "", { json: true }));
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    throw new Failure(`${file} (network.cni.file) is not valid YAML: ${error.reason}`);
+  }
+}
+
+function imagesOfAddon(addon: Addon): readonly string[] {
+  const objects = [...objectsOf(addon), ...hookEvents.flatMap((event) => hooksOf(addon, event))];
+  return imagesIn(objects.map(({ value }) => value));
+}
+
+/** The warning for a version of Kubernetes whose images this release does not know. */
+export function unknownReleaseWarning(version: string): string {
+  return `kubeadm-ha does not know which images of etcd, CoreDNS and pause Kubernetes ${version} has; compare the list with what \`kubeadm config images list --kubernetes-version v${version}\` prints, with the kubeadm of that version`;
+}
+
+function warningsOf({
+  kubernetes: { version },
+  network: { cni },
+  addons,
+}: Spec): readonly string[] {
+  const warnings = [];
+  if (!areImagesKnown(version)) warnings.push(unknownReleaseWarning(version));
+  if (cni.plugin === "none") warnings.push("add the images of your pod network");
+  if (cni.plugin === "manifest" || cni.plugin === "chart") {
+    const source = cni.plugin === "chart" ? "the pod network's chart" : cni.file;
+    warnings.push(`if ${source} installs an operator, add the images of the pods that it creates`);
+  }
+  if (addons.length > 0) {
+    warnings.push("if an add-on creates pods of its own, as an operator does, add their images");
+  }
+  return warnings;
+}

@@ -1,0 +1,53 @@
+// Finds the images that objects of Kubernetes name.
+import { groupOf, isCustom } from "../../../config/facts/kinds";
+import { isTree, valueAt, type Tree } from "../../../config/tree";
+
+/** Without a registry, a folder or a tag, a word in a field `image` is more often something else. */
+const reference =
+  /^(?=.*[/:])[a-z0-9][\w.-]*(:\d+)?(\/[a-z0-9][\w.-]*)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/;
+
+/**
+ * The images of containers and of image volumes at any depth, and those that a custom resource names in a field such as `spec.image`.
+ *
+ * @param isInCustom whether the value is a part of a custom resource.
+ */
+export function imagesIn(value: unknown, isInCustom = false): string[] {
+  if (Array.isArray(value)) return value.flatMap((one) => imagesIn(one, isInCustom));
+  if (!isTree(value)) return [];
+  const isCustomPart = isInCustom || isCustomResource(value);
+  const ofPod = [
+    ...[value["initContainers"], value["containers"]].flat().map((one) => valueAt(one, "image")),
+    ...[value["volumes"]].flat().map((one) => valueAt(one, "image.reference")),
+  ];
+  const named = Object.entries(isCustomPart ? value : {})
+    .filter(([key]) => /(^i|I)mage(Name|Ref)?$/.test(key))
+    .map(([, one]) => (isTree(one) ? joined(one) : one))
+    .filter((one) => typeof one === "string" && reference.test(one));
+  return [
+    // Istio's webhook replaces `auto` when a pod is created.
+    ...[...ofPod, ...named].flatMap((one) =>
+      typeof one === "string" && one !== "auto" ? one : [],
+    ),
+    ...Object.entries(value).flatMap(([key, one]) =>
+      imagesIn(one, isCustomPart && key !== "metadata"),
+    ),
+  ];
+}
+
+function isCustomResource({ apiVersion, kind }: Tree): boolean {
+  if (typeof apiVersion !== "string" || typeof kind !== "string") return false;
+  return isCustom({ kind, group: groupOf(apiVersion) });
+}
+
+/** An image in parts, as charts and some operators have it. Without a tag or a digest, only the operator knows the version. */
+function joined({ registry, repository, tag, digest, useDigest }: Tree): string | undefined {
+  if (typeof repository !== "string") return undefined;
+  let version = "";
+  // YAML reads a tag such as 16 as a number.
+  if (typeof tag === "number" || (typeof tag === "string" && tag !== "")) version = `:${tag}`;
+  const hasDigest = typeof digest === "string" && digest.startsWith("sha256:");
+  if (hasDigest && useDigest !== false && !version.includes("@")) version += `@${digest}`;
+  if (version === "") return undefined;
+  const prefix = typeof registry === "string" && registry !== "" ? `${registry}/` : "";
+  return prefix + repository + version;
+}

@@ -1,0 +1,44 @@
+import type { ImageSources } from "../../../config/facts/registries";
+
+/** The parts of an image's reference, with the defaults of containerd. */
+export interface Reference {
+  readonly registry: string;
+  /** Docker Hub's own images are in `library/`. */
+  readonly path: string;
+  readonly tag: string | undefined;
+  /** Beside a digest, a tag means nothing. */
+  readonly digest: string | undefined;
+}
+
+/** Splits any text, even one that fails {@link isReference}. */
+export function parseReference(image: string): Reference {
+  const [, host = "docker.io", name = "", tag, digest] =
+    /^(?:(localhost|[^/]*[.:][^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s.exec(image) ?? [];
+  const registry = host === "index.docker.io" ? "docker.io" : host;
+  const path = registry === "docker.io" && !name.includes("/") ? `library/${name}` : name;
+  return { registry, path, tag, digest };
+}
+
+/** Whether a text follows the grammar of references, with SHA-256 for a digest. */
+export function isReference(image: string): boolean {
+  const { registry, path, tag = "latest", digest } = parseReference(image);
+  return (
+    /^([a-z\d][a-z\d.-]*|\[[\da-f:]+\])(:\d+)?$/i.test(registry) &&
+    path.split("/").every((part) => /^[a-z\d]+(([._]|__|-+)[a-z\d]+)*$/.test(part)) &&
+    /^\w[\w.-]{0,127}$/.test(tag) &&
+    (digest === undefined || /^sha256:[\da-f]{64}$/.test(digest))
+  );
+}
+
+/** The URL where nodes first look for a registry's images; `undefined` if they ask only the registry itself. */
+export function firstMirrorOf(
+  registry: string,
+  { registries, mirror }: ImageSources,
+): string | undefined {
+  return (registries.find(({ host }) => host === registry)?.mirrors ?? [mirror.images])[0];
+}
+
+/** What comes before the paths of images in a mirror: its host, and perhaps a project. `url` may have the API's `/v2`. */
+export function prefixOf(url: string): string {
+  return url.replace(/^https?:\/\/|\/v2(?=\/|$)/g, "");
+}

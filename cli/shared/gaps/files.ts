@@ -1,0 +1,55 @@
+// Whether a host can fetch a package's file or an archive of etcd.
+import type { Spec } from "../../../config/schema/spec";
+import { unchecked, type Finding } from "./finding";
+import type { HostProbe } from "./hostProbe";
+
+/** @returns `undefined` if the server has the archive. */
+export async function archiveFinding(host: HostProbe, url: string): Promise<Finding | undefined> {
+  const { status, reason, isDoubtful } = await host.get(url);
+  if (status === 200 || status === 206) return undefined;
+  if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);
+  return status === 0
+    ? { kind: "source", problem: `${new URL(url).origin} cannot be used: ${reason}` }
+    : { kind: "archive", problem: `the archive ${url} is missing (${reason})` };
+}
+
+/**
+ * Compares a package's file with its entry in the index. apt may have a proxy or a login of its own, so a wrong answer only counts
+ * if the mirror gives its index to the same kind of request.
+ *
+ * @param entry the URL and the size.
+ */
+export async function packageFileFinding(
+  host: HostProbe,
+  entry: string,
+  { mirror: { apt } }: Spec,
+): Promise<Finding | undefined> {
+  const [url = "", size] = entry.split(" ");
+  if (!/^https?:/.test(url) || !URL.canParse(url))
+    return unchecked("the files of packages that do not come by HTTP");
+  const { origin, username, password } = new URL(url);
+  const doubt = (why: string): Finding => unchecked(`the packages' files at ${origin}: ${why}`);
+  if (username || password) return doubt("their address has a login");
+  const answer = await host.get(url);
+  const isThere = answer.status === 200 || answer.status === 206;
+  if (!isThere && answer.status !== 404) return doubt(answer.reason);
+  const found = answer.header("content-range")?.split("/")[1] ?? answer.header("content-length");
+  if (isThere && (found === undefined || found === size)) return undefined;
+  if ((isThere && answer.url !== url) || !apt || !(await givesIndex(host, apt)))
+    return doubt("the server may want a login that only apt has");
+  const problem = isThere
+    ? `${url} has ${found} bytes, and the index says ${size}`
+    : `${url} is in the index, but the file is missing`;
+  return { kind: "package", problem };
+}
+
+async function givesIndex(
+  host: HostProbe,
+  { url, suite }: NonNullable<Spec["mirror"]["apt"]>,
+): Promise<boolean> {
+  const path = `/${suite.endsWith("/") ? "" : "dists/"}${suite}/`.replaceAll(/\/+/g, "/");
+  const answers = await Promise.all(
+    ["InRelease", "Release"].map((name) => host.get(url.replace(/\/$/, "") + path + name)),
+  );
+  return answers.some(({ status, body }) => status === 200 && /(MD5Sum|SHA\d+):/.test(body));
+}

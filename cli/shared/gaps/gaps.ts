@@ -1,0 +1,196 @@
+// Asks the hosts for everything that a planned run would download, and collects what they cannot get.
+import { satisfies } from "semver";
+
+import type { Downloaders } from "../../../components/plan/downloads";
+import { groupBy } from "../../../components/plan/groupBy";
+import { areImagesKnown } from "../../../config/facts/kubeadmImages";
+import { hostEntriesOf, isKubernetesNode, type HostEntry } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
+import { inGroups } from "../hosts/forAll";
+import type { StackHosts } from "../hosts/stackHosts";
+import { Failure } from "../terminal/failure";
+import { archiveFinding, packageFileFinding } from "./files";
+import { unchecked, type Finding } from "./finding";
+import { HostProbe, linesAfter } from "./hostProbe";
+import { ImageCheck, isAbsent } from "./images";
+import { needsOf, type Needs } from "./needs";
+
+/** A finding, and the hosts that it concerns. It has none if it concerns the whole run. */
+export interface Gap extends Finding {
+  readonly hosts: readonly string[];
+}
+
+/** The field `downloads` of `kubeadm-ha plan --live --json`. */
+export interface Gaps {
+  readonly missing: readonly Gap[];
+  readonly unchecked: readonly Omit<Gap, "kind">[];
+}
+
+/** A run, and the means to ask its hosts. */
+export interface Site extends Downloaders {
+  readonly spec: Spec;
+  readonly hosts: Pick<StackHosts, "readRoute">;
+  /** The passwords of `registries` that may be sent to a host. */
+  passwordsFor(host: string): RegistryPasswords;
+  /** The images that no preparation pulls: those of add-ons, and of the user's own pod network. */
+  readonly podImages: readonly string[];
+}
+
+/** A host that has answered, with the images that it lacks. */
+interface Asked extends Pick<Needs, "images" | "archives"> {
+  readonly probe: HostProbe;
+  readonly architecture: string;
+  readonly isNode: boolean;
+  /** Its version; empty on a new host. */
+  readonly containerd: string;
+  readonly podImages: readonly string[];
+  /** The URL and the size of each package that it would download. */
+  readonly files: readonly string[];
+}
+
+/** Each host works out its own installation. Images and files are asked for once for each architecture. */
+export async function findGaps(site: Site): Promise<Gap[]> {
+  const { spec, prepared, withNewPods } = site;
+  const gaps: Gap[] = [];
+  const add = (finding: Finding | undefined, hosts: readonly string[]): void => {
+    if (finding) gaps.push({ kind: finding.kind, problem: finding.problem, hosts });
+  };
+  const orUnchecked = async (hosts: readonly string[], work: Promise<unknown>): Promise<void> => {
+    await work.catch((error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      add(unchecked(error.message.split("\n")[0]?.replace(/^\S+: /, "") ?? ""), hosts);
+    });
+  };
+
+  const answers = new Map<HostEntry, Asked>();
+  const entries = hostEntriesOf(spec).filter(({ host }) =>
+    [...prepared, ...withNewPods].includes(host.name),
+  );
+  await inGroups(entries, (entry) => orUnchecked([entry.host.name], askHost(entry)));
+  const asked = entries.flatMap((entry) => answers.get(entry) ?? []);
+  const groups = groupBy(asked, ({ architecture }) => architecture).map(([, group]) => group);
+  /** For each image of an add-on, the findings that it is only for other processors. */
+  const foreign = new Map<string, Gap[]>();
+  for (const group of groups) {
+    const nodes = group.filter(({ isNode }) => isNode);
+    await orUnchecked(namesOf(group), askFiles(group, "files", packageFileFinding));
+    await orUnchecked(namesOf(group), askFiles(group, "archives", archiveFinding));
+    await orUnchecked(namesOf(nodes), askImages(nodes));
+  }
+  // An add-on may choose its nodes by their processor, so one node that can run it is enough.
+  const nodeCount = hostEntriesOf(spec).filter(({ role }) => isKubernetesNode(role)).length;
+  for (const found of foreign.values())
+    if (found.flatMap(({ hosts }) => hosts).length === nodeCount) gaps.push(...found);
+  const { version } = spec.kubernetes;
+  if (!areImagesKnown(version) && asked.some(({ images }) => images.length > 0))
+    add(unchecked(`whether Kubernetes ${version} needs other tags of etcd, CoreDNS and pause`), []);
+  return gaps;
+
+  async function askHost(entry: HostEntry): Promise<void> {
+    const { name } = entry.host;
+    const [probe, needs] = [
+      new HostProbe(name, spec, site.hosts),
+      needsOf(entry, spec, site.intermediate),
+    ];
+    const isPrepared = prepared.includes(name);
+    const lines = await probe.ask("host", isPrepared ? needs.packages : [], needs.sources);
+    for (const finding of packageFindings(lines, spec)) add(finding, [name]);
+    const [architecture = "", has] = [
+      linesAfter("architecture", lines)[0],
+      linesAfter("has", lines),
+    ];
+    const lacks = (image: string): boolean => isAbsent(image, has);
+    answers.set(entry, {
+      probe,
+      architecture,
+      isNode: isKubernetesNode(entry.role),
+      containerd: linesAfter("containerd", lines)[0] ?? "",
+      files: linesAfter("file", lines),
+      images: isPrepared ? needs.images.filter(lacks) : [],
+      podImages: withNewPods.includes(name) ? site.podImages.filter(lacks) : [],
+      archives: needs.archives.filter(
+        (url) =>
+          url.endsWith(`-${architecture}.tar.gz`) && !has.includes(url.split("/").at(-2) ?? ""),
+      ),
+    });
+  }
+
+  async function askFiles(
+    group: readonly Asked[],
+    list: "files" | "archives",
+    findingOf: typeof packageFileFinding,
+  ): Promise<void> {
+    const first = group.find((one) => one[list].length > 0);
+    if (first === undefined) return;
+    const all = [...new Set(group.flatMap((one) => one[list]))];
+    const findings = await Promise.all(all.map((file) => findingOf(first.probe, file, spec)));
+    for (const [i, file] of all.entries())
+      add(findings[i], namesOf(group.filter((one) => one[list].includes(file))));
+  }
+
+  async function askImages(nodes: readonly Asked[]): Promise<void> {
+    const passwordsOf = ({ probe }: Asked): RegistryPasswords => site.passwordsFor(probe.name);
+    const ranked = [...nodes.filter(({ containerd }) => containerd !== ""), ...nodes];
+    const first = ranked.find((one) => Object.keys(passwordsOf(one)).length > 0) ?? ranked[0];
+    if (first === undefined) return;
+    const check = new ImageCheck(first.probe, first.architecture, spec, passwordsOf(first));
+    const getsTokens = nodes.every(({ containerd }) => satisfies(containerd, ">=2.1"));
+    for (const finding of await check.ofServers(getsTokens)) add(finding, namesOf(nodes));
+    const own = new Set(nodes.flatMap(({ images }) => images));
+    const all = new Set([...own, ...nodes.flatMap(({ podImages }) => podImages)]);
+    for (const [image, finding] of await check.ofImages([...all])) {
+      const { kind, problem } = finding;
+      const hosts = namesOf(
+        nodes.filter((one) => [...one.images, ...one.podImages].includes(image)),
+      );
+      if (own.has(image)) add(finding, hosts);
+      else if (finding.isForOthers)
+        foreign.set(image, [...(foreign.get(image) ?? []), { kind, problem, hosts }]);
+      else if (finding.needsLogin) add(unchecked(`${image}, which needs a pod's own login`), hosts);
+      else add(finding, hosts);
+    }
+  }
+}
+
+/** Says each cause once, with all its hosts. */
+export function merged(gaps: readonly Gap[]): Gaps {
+  const all = groupBy(gaps, ({ problem }) => problem).map(([problem, same]) => ({
+    kind: same.find(({ kind }) => kind !== "unchecked")?.kind ?? "unchecked",
+    problem,
+    hosts: [...new Set(same.flatMap(({ hosts }) => hosts))].sort(),
+  }));
+  return {
+    missing: all.filter(({ kind }) => kind !== "unchecked"),
+    unchecked: all.flatMap(({ kind, ...rest }) => (kind === "unchecked" ? rest : [])),
+  };
+}
+
+function namesOf(group: readonly Asked[]): string[] {
+  return group.map(({ probe }) => probe.name);
+}
+
+/** What the step has printed about an installation. A mirror that fails explains all else. */
+function packageFindings(lines: readonly string[], { mirror: { apt } }: Spec): Finding[] {
+  const source = apt ? `${apt.url} ${apt.suite}` : "the package sources";
+  const [complaint] = linesAfter("source", lines);
+  const reasons = linesAfter("refused", lines).join("; ");
+  const findings: Finding[] = [
+    ...linesAfter("lacks", lines).map((name) => ({
+      kind: "package" as const,
+      problem: `the package ${name.replace("=", " ")} is missing in ${source}`,
+    })),
+    ...(reasons
+      ? [{ kind: "conflict" as const, problem: `apt refuses the installation: ${reasons}` }]
+      : []),
+  ];
+  const doubts = linesAfter("unchecked", lines).map((why) => `packages, because ${why}`);
+  if (complaint !== undefined) {
+    const key = apt && /GPG|PGP|signed/.test(complaint) ? ` with the key ${apt.keyFile}` : "";
+    const problem = `apt cannot use ${source}${key}: ${complaint}`;
+    if (apt && findings.length > 0) return [{ kind: "package", problem }];
+    // Without a mirror, a host may have sources that the run does not need.
+    if (apt || findings.length > 0) doubts.push(problem);
+  }
+  return [...findings, ...doubts.map(unchecked)];
+}

@@ -1,0 +1,114 @@
+// Puts the questions of the step read-route to one host. Requests to servers are sent from there, because only hosts may reach a mirror.
+import { proxyExceptions } from "../../../components/render/hosts/preparation";
+import type { StepParameters } from "../../../components/steps/steps";
+import type { Spec } from "../../../config/schema/spec";
+import type { StackHosts } from "../hosts/stackHosts";
+import { Failure } from "../terminal/failure";
+
+type Parameters = StepParameters["read-route"];
+
+/** What a server has answered. */
+export interface Answer {
+  /** Where the answer comes from, after redirects. */
+  readonly url: string;
+  /** Whether the run may get another answer: the server is busy, or the host lacks a program for the request. */
+  readonly isDoubtful: boolean;
+  readonly isUntrusted: boolean;
+  /** 0 if no server has answered. */
+  readonly status: number;
+  /** The status, or why there is none. */
+  readonly reason: string;
+  /** Without line breaks. */
+  readonly body: string;
+  header(name: string): string | undefined;
+}
+
+/** What a request brings to a server. */
+export interface Access {
+  /** Certificates that are trusted besides the host's own. */
+  readonly ca?: string | undefined;
+  /** The header `Authorization`, which a redirect does not take to another server. */
+  readonly authorization?: string | undefined;
+}
+
+/** The rest of each line that begins with this word. */
+export function linesAfter(word: string, lines: readonly string[]): string[] {
+  return lines.flatMap((line) => (line.startsWith(`${word} `) ? line.slice(word.length + 1) : []));
+}
+
+/** A host that answers questions. All methods throw Failure if it does not. */
+export class HostProbe {
+  private batch: { readonly items: string[]; readonly lines: Promise<string[]> } | undefined;
+
+  constructor(
+    readonly name: string,
+    private readonly spec: Spec,
+    private readonly hosts: Pick<StackHosts, "readRoute">,
+  ) {}
+
+  /** @returns the lines that the step has printed. */
+  async ask(
+    QUESTION: Parameters["QUESTION"],
+    items: readonly string[],
+    more: Partial<Parameters> = {},
+  ): Promise<string[]> {
+    const printed = await this.hosts.readRoute({
+      HOST_NAME: this.name,
+      QUESTION,
+      ITEMS: items.join("\n"),
+      PROXY_EXCEPTIONS: proxyExceptions(this.spec).join(","),
+      ...more,
+    });
+    return printed.split("\n").flatMap((line) => line.trim() || []);
+  }
+
+  /** Sends a request, and follows redirects. Requests that are made at the same time share one login. */
+  async get(url: string, access: Access = {}, redirects = 5): Promise<Answer> {
+    const encoded = [access.ca, access.authorization].map((text) =>
+      text ? Buffer.from(text).toString("base64") : "-",
+    );
+    const { items, lines } = (this.batch ??= this.nextBatch());
+    const number = items.push([new URL(url).href, ...encoded].join(" ")) - 1;
+    const line = (await lines).find((one) => one.split(" ")[0] === String(number));
+    if (line === undefined) throw new Failure(`${this.name}: could not ask for ${url}`);
+    const answer = answerIn(url, Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
+    const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
+    if (!location || redirects === 0 || !URL.canParse(location, url)) return answer;
+    const next = new URL(location, url);
+    if (!/^https?:$/.test(next.protocol) || next.username || next.password) return answer;
+    const kept = next.origin === new URL(url).origin ? access : { ca: access.ca };
+    return this.get(next.href, kept, redirects - 1);
+  }
+
+  private nextBatch(): NonNullable<HostProbe["batch"]> {
+    const items: string[] = [];
+    const lines = new Promise((resolve) => setImmediate(resolve)).then(() => {
+      this.batch = undefined;
+      return this.ask("http", items);
+    });
+    return { items, lines };
+  }
+}
+
+/** The text may also have the messages of openssl, curl or bash. */
+function answerIn(url: string, text: string): Answer {
+  const [, status = "0", head = "", body = ""] =
+    /^HTTP\/1\.[01] (\d{3})(.*(?:\n.+)*)\n*([^]*)/m.exec(text) ?? [];
+  const header = (name: string): string | undefined =>
+    new RegExp(`^${name}: *(.*)`, "im").exec(head)?.[1];
+  const isChunked = header("transfer-encoding") === "chunked";
+  const untrusted = /(?:verify error:num=\d+:|^curl: \(60\) )(.*)/m.exec(text)?.[1];
+  const fault = /^[0-9A-F]+:error:(?:[^:]*:){3}([^:\n]*)|([^:\n]+)$/m.exec(text);
+  const silence = untrusted
+    ? `its certificate is not trusted: ${untrusted}`
+    : (fault?.[1] ?? fault?.[2]?.trim() ?? "no answer in 15 s");
+  return {
+    url,
+    isDoubtful: /^(3..|407|408|429|5..)$/.test(status) || /^\w+ is not installed/.test(text),
+    isUntrusted: status === "0" && untrusted !== undefined,
+    status: Number(status),
+    reason: status === "0" ? silence : `status ${status}`,
+    body: (isChunked ? body.replaceAll(/^[0-9a-f]{1,6}$/gim, "") : body).replaceAll("\n", ""),
+    header,
+  };
+}

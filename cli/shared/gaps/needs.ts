@@ -1,0 +1,51 @@
+// What the preparation of one host installs and downloads. It follows from the parameters that the run gives that step.
+import { prepareParameters } from "../../../components/render/hosts/preparation";
+import type { Applied } from "../../../components/state/state";
+import type { PrepareStep, StepParameters } from "../../../components/steps/steps";
+import { etcdImageOf, expectedImages } from "../../../config/facts/kubeadmImages";
+import type { HostEntry } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { releaseDownloads } from "../downloads/downloads";
+
+/** What a host must be able to get. */
+export interface Needs {
+  /** Each is NAME or NAME=VERSION. containerd is among the {@link sources}. */
+  readonly packages: readonly string[];
+  readonly sources: Partial<StepParameters["read-route"]>;
+  readonly images: readonly string[];
+  /** The URLs of etcd's archives, for all architectures. */
+  readonly archives: readonly string[];
+}
+
+/** The key that the stack file has now for its apt mirror; empty without one. */
+export function aptKeyOf({ mirror: { apt } }: Spec): string {
+  return (apt && readLocalFile(apt.keyFile)?.trim()) ?? "";
+}
+
+/** @param intermediate a release that etcd gets before the wanted one. */
+export function needsOf(entry: HostEntry, spec: Spec, intermediate: string | undefined): Needs {
+  const config = { spec, aptKey: aptKeyOf(spec), etcdChecksums: {} };
+  const step: Applied<PrepareStep> = prepareParameters({ ...entry, config, clusterId: "" }).inputs;
+  const { APT_SOURCE = "", PACKAGES = "", CONTAINERD_PACKAGE = "", KUBERNETES_VERSION } = step;
+  const { version, cluster } = spec.kubernetes;
+  const repositories = [step["KUBERNETES_REPOSITORY"], step["KUBELET_REPOSITORY"]];
+  const SOURCES = repositories.flatMap((url) => (url ? `deb ${url} /` : [])).join("\n");
+  const sources = { APT_SOURCE, APT_KEY: config.aptKey, SOURCES, CONTAINERD_PACKAGE };
+  const packages = PACKAGES.split(" ");
+  if (KUBERNETES_VERSION === undefined) {
+    const archives = entry.role === "etcd" ? releaseDownloads(spec, intermediate).archives : [];
+    const urls = archives.map(({ source, mirror }) => mirror ?? source);
+    return { packages, sources, images: [], archives: urls };
+  }
+  const isOwn = new RegExp(`/(${step["KUBEADM_IMAGES"] ?? ""}):`);
+  const images = [
+    ...expectedImages(version, cluster, true).filter((image) => isOwn.test(image)),
+    ...`${step["SANDBOX_IMAGE"] ?? ""}\n${step["IMAGES"] ?? ""}`.split("\n").filter(Boolean),
+    ...(intermediate && step["HAS_ETCD"] === "yes"
+      ? [etcdImageOf(intermediate, version, cluster)]
+      : []),
+  ];
+  const own = [`kubelet=${KUBERNETES_VERSION}`, `kubeadm=${version}`, `kubectl=${version}`];
+  return { packages: [...packages, ...own], sources, images, archives: [] };
+}

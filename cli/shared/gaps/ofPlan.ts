@@ -1,0 +1,87 @@
+// The gaps of a plan that a preview has written, and their text.
+import type { WrittenPlan } from "../../../components/plan/rollout";
+import { formatList } from "../../../components/plan/words";
+import { hostEntriesOf } from "../../../config/facts/topology";
+import { settingsIn } from "../../../config/sources/settingsRecord";
+import { shownCharts } from "../downloads/charts";
+import { downloadsOf } from "../downloads/downloads";
+import { StackHosts } from "../hosts/stackHosts";
+import { readStack, type Stack, type StackOptions } from "../project/stack";
+import { Failure } from "../terminal/failure";
+import { unchecked, uncheckedLabel } from "./finding";
+import { findGaps, merged, type Gap, type Gaps } from "./gaps";
+import { needsOf } from "./needs";
+
+type Access = Pick<Stack, "name" | "settings" | "sshPrivateKey" | "registryPasswords">;
+
+/** @returns `undefined`, without contacting a host, if the stack has no mirror or the run downloads nothing. @throws Failure */
+export async function gapsOf(
+  run: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<Gaps | undefined> {
+  const { downloads } = run;
+  if (downloads === undefined) return undefined;
+  const stack = await accessOf(run, options);
+  const { spec } = stack.settings;
+  const { ssh } = spec;
+  if (!ssh.agent && (stack.sshPrivateKey ?? ssh.privateKeyFile) === undefined) {
+    const why = "all downloads, because only your program has the SSH key before the first run";
+    return merged([{ ...unchecked(why), hosts: [] }]);
+  }
+  const notes: Gap[] = [];
+  const isKnown = (name: string): boolean => !downloads.unknown.includes(name);
+  if (downloads.unknown.length > 0)
+    notes.push({ ...unchecked("the run creates the machine first"), hosts: downloads.unknown });
+  const pulled = new Set(
+    hostEntriesOf(spec).flatMap((one) => needsOf(one, spec, undefined).images),
+  );
+  const all = downloads.withNewPods.length > 0 ? imagesOf(stack) : [];
+  const found = await findGaps({
+    spec,
+    hosts: new StackHosts(stack),
+    intermediate: downloads.intermediate,
+    prepared: downloads.prepared.filter(isKnown),
+    withNewPods: downloads.withNewPods.filter(isKnown),
+    podImages: all.filter((image) => !pulled.has(image)),
+    passwordsFor: (host) => passwordsFor(stack, host),
+  });
+  return merged([...found, ...notes]);
+}
+
+/** The passwords of `registries` that may be sent to a host. Only a run trusts a new host key, and pins it. */
+export function passwordsFor(
+  { settings: { spec, logins }, registryPasswords }: Access,
+  host: string,
+): Stack["registryPasswords"] {
+  return spec.ssh.trustOnFirstUse && logins.get(host)?.hostKey === undefined
+    ? {}
+    : registryPasswords;
+}
+
+function imagesOf({ name, settings: { spec }, registryPasswords }: Access): string[] {
+  const charts = shownCharts(spec, `the stack ${name}`, registryPasswords);
+  return downloadsOf(spec, undefined, charts).images.map(({ source }) => source);
+}
+
+/** The state has a program's arguments only as the last run had them, and its SSH key only after a run. */
+async function accessOf(
+  { component, downloads }: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<Access> {
+  if (downloads?.settings === undefined) return readStack(options);
+  const settings = settingsIn(downloads.settings);
+  if (settings === undefined) throw new Failure("the settings of the preview cannot be read");
+  const former = await readStack({ ...options, cluster: component }).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+  });
+  const { sshPrivateKey, registryPasswords = {} } = former ?? {};
+  return { name: settings.spec.name, settings, sshPrivateKey, registryPasswords };
+}
+
+/** A line for each gap. Only a complete check says that nothing is missing. */
+export function gapLines({ missing, unchecked }: Gaps): string[] {
+  const line = ({ problem, hosts }: Omit<Gap, "kind">): string =>
+    hosts.length === 0 ? problem : `${formatList(hosts)}: ${problem}`;
+  const lines = [...missing.map(line), ...unchecked.map((one) => uncheckedLabel + line(one))];
+  return lines.length > 0 ? lines : ["no package, image or archive is missing"];
+}

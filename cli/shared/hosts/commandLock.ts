@@ -1,0 +1,25 @@
+import { ClusterLock } from "../../../components/lock/clusterLock";
+import type { LockHost } from "../../../components/lock/lockHosts";
+import { Failure } from "../terminal/failure";
+import { note, warn } from "../terminal/print";
+
+/**
+ * Takes the cluster's lock for a command, until its process ends.
+ *
+ * @param operation the command, such as `kubeadm-ha maintenance`.
+ * @throws Failure if another operation is under way.
+ */
+export async function lockForCommand(
+  operation: string,
+  hosts: () => readonly LockHost[],
+): Promise<ClusterLock> {
+  const lock = new ClusterLock({
+    operation,
+    hosts,
+    say: note,
+    warn,
+    refusal: (text) => new Failure(text),
+  });
+  await lock.take();
+  return lock;
+}

@@ -1,0 +1,46 @@
+import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
+import type { StepParameters } from "../../../components/steps/steps";
+import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { Failure } from "../terminal/failure";
+import type { StackHosts } from "./stackHosts";
+
+/**
+ * Ends a command that needs etcd's hosts, if etcd is the user's.
+ *
+ * @param what what kubeadm-ha therefore does not do, such as `makes no backups of it`.
+ * @throws Failure
+ */
+export function refuseExistingEtcd({ etcd }: Pick<Spec, "etcd">, what: string, fix: string): void {
+  if (etcd.topology !== "existing") return;
+  throw new Failure(
+    `you manage this cluster's etcd (etcd.topology: existing), so kubeadm-ha ${what}\n  fix: ${fix}`,
+  );
+}
+
+/**
+ * Guards the majority of an existing etcd, of which any host may have a member. With another topology it does nothing.
+ *
+ * @param name the host that is about to restart, is about to get a fault, or has returned.
+ * @throws Failure if etcd cannot do without that host, or if its member does not serve again.
+ */
+export async function guardExistingEtcd(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  name: string,
+  action: StepParameters["guard-existing-etcd"]["ACTION"],
+): Promise<void> {
+  const { ETCD_ENDPOINTS, ETCD_PREFIX } = existingEtcdParameters(spec);
+  if (ETCD_ENDPOINTS === undefined || ETCD_PREFIX === undefined) return;
+  const guarded = hostsOf(spec).find((host) => host.name === name);
+  if (guarded === undefined) throw new Error(`the stack has no host ${name}`);
+  const asking = spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
+  await hosts.run(asking.name, "guard-existing-etcd", {
+    HOST_NAME: asking.name,
+    ACTION: action,
+    GUARDED_NAME: name,
+    GUARDED_ADDRESS: guarded.address,
+    ETCD_ENDPOINTS,
+    ETCD_PREFIX,
+  });
+}

@@ -1,0 +1,62 @@
+import { networkDaemons } from "../../../components/network/daemons";
+import { scriptsOf } from "../../../components/programs/sharedScripts";
+import { loadBalancerServices } from "../../../components/render/hosts/monitoring";
+import {
+  hasEtcd,
+  isKubernetesNode,
+  loadBalancerOfRole,
+  type Role,
+} from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+
+/** Where a log is on its host. */
+export interface LogSource {
+  /** The options of journalctl that select it. */
+  readonly journal?: readonly string[];
+  /** Patterns of files. */
+  readonly files?: readonly string[];
+}
+
+const units = (...names: readonly string[]): LogSource => ({
+  journal: names.map((name) => `--unit=${name}`),
+});
+
+/** The kubelet keeps a container's log in `NAMESPACE_POD_UID/CONTAINER/RESTARTS.log`. */
+const pod = (name: string, namespace = "kube-system", container = name): LogSource => ({
+  files: [`/var/log/pods/${namespace}_${name}-*/${container}/*.log`],
+});
+
+/** The logs of what runs on hosts of a role, by name. */
+export function logsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
+  const logs = new Map<string, LogSource>([["steps", { journal: ["--identifier=kubeadm-ha"] }]]);
+  if (isKubernetesNode(role)) {
+    for (const name of ["kubelet", "containerd"]) logs.set(name, units(name));
+    for (const name of ["kube-proxy", "coredns"]) logs.set(name, pod(name));
+    for (const { name, daemonSet } of networkDaemons) {
+      if (name === spec.network.cni.plugin)
+        logs.set(name, pod(daemonSet.name, daemonSet.namespace, "*"));
+    }
+  }
+  if (role === "control-plane") {
+    for (const name of ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]) {
+      logs.set(name, pod(name));
+    }
+  }
+  if (hasEtcd(role, spec)) logs.set("etcd", role === "etcd" ? units("etcd") : pod("etcd"));
+  const balancer = loadBalancerOfRole(role, spec);
+  if (balancer !== undefined) {
+    const files = ["/var/log/nginx/kubernetes.log", "/var/log/nginx/error.log"];
+    logs.set("load-balancer", {
+      ...units(...loadBalancerServices(role, spec)),
+      ...(balancer.kind === "nginx" && { files }),
+    });
+  }
+  return logs;
+}
+
+/** The whole output of the last run of each step that hosts of a role have, by the step's name. */
+export function stepLogsOf(role: Role, spec: Spec): ReadonlyMap<string, LogSource> {
+  const balances = loadBalancerOfRole(role, spec) !== undefined;
+  const { steps } = scriptsOf(balances ? [role, "load-balancer"] : [role]);
+  return new Map(steps.map((step) => [step, { files: [`/var/log/kubeadm-ha/${step}.log`] }]));
+}

@@ -1,0 +1,18 @@
+import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { Failure } from "../terminal/failure";
+
+/** The host that a command line names. @throws Failure if the cluster has none with this name. */
+export function namedHost(
+  { spec, lostHosts }: Pick<StackSettings, "spec" | "lostHosts">,
+  name: string,
+): HostEntry {
+  const entries = hostEntriesOf(spec);
+  const found = entries.find(({ host }) => host.name === name);
+  if (found !== undefined) return found;
+  const isLost = lostHosts.some(({ host }) => host.name === name);
+  const problem = isLost ? `${name} is marked as gone` : `${spec.name} has no host ${name}`;
+  throw new Failure(
+    `${problem}\n  fix: choose one of ${entries.map(({ host }) => host.name).join(", ")}`,
+  );
+}

@@ -1,0 +1,69 @@
+import { spawn } from "node:child_process";
+
+import { Failure } from "../terminal/failure";
+import { note } from "../terminal/print";
+
+/** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
+export const loginsAtOnce = 8;
+
+/** How a run of `ssh` has ended. 255 is its own status for a failed connection. */
+export interface SshResult {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/**
+ * Runs `ssh` with a standard input. What a step says that it is waiting for goes to this process's standard error at once.
+ *
+ * @param timeLimit ends it, with the status 255.
+ * @throws Failure if it cannot be started.
+ */
+export function runSsh(
+  args: readonly string[],
+  input: string,
+  timeLimit?: AbortSignal,
+): Promise<SshResult> {
+  return new Promise((resolve, reject) => {
+    const child = spawn("ssh", args);
+    const printed = { stdout: "", stderr: "" };
+    const begin = performance.now();
+    timeLimit?.addEventListener("abort", () => {
+      child.kill();
+      const seconds = Math.round((performance.now() - begin) / 1000);
+      // "close" may come later: ssh's connection to a jump host keeps the outputs open.
+      resolve({ code: 255, stdout: printed.stdout, stderr: `no answer within ${seconds} s` });
+    });
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (printed.stdout += text));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      // `ssh` ends its own lines with a carriage return.
+      const lines = (printed.stderr + text).replaceAll("\r\n", "\n");
+      printed.stderr = lines.replaceAll(/^waiting for .*\n/gm, (line) => {
+        note(line.trimEnd());
+        return "";
+      });
+    });
+    // A host that refuses the login does not read its input.
+    child.stdin.on("error", () => undefined).end(input);
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("close", (code) => resolve({ code: code ?? 128, ...printed }));
+  });
+}
+
+/**
+ * Runs `ssh` with this process's outputs. It ends with this process at the latest.
+ *
+ * @param input the beginning of a standard input that stays open. Default: this process's standard input.
+ * @returns its exit status.
+ * @throws Failure if it cannot be started.
+ */
+export function attachSsh(args: readonly string[], input?: string): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const stdin = input === undefined ? "inherit" : "pipe";
+    const child = spawn("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
+    process.once("exit", () => child.kill());
+    child.stdin?.on("error", () => undefined).write(input);
+    child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));
+    child.on("exit", (code) => resolve(code ?? 255));
+  });
+}

@@ -1,0 +1,43 @@
+import { randomUUID } from "node:crypto";
+import {
+  chownSync,
+  lstatSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import path from "node:path";
+
+import { Failure } from "../terminal/failure";
+
+/**
+ * Writes a file that only its owner can read, as a whole or not at all. A symbolic link stays one, and a file keeps its owner.
+ *
+ * @throws Failure if there is something else than a file at that place.
+ */
+export function writePrivateFile(file: string, contents: string | Buffer): void {
+  const target = behindLinks(file);
+  const former = lstatSync(target, { throwIfNoEntry: false });
+  if (former?.isFile() === false) throw new Failure(`${file} is not a regular file`);
+  const temporary = `${target}.${randomUUID()}`;
+  try {
+    writeFileSync(temporary, contents, { mode: 0o600, flag: "wx", flush: true });
+    if (former !== undefined && process.getuid?.() === 0)
+      chownSync(temporary, former.uid, former.gid);
+    renameSync(temporary, target);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+}
+
+/** Unlike `realpath`, this also follows a link to a file that does not exist yet. */
+function behindLinks(file: string, depth = 0): string {
+  const folder = realpathSync(path.dirname(file));
+  const own = path.join(folder, path.basename(file));
+  const isLink = lstatSync(own, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  return isLink && depth < 40
+    ? behindLinks(path.resolve(folder, readlinkSync(own)), depth + 1)
+    : own;
+}

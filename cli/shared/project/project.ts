@@ -1,0 +1,105 @@
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { homedir } from "node:os";
+import path from "node:path";
+
+import { jsonIn } from "../../../config/json";
+import { readLocalFile } from "../../../config/sources/readLocalFile";
+import { asTree, isTree } from "../../../config/tree";
+import { Failure } from "../terminal/failure";
+import { readPulumiYaml } from "./pulumiYaml";
+
+/** A Pulumi project, as its files describe it. All paths are absolute. */
+export interface Project {
+  /** Its Pulumi.yaml or Pulumi.yml. */
+  readonly file: string;
+  readonly name: string;
+  /** The keys below `config:` in Pulumi.yaml. */
+  readonly config: Readonly<Record<string, unknown>>;
+  /** Where its stack files are. */
+  readonly stacksFolder: string;
+  /** Where its program runs. Paths in a stack file are relative to it. */
+  readonly programFolder: string;
+  /** Whether the program takes the cluster from the stack file; `undefined` if its first file does not tell. */
+  readonly readsStackFile: boolean | undefined;
+}
+
+/** The project in a folder or above it; `undefined` if there is none. */
+export function projectAt(folder: string): Project | undefined {
+  const file = ["Pulumi.yaml", "Pulumi.yml"].map((one) => path.join(folder, one)).find(existsSync);
+  if (file === undefined) {
+    return path.dirname(folder) === folder ? undefined : projectAt(path.dirname(folder));
+  }
+  const shown = path.relative("", file);
+  const { text, top } = readPulumiYaml(file, shown);
+  const { name, config, main, stackConfigDir = config } = top;
+  if (typeof name !== "string") throw new Failure(`${shown} has no \`name\``);
+  const inFolder = (one: unknown): string =>
+    path.resolve(folder, typeof one === "string" ? one : "");
+  const entry = inFolder(main);
+  const isFile = statSync(entry, { throwIfNoEntry: false })?.isFile() === true;
+  const program = isFile ? readLocalFile(entry) : firstFileIn(entry);
+  return {
+    file,
+    name,
+    config: asTree(config),
+    stacksFolder: inFolder(stackConfigDir),
+    programFolder: isFile ? path.dirname(entry) : existsSync(entry) ? entry : folder,
+    // A program in Pulumi YAML is part of Pulumi.yaml.
+    readsStackFile: readsStackFile(program ?? text),
+  };
+}
+
+function firstFileIn(folder: string): string | undefined {
+  const { main } = mappingIn(path.join(folder, "package.json"));
+  return [...(typeof main === "string" ? [main] : []), "index.ts", "index.js"]
+    .map((name) => readLocalFile(path.resolve(folder, name)))
+    .find((text) => text !== undefined);
+}
+
+function readsStackFile(program: string): boolean | undefined {
+  if (/\b(clusterFromStackFile|readStackFile)\b/.test(program)) return true;
+  return /\bHighlyAvailableCluster\b/.test(program) ? false : undefined;
+}
+
+/** Where Pulumi looks for a stack's file, from the current folder. It has the extension of the project's file. */
+export function fileOfStack({ file, stacksFolder }: Project, stack: string): string {
+  return path.relative("", path.join(stacksFolder, `Pulumi.${stack}${path.extname(file)}`));
+}
+
+/** The stack that a file's name belongs to; `undefined` unless it is `Pulumi.<stack>.yaml` or `.yml`. */
+export function stackOfFile(file: string): string | undefined {
+  return /^Pulumi\.(.+)\.ya?ml$/.exec(path.basename(file))?.[1];
+}
+
+/** The names of the stacks that have a stack file. */
+export function stacksOf({ file, stacksFolder }: Project): readonly string[] {
+  const extension = path.extname(file);
+  const files = existsSync(stacksFolder) ? readdirSync(stacksFolder).sort() : [];
+  // Pulumi.<stack>.deploy.yaml has settings of Pulumi Deployments.
+  return files
+    .filter((one) => one.endsWith(extension) && !one.endsWith(`.deploy${extension}`))
+    .flatMap((one) => stackOfFile(one) ?? []);
+}
+
+/**
+ * The selected stack, which may have an organization and a project in front of its name. `pulumi stack` would ask the backend, so this
+ * reads what `pulumi stack select` has saved.
+ *
+ * @returns `undefined` if none is selected, or different ones in several backends.
+ */
+export function selectedStack({ file, name }: Project): string | undefined {
+  const { PULUMI_STACK: named, PULUMI_HOME: home } = process.env;
+  if (named) return named;
+  const digest = createHash("sha1").update(realpathSync(file)).digest("hex");
+  const folder = path.join(home || path.join(homedir(), ".pulumi"), "workspaces");
+  const { stack, stacks } = mappingIn(path.join(folder, `${name}-${digest}-workspace.json`));
+  const [first, ...others] = isTree(stacks) ? new Set(Object.values(stacks)) : [stack];
+  return typeof first === "string" && others.length === 0 ? first : undefined;
+}
+
+/** A file that is missing or damaged has no keys. */
+function mappingIn(file: string): Readonly<Record<string, unknown>> {
+  const value = jsonIn(readLocalFile(file) ?? "");
+  return asTree(value);
+}

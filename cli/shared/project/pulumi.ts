@@ -1,0 +1,41 @@
+import { execFile } from "node:child_process";
+
+import { Failure } from "../terminal/failure";
+
+/**
+ * Runs Pulumi's command line without questions.
+ *
+ * @param input its standard input.
+ * @param variables are added to its environment.
+ * @returns what it printed.
+ * @throws Failure with its message, and what it printed.
+ */
+export function runPulumi(
+  args: readonly string[],
+  input = "",
+  variables: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const env = { ...process.env, ...variables, PULUMI_SKIP_UPDATE_CHECK: "true" };
+  const options = { maxBuffer: 1024 ** 3, env };
+  return new Promise((resolve, reject) => {
+    const child = execFile(
+      "pulumi",
+      [...args, "--non-interactive"],
+      options,
+      (error, stdout, stderr) => {
+        if (error === null) resolve(stdout);
+        else if (error.code === "ENOENT")
+          reject(new Failure("pulumi is not installed, or not in $PATH"));
+        else
+          reject(
+            new Failure(
+              stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`,
+              stdout,
+            ),
+          );
+      },
+    );
+    // A command that fails early does not read its input.
+    child.stdin?.on("error", () => undefined).end(input);
+  });
+}

@@ -1,0 +1,110 @@
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+
+import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
+
+import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters";
+import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
+import { unknownTags } from "../../../config/sources/yamlSchemas";
+import { isTree } from "../../../config/tree";
+import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../../../config/yaml";
+import { Failure } from "../terminal/failure";
+import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
+
+// Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
+
+const scalar = (name: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
+  new Type(`tag:yaml.org,2002:${name}`, {
+    kind: "scalar",
+    resolve: (text: string | null) => pattern.test(text ?? ""),
+    construct,
+  });
+
+/** Go accepts `_` anywhere after the first character, and takes `0644` for an octal number. */
+const integer =
+  /^(?:[-+]_*)?(?:0_*x_*[\da-f][\da-f_]*|0_*o_*[0-7][0-7_]*|0_*b_*[01][01_]*|\d[\d_]*)$/i;
+const float = /^[-+]?(?:\.\d[\d_]*|\d[\d_]*(?:\.[\d_]*)?)(?:e[-+]?\d+)?$/i;
+const time =
+  /^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:(?: (?=[\d:.]+$)|[Tt](?=.*(?:Z|[-+]\d\d:\d\d)$))(\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[-+]\d\d:\d\d)?)?$/;
+
+function numberOf(text: string): number {
+  const digits = text.replace(/^[-+]|_/g, "").replace(/^0(?=[0-7]+$)/, "0o");
+  return (text.startsWith("-") ? -1 : 1) * Number(digits);
+}
+
+function timeOf(text: string): string {
+  const [, year = "", month = "", day = "", clock = "00:00:00", zone = "Z"] = time.exec(text) ?? [];
+  const offset = zone.replace(":", "");
+  const date = `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
+  return `${date} ${clock} ${zone === "Z" ? "+0000 UTC" : `${offset} ${offset}`}`;
+}
+
+const schema = FAILSAFE_SCHEMA.extend({
+  implicit: [
+    scalar("null", /^(?:|~|null|Null|NULL)$/, () => null),
+    scalar("bool", /^(?:true|True|TRUE|false|False|FALSE)$/, (text) => /^t/i.test(text)),
+    scalar("int", integer, numberOf),
+    // Go keeps what is too large as a text, and so Pulumi writes an id such as 12e4567890123456 without quotes.
+    scalar("float", float, (text) => (Number.isFinite(numberOf(text)) ? numberOf(text) : text)),
+    scalar("timestamp", time, timeOf),
+    scalar("merge", /^<<$/, (text) => text),
+  ],
+  explicit: [
+    scalar("binary", /^[\s\w+/=]*$/, (text) => Buffer.from(text, "base64").toString()),
+    ...unknownTags,
+  ],
+});
+
+/**
+ * Reads Pulumi.yaml or a stack file as Pulumi does.
+ *
+ * @param shown the file's name in messages.
+ * @throws Failure if Pulumi could not read it.
+ */
+export function readPulumiYaml(
+  file: string,
+  shown: string,
+): { readonly text: string; readonly top: Readonly<Record<string, unknown>> } {
+  const text = readLocalFile(file);
+  if (text === undefined) throw new Failure(whyUnreadable(file) ?? `cannot read the file ${file}`);
+  const fault = encodingFault(file, text) ?? goSyntaxFault(text);
+  if (fault !== undefined) {
+    const line = text.slice(0, fault.offset).split("\n").length;
+    throw new Failure(
+      `Pulumi cannot read ${shown}: ${fault.what} (line ${line})\n  fix: ${fault.fix}`,
+    );
+  }
+  try {
+    const top = loadYamlDocuments(text, { schema })[0] ?? {};
+    if (isTree(top)) return { text, top };
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    if (error instanceof ExcessiveAliases) {
+      throw new Failure(`${shown} cannot be read: ${error.reason}\n  fix: use fewer aliases`);
+    }
+    // The error's own message quotes the lines around it, which may have a secret.
+    const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
+    const fix =
+      invisibleFix(text, line) ??
+      "correct that line or the one before; indent with spaces, and write each key once";
+    throw new Failure(
+      `${shown} is no valid YAML: ${publicReason(error)} (line ${line + 1}, column ${column + 1})\n  fix: ${fix}`,
+    );
+  }
+  throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);
+}
+
+/** Names the last invisible character up to the line of an error, by its index. YAML may only notice such a fault some lines later. */
+function invisibleFix(text: string, lastLine: number): string | undefined {
+  const lines = text.split(/\r\n?|\n/).slice(0, lastLine + 1);
+  const found = lines.map((line) => invisibleIn(line.replace(/(^| )#.*/, "")));
+  const index = found.findLastIndex((one) => one !== undefined);
+  return index === -1 ? undefined : `line ${index + 1} has ${found[index] ?? ""}; ${retype}`;
+}
+
+/** Bytes that are no UTF-8 have become the replacement character. */
+function encodingFault(file: string, text: string): SyntaxFault | undefined {
+  const offset = text.indexOf("\uFFFD");
+  if (offset === -1 || isUtf8(readFileSync(file))) return undefined;
+  return { offset, what: "a character in another encoding", fix: "save the file as UTF-8" };
+}

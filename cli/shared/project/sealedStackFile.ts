@@ -1,0 +1,92 @@
+import { stackTagsIn } from "../../../config/checks/tagProblems";
+import {
+  sealedValue,
+  secretKeys,
+  stackFileOf,
+  type StackFile,
+} from "../../../config/sources/stackFile";
+import { parseStackText, settingOf } from "../../../config/sources/stackText";
+import { isTree } from "../../../config/tree";
+import { Failure } from "../terminal/failure";
+import type { Project } from "./project";
+import { readPulumiYaml } from "./pulumiYaml";
+
+/**
+ * A stack file as Pulumi would pass it to the program, with the defaults of Pulumi.yaml, but with its secrets still encrypted.
+ *
+ * @param file an absolute path.
+ * @throws Failure if Pulumi could not read it.
+ */
+export function sealedStackFile(
+  project: Project,
+  file: string,
+  names: Pick<StackFile, "fileName" | "defaultName">,
+): StackFile {
+  const { fileName } = names;
+  const { text, top } = readPulumiYaml(file, fileName);
+  const config = top["config"] ?? {};
+  if (!isTree(config)) {
+    throw new Failure(
+      `${fileName} has a list or a text below \`config:\`\n  fix: write each setting as \`key: value\`, with a space after the colon`,
+    );
+  }
+  const malformed = Object.keys(config).find((key) => !/^[^:]*(:config)?(:[^:]*)?$/.test(key));
+  if (malformed !== undefined) {
+    throw new Failure(
+      `${fileName} has the key ${malformed}, which Pulumi cannot read\n  fix: indent the parts of a setting below each other`,
+    );
+  }
+  const written = new Map([...ownOf(defaultsOf(project), project), ...ownOf(config, project)]);
+  const encrypted = new Set<string>();
+  const texts = [...written].map(([key, value]) => {
+    const passed = passedOn(value, key) ?? "";
+    return [key, typeof passed === "string" ? passed : JSON.stringify(passed)] as const;
+  });
+  return {
+    ...stackFileOf(
+      {
+        ...names,
+        encryptedKeys: [...encrypted],
+        text: parseStackText(text, project.name),
+        tags: stackTagsIn(text, project.name),
+      },
+      Object.fromEntries(texts),
+    ),
+    // Each of the secret files is encrypted by itself, so their names are known. Of `pki`, the contents count, too.
+    unreadSecrets: secretKeys.filter((key) =>
+      key === "pki" ? encrypted.has(key) : isSecret(written.get(key)),
+    ),
+  };
+
+  /** Go writes the keys of a map in sorted order. */
+  function passedOn(value: unknown, key: string): unknown {
+    if (isSecret(value)) {
+      encrypted.add(key);
+      return sealedValue;
+    }
+    if (Array.isArray(value)) return value.map((one) => passedOn(one, key));
+    if (!isTree(value)) return value;
+    const inner = Object.keys(value).sort();
+    return Object.fromEntries(inner.map((name) => [name, passedOn(value[name], key)]));
+  }
+}
+
+function isSecret(value: unknown): boolean {
+  return isTree(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
+}
+
+/** The project's own keys, without their prefix. */
+function ownOf(config: Project["config"], project: Project): (readonly [string, unknown])[] {
+  return Object.entries(config).flatMap(([key, value]) => {
+    const name = settingOf(key, project.name);
+    return name === undefined ? [] : [[name, value] as const];
+  });
+}
+
+/** In Pulumi.yaml, keys below a key declare it, and its value is one of them. */
+function defaultsOf({ config }: Project): Project["config"] {
+  const values = Object.entries(config).map(
+    ([key, one]) => [key, isTree(one) ? (one["default"] ?? one["value"]) : one] as const,
+  );
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined && value !== null));
+}

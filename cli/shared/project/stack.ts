@@ -1,0 +1,168 @@
+import { existsSync } from "node:fs";
+
+import type { ClientAccess } from "../../../components/state/outputs";
+import {
+  parseRegistryPasswords,
+  type RegistryPasswords,
+} from "../../../config/sources/registryPasswords";
+import {
+  pinsIn,
+  recordIn,
+  settingsIn,
+  settingsType,
+  withPinnedKeys,
+  type RecordKind,
+} from "../../../config/sources/settingsRecord";
+import type { StackFile } from "../../../config/sources/stackFile";
+import {
+  InvalidStackFile,
+  resolveSettings,
+  type StackSettings,
+} from "../../../config/sources/stackSettings";
+import { Failure } from "../terminal/failure";
+import { chooseStack, type ChosenStack, type StackOptions } from "./configuration";
+import { runPulumi } from "./pulumi";
+import { clusterIn, type ClusterState, type StateResource } from "./state";
+
+export type { StackOptions };
+
+/** A stack, as Pulumi has it on this machine. */
+export interface Stack {
+  readonly name: string;
+  readonly settings: StackSettings;
+  /** The SSH private key, if it is a secret of the stack. */
+  readonly sshPrivateKey: string | undefined;
+  /** The registries' passwords in the stack file. A program that passes them as an argument has none here. */
+  readonly registryPasswords: RegistryPasswords;
+  /** The text of the stack file. That of a program has no settings of the cluster. */
+  readonly file: string;
+  /** What `pulumi stack export` prints. Its secrets are encrypted. */
+  exportState(): Promise<string>;
+  /** The cluster's resources in the state, with decrypted secrets. @throws Failure if no run has registered any. */
+  state(): Promise<ClusterState>;
+  /** What `pulumi stack history --json` prints: the last runs, the newest first. */
+  history(): Promise<string>;
+  /** The administrator's kubeconfig. */
+  kubeconfig(): Promise<string>;
+  /** How Prometheus logs in. There is none if the last run was without the setting `monitoring`. */
+  monitoringAccess(): Promise<ClientAccess | undefined>;
+}
+
+/**
+ * Reads and validates a stack. It contacts no host. The settings are those of the stack file, or those of the last run if a program
+ * passes them as arguments.
+ *
+ * @param chosen for a command that has asked Pulumi already.
+ * @throws Failure if Pulumi does not know the stack, or if the stack file is invalid.
+ */
+export async function readStack(
+  options: StackOptions,
+  chosen: Promise<ChosenStack> = chooseStack(options),
+): Promise<Stack> {
+  const { cluster } = options;
+  const { name, selected, stackFile, text } = await chosen;
+
+  // Decrypting a large state takes seconds, so it is only read if it is needed.
+  let reading: Promise<ClusterState | undefined> | undefined;
+  const anyState = (): Promise<ClusterState | undefined> =>
+    (reading ??= runPulumi(["stack", "export", "--show-secrets", ...selected]).then((exported) =>
+      clusterIn(exported, cluster),
+    ));
+  const state = async (): Promise<ClusterState> => {
+    const found = await anyState();
+    if (found !== undefined) return found;
+    throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
+  };
+  const access = async (): Promise<Access> => {
+    const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
+    // A program's outputs may be those of another cluster.
+    if (own.kubeconfig !== undefined || recordIn(keptIn(await state()))?.args !== undefined)
+      return own;
+    // Earlier releases have them only in the stack's outputs.
+    return JSON.parse(
+      await runPulumi(["stack", "output", "--json", "--show-secrets", ...selected]),
+    ) as Access;
+  };
+  return {
+    name,
+    ...(await settingsOf(stackFile, anyState, cluster)),
+    registryPasswords: parseRegistryPasswords(stackFile.registryPasswords),
+    // A backup needs a file to keep.
+    file: text === "" ? "config: {}\n" : text,
+    exportState: () => runPulumi(["stack", "export", ...selected]),
+    state,
+    history: () => runPulumi(["stack", "history", "--json", "--page-size", "20", ...selected]),
+    kubeconfig: async () => {
+      const { kubeconfig } = await access();
+      if (kubeconfig !== undefined) return kubeconfig;
+      throw new Failure(`the stack ${name} has no kubeconfig yet\n  fix: run \`pulumi up\``);
+    },
+    monitoringAccess: async () => (await access()).monitoring,
+  };
+}
+
+interface Access {
+  readonly kubeconfig?: string;
+  readonly monitoring?: ClientAccess;
+}
+
+/** The outputs of the component `Settings`. Earlier releases have none. */
+interface Kept {
+  readonly settings?: string;
+  readonly sshPrivateKey?: string;
+}
+
+async function settingsOf(
+  file: StackFile,
+  state: () => Promise<ClusterState | undefined>,
+  cluster: string | undefined,
+): Promise<Pick<Stack, "settings" | "sshPrivateKey">> {
+  const own = validated(file);
+  const isValid = !(own instanceof InvalidStackFile);
+  const needsState = !isValid || own.spec.ssh.trustOnFirstUse || cluster !== undefined;
+  const kept = keptIn(needsState ? await state() : undefined);
+  const [record, pins] = [recordIn(kept), pinsIn(kept)];
+
+  if (record?.args === undefined) {
+    if (isValid) return { settings: withPinnedKeys(own, pins), sshPrivateKey: file.sshPrivateKey };
+    const hint =
+      "controlPlanes" in file.values
+        ? ""
+        : "\nIf your program passes the settings as arguments, run `pulumi up` first.";
+    const missing = `there is no ${file.fileName} here; run this command in the project's folder`;
+    throw new Failure((existsSync(file.fileName) ? own.message : missing) + hint);
+  }
+  const settings = settingsIn(record);
+  if (settings !== undefined) {
+    return {
+      settings: withPinnedKeys(settings, pins),
+      sshPrivateKey: kept("settings").sshPrivateKey,
+    };
+  }
+  throw new Failure(
+    "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
+  );
+}
+
+function keptIn(state: ClusterState | undefined): (kind: RecordKind) => Kept {
+  return (kind) => outputsOf(state, settingsType, kind);
+}
+
+function validated(file: StackFile): StackSettings | InvalidStackFile {
+  try {
+    // No command uses these keys, and `status` must be able to say that a CA has expired.
+    return resolveSettings({ ...file, unreadSecrets: ["pki"] });
+  } catch (error) {
+    if (error instanceof InvalidStackFile) return error;
+    throw error;
+  }
+}
+
+function outputsOf(
+  state: ClusterState | undefined,
+  type: string,
+  suffix: string,
+): StateResource["outputs"] {
+  const name = `${state?.component ?? ""}-${suffix}`;
+  return state?.resources.find((one) => one.type === type && one.name === name)?.outputs ?? {};
+}

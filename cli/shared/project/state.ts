@@ -1,0 +1,90 @@
+import { newerStateRefusal, type StoredResource } from "../../../components/state/format";
+import { isRemembered, stackState, type StackState } from "../../../components/state/state";
+import { clusterType, nameIn } from "../../../components/state/urns";
+import { Failure } from "../terminal/failure";
+
+/** A resource in Pulumi's state, with its secrets as plain values. */
+export interface StateResource {
+  readonly urn: string;
+  /** Such as `command:remote:Command`. */
+  readonly type: string;
+  /** Its logical name, such as `cluster-cp1-prepare`. */
+  readonly name: string;
+  readonly inputs: Readonly<Record<string, unknown>>;
+  readonly outputs: Readonly<Record<string, unknown>>;
+}
+
+/** What Pulumi's state has of one cluster. */
+export interface ClusterState {
+  /** The component's name, with which the names of all its resources begin. */
+  readonly component: string;
+  readonly resources: readonly StateResource[];
+}
+
+/** A resource as `pulumi stack export` prints it. */
+interface Exported extends Partial<Pick<StateResource, "inputs" | "outputs">> {
+  readonly urn: string;
+  readonly type: string;
+  readonly parent?: string;
+  /** Whether the resource has been replaced, and waits for its deletion. */
+  readonly delete?: boolean;
+}
+
+/**
+ * Finds a cluster in what `pulumi stack export --show-secrets` prints.
+ *
+ * @param wanted the component's name. Default: the only one.
+ * @returns `undefined` if the state has no cluster.
+ * @throws Failure if it has not the wanted one, or several to choose from, or a newer format.
+ */
+export function clusterIn(exported: string, wanted?: string): ClusterState | undefined {
+  const { deployment } = JSON.parse(exported) as { deployment?: { resources?: Exported[] } };
+  const all = (deployment?.resources ?? []).filter((one) => one.delete !== true);
+  refuseNewerState(all);
+  const clusters = all.filter(({ type }) => type === clusterType);
+  if (clusters.length === 0) return undefined;
+  const [root, ...more] = clusters.filter(({ urn }) => (wanted ?? nameIn(urn)) === nameIn(urn));
+  if (root === undefined || more.length > 0) {
+    const problem = root === undefined ? `no cluster ${wanted ?? ""}` : "several clusters";
+    const names = clusters.map(({ urn }) => nameIn(urn)).join(", ");
+    throw new Failure(`the stack has ${problem}\n  fix: choose one of ${names} with --cluster`);
+  }
+  // The state has each parent before its children.
+  const own = new Map<string, Exported>([[root.urn, root]]);
+  for (const one of all) if (own.has(one.parent ?? "")) own.set(one.urn, one);
+  const resources = [...own.values()].map(({ urn, type, inputs = {}, outputs = {} }) => ({
+    urn,
+    type,
+    name: nameIn(urn),
+    inputs: revealed(inputs) as StateResource["inputs"],
+    outputs: revealed(outputs) as StateResource["outputs"],
+  }));
+  return { component: nameIn(root.urn), resources };
+}
+
+/** @throws Failure if a later release has written these resources of a state. */
+export function refuseNewerState(resources: readonly StoredResource[]): void {
+  const refusal = newerStateRefusal(resources);
+  if (refusal !== undefined) throw new Failure(refusal);
+}
+
+/** What the runs so far have done to the cluster, as a plan sees it. */
+export function appliedIn({ component, resources }: ClusterState): StackState {
+  const own = resources.filter(isRemembered);
+  return stackState(component, new Map(own.map(({ name, outputs }) => [name, outputs])));
+}
+
+/** An object that has this key with this value is a secret. */
+const [signature, secret] = [
+  "4dabf18193072939515e22adb298388d",
+  "1b47061264138c4ac30d75fd1eb44270",
+];
+
+/** A value of an exported state with its secrets as plain values. */
+export function revealed(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(revealed);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = value as Record<string, unknown>;
+  if (fields[signature] === secret) return revealed(JSON.parse(String(fields["plaintext"])));
+  return Object.fromEntries(Object.entries(fields).map(([key, inner]) => [key, revealed(inner)]));
+}

@@ -1,0 +1,106 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+import { sshArguments } from "../../../components/ssh/arguments";
+import type { SshLogin } from "../../../config/facts/logins";
+import { knownHostsName } from "../../../config/sources/knownHosts";
+import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
+import { runSsh, type SshResult } from "../hosts/sshClient";
+import { Failure } from "../terminal/failure";
+import { endingSignals } from "../terminal/signals";
+import { targetText } from "./target";
+
+/** How to get to the hosts. */
+export interface Access {
+  /** The private key; `undefined` for the SSH agent. */
+  readonly keyFile: string | undefined;
+  readonly bastion: SshLogin | undefined;
+}
+
+/** Milliseconds for one connection. Nothing that only reads a host takes long. */
+const timeLimit = 120_000;
+
+/** SSH connections to hosts that are in no stack yet. */
+export class Connections {
+  /** For the known_hosts of each connection. It is deleted when this process ends. */
+  private readonly folder = mkdtempSync(path.join(tmpdir(), "kubeadm-ha-"));
+  private files = 0;
+
+  constructor() {
+    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
+    for (const signal of endingSignals) {
+      process.once(signal, () => process.exit(130));
+    }
+  }
+
+  /** Runs a script in bash, as the login user. */
+  run(
+    access: Access,
+    login: SshLogin,
+    script: string,
+    milliseconds = timeLimit,
+  ): Promise<SshResult> {
+    const args = [...this.loginArguments(access, login), "bash -s"];
+    return runSsh(args, script, AbortSignal.timeout(milliseconds));
+  }
+
+  /** The arguments of `ssh` for a login, up to the command. */
+  loginArguments(access: Access, login: SshLogin): string[] {
+    // Without a key file ssh would also try the default ones, which Pulumi does not.
+    const onlyAgent = access.keyFile === undefined ? ["-o", "IdentityFile=none"] : [];
+    return [...onlyAgent, ...this.arguments(access, login)];
+  }
+
+  /**
+   * Asks a server for its host key, without logging in. `ssh-keyscan` cannot go through a jump host.
+   *
+   * @param algorithms as in ssh's HostKeyAlgorithms.
+   * @returns a line such as `ssh-ed25519 AAAA…`; `undefined` if the server has no such key.
+   * @throws Failure if it cannot be reached.
+   */
+  async scan(
+    access: Access,
+    server: Omit<SshLogin, "hostKey">,
+    algorithms: string,
+  ): Promise<string | undefined> {
+    const file = this.knownHosts([]);
+    // Of two values for an option, ssh takes the first.
+    const options = [
+      ...[`UserKnownHostsFile="${file}"`, `HostKeyAlgorithms=${algorithms}`],
+      ...["PreferredAuthentications=none", "LogLevel=INFO"],
+    ].flatMap((option) => ["-o", option]);
+    const args = [...options, ...this.arguments(access, { ...server, hostKey: undefined }), "true"];
+    const { stderr } = await runSsh(args, "", AbortSignal.timeout(timeLimit));
+    const [, key] = /^\S+ (\S+ \S+)$/m.exec(readLocalFile(file) ?? "") ?? [];
+    if (key !== undefined || stderr.includes("no matching host key type")) return key;
+    throw cannotConnect(access, server, stderr);
+  }
+
+  private arguments({ keyFile, bastion }: Access, login: SshLogin): string[] {
+    const knownHosts = this.knownHosts(bastion === undefined ? [login] : [login, bastion]);
+    return sshArguments({ knownHosts, key: keyFile && absolutePath(keyFile), bastion }, login);
+  }
+
+  private knownHosts(logins: readonly SshLogin[]): string {
+    const file = path.join(this.folder, `known_hosts-${(this.files += 1)}`);
+    const lines = logins.map(({ host, port, hostKey }) =>
+      hostKey === undefined ? "" : `${knownHostsName(host, port)} ${hostKey}\n`,
+    );
+    writeFileSync(file, lines.join(""));
+    return file;
+  }
+}
+
+/** The error for a connection that has failed. @param stderr what ssh has printed. */
+export function cannotConnect(
+  { bastion }: Access,
+  server: Omit<SshLogin, "hostKey">,
+  stderr: string,
+): Failure {
+  const from = bastion === undefined ? "here (--jump names a jump host)" : targetText(bastion);
+  const reason = stderr.trim().split(/\r?\n/).join("; ");
+  return new Failure(
+    `${targetText(server)}: cannot connect by SSH: ${reason}\n  fix: check the address and the port, and that the host can be reached from ${from}`,
+  );
+}

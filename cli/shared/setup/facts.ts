@@ -1,0 +1,119 @@
+import { Netmask } from "netmask";
+
+import { shellQuote } from "../../../components/text/assignments";
+import { ipv6Address } from "../../../config/schema/ipv6";
+import { ipv4, machineAddress } from "../../../config/schema/values";
+
+/** What a host says about itself. */
+export interface Facts {
+  readonly hostname: string;
+  /** What `uname -r` prints. */
+  readonly kernel: string;
+  /** Whether the kernel describes its types to BPF programs. */
+  readonly hasBtf: boolean;
+  /** "ID VERSION_ID" of /etc/os-release. */
+  readonly system: string;
+  /** Whether the distribution's package `containerd` is installed. */
+  readonly hasContainerd: boolean;
+  /** Its IPv4 addresses, each with its network and its interface. */
+  readonly addresses: readonly {
+    readonly address: string;
+    readonly network: Netmask;
+    readonly device: string | undefined;
+  }[];
+  /** Its IPv6 addresses that can be a node's, each with its interface. Those that do not expire come first. */
+  readonly ipv6Addresses: readonly {
+    readonly address: string;
+    readonly device: string | undefined;
+  }[];
+  /** The address of it at which the SSH connection has arrived. */
+  readonly arrivedAt: string | undefined;
+  /** The address of it on the interface of its default route. */
+  readonly defaultAddress: string | undefined;
+  /** What it must still reach in a cluster: its routes, its name servers and the SSH client. */
+  readonly networks: readonly Netmask[];
+  /** Whether a machine in its network already answers at the virtual IP. */
+  readonly seesVirtualIp: boolean;
+}
+
+/** The script that prints the facts. It needs no sudo. Each line has a prefix, because the login shell may print some too. */
+export function factsScript(virtualIp: string | undefined): string {
+  return `PATH=$PATH:/usr/sbin:/sbin
+virtual_ip=${shellQuote(virtualIp ?? "")}
+{
+  echo "hostname $(uname -n)"
+  echo "kernel $(uname -r)"
+  [[ ! -e /sys/kernel/btf/vmlinux ]] || echo btf
+  (. /etc/os-release && echo "system $ID $VERSION_ID") 2>/dev/null
+  dpkg-query --show --showformat 'containerd \${db:Status-Status}\\n' containerd 2>/dev/null
+  echo "connection $SSH_CONNECTION"
+  ip -4 -oneline address show scope global | awk '{ print "address", $4, $2 }'
+  ip -6 -oneline address show scope global | sed 's/^/ipv6 /'
+  ip -4 route show | sed 's/^/route /'
+  grep -hs ^nameserver /etc/resolv.conf /run/systemd/resolve/resolv.conf
+  if [[ -n $virtual_ip && -n $(ip -4 route show match "$virtual_ip" scope link) ]]; then
+    # Whatever its firewall does with a datagram, a machine first answers the ARP request for it.
+    echo >"/dev/udp/$virtual_ip/9"
+    # The kernel asks again for an address that it has known before, but only after five seconds.
+    for _ in {1..20}; do
+      sleep 0.5
+      [[ $(ip -4 neighbor show to "$virtual_ip") =~ DELAY|PROBE ]] || break
+    done
+    ip -4 neighbor show to "$virtual_ip" nud reachable | sed 's/^/neighbor /'
+  fi
+} </dev/null | sed 's/^/kubeadm-ha: /'
+`;
+}
+
+/** Reads what {@link factsScript} has printed. */
+export function parseFacts(printed: string, virtualIp: string | undefined): Facts {
+  const lines = [...printed.matchAll(/kubeadm-ha: (.*)$/gm)].map(([, line = ""]) =>
+    line.split(/\s+/),
+  );
+  const all = (kind: string): string[][] =>
+    lines.flatMap(([first, ...words]) => (first === kind ? [words] : []));
+  const addresses = all("address").flatMap(([text = "", device]) => {
+    const [address = ""] = text.split("/");
+    const isUsable = machineAddress.safeParse(address).success;
+    return isUsable ? networkIn(text).map((network) => ({ address, network, device })) : [];
+  });
+  const [client = "", , arrivedAt] = all("connection")[0] ?? [];
+  const route = all("route").find(([destination]) => destination === "default") ?? [];
+  const device = route[route.indexOf("dev") + 1];
+  const reached = [...all("route"), ...all("nameserver"), [client]].flat().flatMap(networkIn);
+  return {
+    hostname: all("hostname")[0]?.[0] ?? "",
+    kernel: all("kernel")[0]?.[0] ?? "",
+    hasBtf: all("btf").length > 0,
+    system: all("system")[0]?.join(" ") ?? "",
+    hasContainerd: all("containerd")[0]?.[0] === "installed",
+    addresses,
+    ipv6Addresses: ipv6AddressesIn(all("ipv6")),
+    arrivedAt,
+    defaultAddress: addresses.find((one) => one.device === device)?.address,
+    // VPNs replace the default route by two halves.
+    networks: [...addresses.map(({ network }) => network), ...reached].filter(
+      ({ bitmask }) => bitmask >= 8,
+    ),
+    seesVirtualIp:
+      all("neighbor").length > 0 || addresses.some(({ address }) => address === virtualIp),
+  };
+}
+
+/** @param lines the words of each line of `ip -oneline address show`. */
+function ipv6AddressesIn(lines: readonly (readonly string[])[]): Facts["ipv6Addresses"] {
+  const unusable = ["temporary", "deprecated", "dadfailed"];
+  return lines
+    .filter((words) => !unusable.some((flag) => words.includes(flag)))
+    .toSorted((one, other) => Number(one.includes("dynamic")) - Number(other.includes("dynamic")))
+    .flatMap(([, device, , text = ""]) => {
+      const { data: address } = ipv6Address.safeParse(text.split("/")[0]);
+      return address === undefined ? [] : [{ address, device }];
+    });
+}
+
+/** An address or a network; nothing for any other word. */
+export function networkIn(word: string): Netmask[] {
+  const [, address] = /^([\d.]+)(\/([12]?\d|3[0-2]))?$/.exec(word) ?? [];
+  return ipv4.safeParse(address).success ? [new Netmask(word)] : [];
+}

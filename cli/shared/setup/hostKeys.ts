@@ -1,0 +1,127 @@
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+
+import { shellQuote } from "../../../components/text/assignments";
+import { knownHostsName } from "../../../config/sources/knownHosts";
+import { absolutePath } from "../../../config/sources/readLocalFile";
+import { forAll } from "../hosts/forAll";
+import { Failure } from "../terminal/failure";
+import { say } from "../terminal/print";
+import { withProgress } from "../terminal/progress";
+import { indentedTable } from "../terminal/table";
+import type { Access, Connections } from "./connections";
+import type { Questions } from "./questions";
+import type { Server } from "./sshConfig";
+import { targetText } from "./target";
+
+/** The only type of host key that a stack file takes. */
+const ed25519 = "ssh-ed25519";
+
+/** A line of a known_hosts file that is about a server. */
+interface Entry {
+  readonly file: string;
+  /** The server's name there. */
+  readonly name: string;
+  readonly isRevoked: boolean;
+  readonly type: string;
+  /** With its type in front. */
+  readonly key: string;
+}
+
+/**
+ * Gets the servers' host keys and shows their fingerprints. The user decides on those that known_hosts does not have.
+ *
+ * @returns the keys in the order of the servers.
+ * @throws Failure if a server cannot be reached, a key contradicts known_hosts, or the user does not trust it.
+ */
+export async function trustedKeys(
+  servers: readonly Server[],
+  access: Access,
+  connections: Connections,
+  questions: Questions,
+): Promise<string[]> {
+  const scanning = forAll(servers, (server) =>
+    checkedKey(server, (algorithms) => connections.scan(access, server, algorithms)),
+  );
+  const found = await withProgress("asking for the host keys", scanning);
+  const rows = found.map(({ server: { host, port }, key, knownIn }) => [
+    targetText({ host, port }),
+    fingerprint(key),
+    knownIn === undefined ? "new" : `as in ${knownIn}`,
+  ]);
+  say("Host keys (ed25519):", ...indentedTable(rows));
+  if (found.some(({ knownIn }) => knownIn === undefined)) {
+    say("On a host's console, `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` shows its key.");
+    const flag = "--yes, or add the keys to ~/.ssh/known_hosts";
+    const question = { message: "Trust the new keys?", flag, proposal: true };
+    const isTrusted = await questions.confirm(question, false);
+    questions.requireAnswers();
+    if (!isTrusted) throw new Failure("the host keys are not trusted; nothing was written");
+  }
+  return found.map(({ key }) => key);
+}
+
+async function checkedKey(
+  server: Server,
+  scan: (algorithms: string) => Promise<string | undefined>,
+): Promise<{ server: Server; key: string; knownIn: string | undefined }> {
+  const key = await scan(ed25519);
+  if (key === undefined) {
+    throw new Failure(
+      `${targetText(server)}: the host has no ed25519 host key\n  fix: run \`ssh-keygen -A\` there, allow ssh-ed25519 in its sshd_config, and restart its SSH server`,
+    );
+  }
+  const entries = await entriesOf(server);
+  const revoked = entries.find((entry) => entry.isRevoked && entry.key === key);
+  if (revoked !== undefined) {
+    throw new Failure(
+      `${targetText(server)}: its host key ${fingerprint(key)} is revoked in ${revoked.file}\n  fix: give the host a new key`,
+    );
+  }
+  const known = entries.filter(({ isRevoked }) => !isRevoked);
+  const same = known.find((entry) => entry.key === key);
+  const other = known.find(({ type }) => type === ed25519) ?? known[0];
+  if (same !== undefined || other === undefined) return { server, key, knownIn: same?.file };
+  // A key of another type can show that this is another machine. It does not vouch for the ed25519 key.
+  const algorithms = other.type === "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256,ssh-rsa" : other.type;
+  const shown = other.type === ed25519 ? key : await scan(algorithms);
+  if (shown === undefined || known.some((entry) => entry.key === shown)) {
+    return { server, key, knownIn: undefined };
+  }
+  throw new Failure(
+    `${targetText(server)}: its host key is ${fingerprint(shown)}, but ${other.file} has ${fingerprint(other.key)}\n` +
+      `  fix: check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(other.name)} -f ${shellQuote(other.file)}`,
+  );
+}
+
+/** `ssh-keygen` finds the lines: they may be hashed, or have patterns. */
+async function entriesOf({ host, port, hostKeyAlias, knownHostsFiles }: Server): Promise<Entry[]> {
+  const name = hostKeyAlias ?? knownHostsName(host, port);
+  const entries: Entry[] = [];
+  for (const file of [...new Set(knownHostsFiles.map(absolutePath))].filter(existsSync)) {
+    const lines = (await linesAbout(name, file)).matchAll(
+      /^(@revoked\s+)?[^\s#@]\S*\s+((?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+))\s+(\S+)/gm,
+    );
+    for (const [, revoked, type = "", key = ""] of lines) {
+      entries.push({ file, name, isRevoked: revoked !== undefined, type, key: `${type} ${key}` });
+    }
+  }
+  return entries;
+}
+
+function linesAbout(name: string, file: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    execFile("ssh-keygen", ["-F", name, "-f", file], (error, stdout, stderr) => {
+      // 1 means that there is no such line.
+      if (error === null || error.code === 1) resolve(stdout);
+      else reject(new Failure(`ssh-keygen cannot read ${file}: ${stderr.trim() || error.message}`));
+    });
+  });
+}
+
+/** As `ssh-keygen -l` prints it. */
+function fingerprint(key: string): string {
+  const digest = createHash("sha256").update(Buffer.from(key.split(" ")[1] ?? "", "base64"));
+  return `SHA256:${digest.digest("base64").replace(/=+$/, "")}`;
+}

@@ -1,0 +1,68 @@
+import { homedir } from "node:os";
+
+import { z } from "zod";
+
+import { localPath } from "../../../config/schema/values";
+import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
+import { shellPath } from "../../../config/sources/shellPath";
+import { mayHaveSshAgent } from "../../../config/sources/sshAgent";
+import { privateKeyFault } from "../../../config/sources/sshPrivateKey";
+import { Failure } from "../terminal/failure";
+import type { Overrides } from "./overrides";
+
+/** The file with a private key; `undefined` for the SSH agent. */
+export type LoginKey = string | undefined;
+
+const addToAgent = (file: string): string =>
+  `run \`${process.platform === "win32" ? "Start-Service ssh-agent" : 'eval "$(ssh-agent)"'}\` unless an agent is running, and \`ssh-add ${shellPath(file)}\``;
+
+/**
+ * The keys to try, in this order: the one that the user has chosen, or else the files that Pulumi can use, and the agent.
+ *
+ * @param files those that ssh or the imported file name.
+ * @throws Failure if there is none.
+ */
+export function loginKeys(files: readonly string[], overrides: Overrides): LoginKey[] {
+  const hasAgent = mayHaveSshAgent();
+  if (overrides.get("ssh.agent", z.boolean()) === true) {
+    if (hasAgent) return [undefined];
+    throw new Failure(`no SSH agent is running\n  fix: ${addToAgent("KEY")}`);
+  }
+  const chosen = overrides.get("ssh.privateKeyFile", localPath);
+  if (chosen !== undefined) {
+    const fault = faultOf(chosen);
+    if (fault === undefined) return [portable(chosen)];
+    throw new Failure(
+      fault === "encrypted"
+        ? `${chosen} has a passphrase, which Pulumi cannot ask for\n  fix: ${addToAgent(chosen)}; then use --ssh-agent`
+        : `${chosen} is ${fault}\n  fix: name the file that begins with -----BEGIN … PRIVATE KEY-----`,
+    );
+  }
+  // The file of a security key only refers to the device, which Pulumi reaches through the agent.
+  const usable = files.filter((file) => faultOf(file) === undefined && !file.endsWith("_sk"));
+  const keys = [...new Set(usable.map(portable)), ...(hasAgent ? [undefined] : [])];
+  if (keys.length > 0) return keys;
+  const encrypted = files.find((file) => faultOf(file) === "encrypted");
+  throw new Failure(
+    encrypted === undefined
+      ? "there is no SSH key\n  fix: name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`"
+      : `${encrypted} has a passphrase, which Pulumi cannot ask for\n  fix: ${addToAgent(encrypted)}`,
+  );
+}
+
+/** A key in a message. */
+export function keyText(key: LoginKey): string {
+  return key ?? "the SSH agent";
+}
+
+function faultOf(file: string): string | undefined {
+  const text = readLocalFile(file);
+  return text === undefined ? "missing or unreadable" : privateKeyFault(text);
+}
+
+/** The shell has expanded `~`. With it the stack file also works in another home. */
+function portable(file: string): string {
+  const home = `${homedir()}/`;
+  const isInHome = !/^[^/~]/.test(file) && absolutePath(file).startsWith(home);
+  return isInHome ? `~/${absolutePath(file).slice(home.length)}` : file;
+}

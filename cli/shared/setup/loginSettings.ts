@@ -1,0 +1,50 @@
+import { merge } from "../../../components/text/merge";
+import type { SshLogin } from "../../../config/facts/logins";
+import { isTree, valueAt, type Tree } from "../../../config/tree";
+import type { Access } from "./connections";
+
+/** The section `ssh` with the user and the port that most hosts have. */
+export function commonLogin(logins: readonly SshLogin[]): Tree {
+  const port = commonest(logins.map((login) => login.port));
+  return { user: commonest(logins.map(({ user }) => user)), ...(port !== 22 && { port }) };
+}
+
+/** Settings with the key and the jump host that have worked, and with only what is special in each host's `ssh`. */
+export function withAccess(settings: Tree, { keyFile, bastion }: Access): Tree {
+  const ssh = {
+    privateKeyFile: keyFile ?? null,
+    agent: keyFile === undefined ? true : null,
+    bastion: bastion ?? null,
+  };
+  return withShortLogins(merge(settings, { ssh }));
+}
+
+/** Hosts often differ in the port only; then none is more common than 22. */
+function commonest<T extends string | number>(values: readonly T[]): T | 22 | undefined {
+  const count = (value: T): number => values.filter((other) => other === value).length;
+  const [first] = [...new Set(values)].sort((one, other) => count(other) - count(one));
+  return typeof first === "number" && values.length > 1 && count(first) === 1 ? 22 : first;
+}
+
+/** Removes from each host's `ssh` what it has by default. That is only known after the user's changes. */
+function withShortLogins(settings: Tree): Tree {
+  const defaults = {
+    user: valueAt(settings, "ssh.user"),
+    port: valueAt(settings, "ssh.port") ?? 22,
+  };
+  const short = (entry: unknown): unknown => {
+    if (!isTree(entry) || !isTree(entry["ssh"])) return entry;
+    const implied: Tree = { ...defaults, host: entry["address"] };
+    const own = Object.entries(entry["ssh"]).filter(([key, value]) => value !== implied[key]);
+    return { ...entry, ssh: Object.fromEntries(own) };
+  };
+  const shortened = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(short);
+    return isTree(value) && "hosts" in value
+      ? { ...value, hosts: shortened(value["hosts"]) }
+      : value;
+  };
+  return Object.fromEntries(
+    Object.entries(settings).map(([key, value]) => [key, shortened(value)]),
+  );
+}

@@ -1,0 +1,185 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
+import path from "node:path";
+
+import { dnsLabel } from "../../../config/schema/values";
+import { isTree } from "../../../config/tree";
+import { runPulumi } from "../project/pulumi";
+import { Failure } from "../terminal/failure";
+import { proposedStack, type SetupOptions } from "./options";
+import type { Project } from "./project";
+import { checkOf, type Questions } from "./questions";
+import { withSecrets, type Secrets } from "./secrets";
+import { parseYaml } from "./usersFile";
+
+/** The Pulumi stack that is going to be created. */
+export interface NewStack {
+  /** As Pulumi's commands take it, perhaps with an organization in front. */
+  readonly reference: string;
+  readonly name: string;
+  readonly fileName: string;
+  readonly secretsProvider: string;
+  /** The passphrase, if the user has typed it. */
+  readonly passphrase: string | undefined;
+  /** Pulumi has yet to log in to the backend on this machine. */
+  readonly needsLogin: boolean;
+  /** Whether the stack exists without resources or settings: after `pulumi stack init`, or a run that was interrupted. */
+  readonly exists: boolean;
+}
+
+/**
+ * Settles the stack's name, its backend and its passphrase. It changes nothing.
+ *
+ * @throws Failure if the name is in use, or Pulumi does not work.
+ */
+export async function planStack(
+  project: Project,
+  { stack, secretsProvider }: SetupOptions,
+  questions: Questions,
+): Promise<NewStack> {
+  const needsLogin = !project.hasBackend && !isLoggedIn();
+  if (needsLogin) await agreeOnLocalState(questions);
+  const stacks = await (needsLogin ? localStacksOf(project) : stacksOf(project));
+  const question = {
+    message: "What is the name of the cluster and its Pulumi stack?",
+    flag: "--stack NAME",
+    proposal: process.env["PULUMI_STACK"] || proposedStack,
+  };
+  const check = (answer: string): string | undefined =>
+    checkOf(dnsLabel)(answer) ?? whyTaken(answer, stacks)?.split("\n")[0];
+  const reference = stack ?? (await questions.text(question, check)) ?? proposedStack;
+  if (!/^(\w[\w.-]*\/){0,2}\w[\w.-]*$/.test(reference)) {
+    throw new Failure(
+      `${JSON.stringify(reference)} is not the name of a stack\n  fix: use one such as prod`,
+    );
+  }
+  const taken = whyTaken(reference, stacks);
+  if (taken !== undefined) throw new Failure(taken);
+  const name = path.basename(reference);
+  const exists = resourcesOf(reference, stacks) !== undefined;
+  const needsPassphrase = !exists && secretsProvider === "passphrase" && !hasPassphrase();
+  const passphrase = needsPassphrase ? await askForPassphrase(questions) : undefined;
+  return {
+    reference,
+    name,
+    fileName: fileOf(name),
+    secretsProvider,
+    passphrase,
+    needsLogin,
+    exists,
+  };
+}
+
+/**
+ * Creates and selects the stack, and writes its file. The project must exist. The file gets its settings last and at once, so another run
+ * can go on after a failure.
+ */
+export async function createStack(
+  stack: NewStack,
+  text: string,
+  secrets: Secrets = {},
+): Promise<void> {
+  const { reference, fileName, secretsProvider, passphrase } = stack;
+  if (hasSettings(fileName)) throw new Failure(fileExists(reference));
+  if (stack.needsLogin) await runPulumi(["login", "--local"]);
+  if (passphrase !== undefined) process.env["PULUMI_CONFIG_PASSPHRASE"] = passphrase;
+  const creation = ["init", reference, `--secrets-provider=${secretsProvider}`];
+  await runPulumi(["stack", ...(stack.exists ? ["select", reference] : creation)]);
+  // Pulumi has written how secrets are encrypted. It would drop the comments of a file that was there before.
+  const encryption = existsSync(fileName) ? readFileSync(fileName, "utf8") : "";
+  const isEmpty = /^(\{\})?$/.test(encryption.trim());
+  const heading =
+    "\n# How Pulumi encrypts the stack's secrets. Keep it: the state cannot be read without it.\n";
+  const whole = isEmpty ? text : text + heading + encryption.replace(/^---\n/m, "");
+  writeFileSync(fileName, await withSecrets(whole, reference, secrets));
+}
+
+/** Whether Pulumi's commands find a passphrase without asking. */
+function hasPassphrase(): boolean {
+  const { PULUMI_CONFIG_PASSPHRASE: text, PULUMI_CONFIG_PASSPHRASE_FILE: file } = process.env;
+  return text !== undefined || Boolean(file);
+}
+
+/** `pulumi whoami` cannot tell: without a login, any command that needs a backend may begin one with Pulumi Cloud. */
+function isLoggedIn(): boolean {
+  const { env } = process;
+  const home =
+    env["PULUMI_CREDENTIALS_PATH"] || env["PULUMI_HOME"] || path.join(homedir(), ".pulumi");
+  const isInEnvironment = Boolean(env["PULUMI_BACKEND_URL"] || env["PULUMI_ACCESS_TOKEN"]);
+  return isInEnvironment || existsSync(path.join(home, "credentials.json"));
+}
+
+async function agreeOnLocalState(questions: Questions): Promise<void> {
+  const message = "Pulumi is not logged in. Keep its state on this machine, in ~/.pulumi?";
+  const flag = "--yes, or run `pulumi login` first";
+  if (await questions.confirm({ message, flag, proposal: true }, true)) return;
+  throw new Failure(
+    "Pulumi needs a place for its state; nothing was written\n  fix: run `pulumi login` for Pulumi Cloud, or `pulumi login s3://BUCKET`, and then this command again",
+  );
+}
+
+/** The number of resources of each stack. Other folders' projects of the same name have their stacks here, too. */
+async function stacksOf({ name }: Project): Promise<ReadonlyMap<string, number>> {
+  const listed = await runPulumi(["stack", "ls", "--all", "--project", name, "--json"]);
+  const stacks = JSON.parse(listed) as readonly { name: string; resourceCount?: number }[];
+  return new Map(stacks.map((stack) => [stack.name, stack.resourceCount ?? 0]));
+}
+
+/** The backend on this machine may have stacks from before a logout. */
+async function localStacksOf(project: Project): Promise<ReadonlyMap<string, number>> {
+  process.env["PULUMI_BACKEND_URL"] = "file://~";
+  try {
+    return await stacksOf(project);
+  } finally {
+    delete process.env["PULUMI_BACKEND_URL"];
+  }
+}
+
+/** The list has names with and without an organization and a project. @returns `undefined` if there is no such stack. */
+function resourcesOf(reference: string, stacks: ReadonlyMap<string, number>): number | undefined {
+  const counts = [...stacks].flatMap(([name, count]) =>
+    path.basename(name) === path.basename(reference) ? count : [],
+  );
+  return counts.length === 0 ? undefined : Math.max(...counts);
+}
+
+function whyTaken(reference: string, stacks: ReadonlyMap<string, number>): string | undefined {
+  const fileName = fileOf(path.basename(reference));
+  if (hasSettings(fileName)) return fileExists(reference);
+  const resources = resourcesOf(reference, stacks);
+  if (resources === undefined || (resources === 0 && existsSync(fileName))) return undefined;
+  const removal =
+    resources === 0 ? `, or if no other folder uses it: pulumi stack rm ${reference}` : "";
+  return `Pulumi already has a stack ${reference}\n  fix: choose another name with --stack${removal}`;
+}
+
+function fileExists(reference: string): string {
+  return `${fileOf(path.basename(reference))} already exists\n  fix: choose another name with --stack. To begin again before the first \`pulumi up\`, \`pulumi stack rm ${reference}\` removes the stack and this file`;
+}
+
+/** Whether a stack file exists, with more than the lines about its encryption. */
+export function hasSettings(fileName: string): boolean {
+  if (!existsSync(fileName)) return false;
+  const content = parseYaml(readFileSync(fileName, "utf8"), fileName) ?? {};
+  const ofPulumi = ["encryptionsalt", "secretsprovider", "encryptedkey"];
+  return !isTree(content) || Object.keys(content).some((key) => !ofPulumi.includes(key));
+}
+
+/** The name of a stack's file. */
+export function fileOf(name: string): string {
+  return `Pulumi.${name}.yaml`;
+}
+
+async function askForPassphrase(questions: Questions): Promise<string | undefined> {
+  const flag = "set PULUMI_CONFIG_PASSPHRASE, or use --secrets-provider";
+  const message = "Which passphrase encrypts the cluster's keys in Pulumi's state?";
+  for (;;) {
+    const first = await questions.password({ message, flag }, (answer) =>
+      answer === "" ? "an empty passphrase protects nothing" : undefined,
+    );
+    if (first === undefined) return undefined;
+    const second = await questions.password({ message: "Type it again", flag }, () => undefined);
+    if (first === second) return first;
+    process.stdout.write("The two differ.\n");
+  }
+}

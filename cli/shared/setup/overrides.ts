@@ -1,0 +1,158 @@
+import type { z } from "zod";
+
+import { merge } from "../../../components/text/merge";
+import { secretKeys } from "../../../config/sources/stackFile";
+import { settingOf } from "../../../config/sources/stackText";
+import { droppedTags, quoteAdvice } from "../../../config/sources/yamlTags";
+import { isTree, valueAt, type Tree } from "../../../config/tree";
+import { Failure } from "../terminal/failure";
+import { parseYaml, readUsersFile } from "./usersFile";
+
+/** Keys and indexes that lead to a setting. */
+type Path = readonly (string | number)[];
+
+const hostLists = ["controlPlanes", "workers", "loadBalancer.hosts", "etcd.hosts"];
+
+/** The settings that the user has chosen. They go over what the command proposes, the later over the earlier. */
+export class Overrides {
+  private readonly entries: (readonly [Path, unknown])[] = [];
+
+  /**
+   * @param files those of `--settings`.
+   * @param assignments those of `--set`.
+   * @throws Failure if one cannot be read, or has hosts or secrets.
+   */
+  constructor(files: readonly string[] = [], assignments: readonly string[] = []) {
+    for (const file of files) {
+      for (const [key, value] of settingsIn(file)) {
+        this.entries.push([[key], key === "registries" ? joined(this.valueAt(key), value) : value]);
+      }
+    }
+    for (const text of assignments) this.entries.push(parseAssignment(text));
+    const secret = secretKeys.find((key) => this.entries.some(([[first]]) => first === key));
+    if (secret !== undefined) {
+      throw new Failure(
+        `${secret} is a secret, which would be written in plain text\n  fix: leave it out, and afterwards run \`pulumi config set --secret ${secret}\``,
+      );
+    }
+    const list = hostLists.find((path) => this.has(path));
+    if (list !== undefined) {
+      throw new Failure(
+        `the settings have ${list}, but this command makes the lists of hosts itself\n  fix: remove it; --set '${list}[0].zone=a' changes an entry`,
+      );
+    }
+  }
+
+  /** Adds a setting. `null` removes one. @param path keys with dots between them. */
+  set(path: string, value: unknown): void {
+    this.entries.push([path.split("."), value]);
+  }
+
+  /** Whether the user has chosen a setting. */
+  has(path: string): boolean {
+    return this.valueAt(path) !== undefined;
+  }
+
+  /**
+   * A setting on which the next steps depend; `undefined` if the user has not chosen it.
+   *
+   * @throws Failure if it is invalid.
+   */
+  get<T>(path: string, schema: z.ZodType<T>): T | undefined {
+    const value = this.valueAt(path);
+    if (value === undefined) return undefined;
+    const parsed = schema.safeParse(value);
+    if (parsed.success) return parsed.data;
+    const lines = parsed.error.issues.map(
+      (one) => `${[path, ...one.path].join(".")}: ${one.message}`,
+    );
+    throw new Failure(lines.join("\n"));
+  }
+
+  /** @throws Failure if a path leads through something that the settings do not have. */
+  applyTo(settings: Tree): Tree {
+    return applied(settings, this.entries);
+  }
+
+  private valueAt(path: string): unknown {
+    // The lists of hosts do not exist yet.
+    const plain = this.entries.filter(([keys]) => keys.every((key) => typeof key === "string"));
+    return valueAt(applied({}, plain), path) ?? undefined;
+  }
+}
+
+/** The registries of two files. A mirror's file has an entry of its own, which must not take the place of the user's. */
+function joined(earlier: unknown, later: unknown): unknown {
+  if (!Array.isArray(earlier) || !Array.isArray(later)) return later;
+  const all = [earlier, later].flat() as unknown[];
+  return [...new Map(all.map((entry) => [valueAt(entry, "host") ?? entry, entry])).values()];
+}
+
+function applied(settings: Tree, entries: readonly (readonly [Path, unknown])[]): Tree {
+  return entries.reduce(
+    (tree, [path, value]) => withValue(tree, path, value, "") as Tree,
+    settings,
+  );
+}
+
+function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: string): unknown {
+  if (key === undefined) return isTree(old) && isTree(value) ? merge(old, value) : value;
+  if (typeof key === "number") {
+    const list = old ?? [];
+    const isNew = Array.isArray(list) && key === list.length && !hostLists.includes(place);
+    if (!Array.isArray(list) || (key >= list.length && !isNew)) {
+      throw new Failure(`--set: there is no ${place}[${key}]\n  fix: count the entries from 0`);
+    }
+    const changed: unknown[] = [...(list as unknown[])];
+    changed[key] = withValue(list[key], rest, value, `${place}[${key}]`);
+    return changed;
+  }
+  const section = old ?? {};
+  if (!isTree(section)) {
+    const fix = Array.isArray(section)
+      ? `name an entry: ${place}[0].${key}`
+      : `set ${place} itself`;
+    throw new Failure(`--set: ${place} has no keys such as ${key}\n  fix: ${fix}`);
+  }
+  if (value === null && rest.length === 0) return merge(section, { [key]: null });
+  const below = place === "" ? key : `${place}.${key}`;
+  return { ...section, [key]: withValue(section[key], rest, value, below) };
+}
+
+/** Paths are those of `pulumi config set --path`: `a.b[0]["c.d"]`. */
+function parseAssignment(text: string): readonly [Path, unknown] {
+  const [, path, value] = /^([\w-]+(?:\.[\w/-]+|\[\d+\]|\["[^"]+"\])*)=([^]+)$/.exec(text) ?? [];
+  if (path === undefined || value === undefined) {
+    throw new Failure(
+      `--set ${text.split("=")[0] ?? ""}: a path and a value are expected\n  fix: write it like network.cni.mtu=1400, or 'workers[0].labels["example.com/disk"]=ssd'`,
+    );
+  }
+  const keys = [...path.matchAll(/\[(\d+)\]|\["([^"]+)"\]|[\w/-]+/g)].map(
+    ([word, index, quoted]) => (index === undefined ? (quoted ?? word) : Number(index)),
+  );
+  return [keys, parseSettings(value, `--set ${path}`)];
+}
+
+/** @param source the text's name in messages. */
+function parseSettings(text: string, source: string): unknown {
+  const [tag] = droppedTags(text);
+  if (tag === undefined) return parseYaml(text, source);
+  throw new Failure(
+    `${source}: YAML reads the \`!\` in line ${tag.line} as a tag, which would be lost\n  fix: ${quoteAdvice}`,
+  );
+}
+
+/** The file may be a stack file, with `config:` and Pulumi's prefixes. */
+function settingsIn(file: string): [string, unknown][] {
+  const top = parseSettings(readUsersFile(file), file) ?? {};
+  const settings = isTree(top) && "config" in top ? (top["config"] ?? {}) : top;
+  if (!isTree(settings)) {
+    throw new Failure(
+      `${file} has no settings\n  fix: write them as in a stack file: protect: true`,
+    );
+  }
+  return Object.entries(settings).map(([key, value]) => [
+    settingOf(key, "kubeadm-ha") ?? key,
+    value,
+  ]);
+}

@@ -1,0 +1,74 @@
+import { preflightProgram } from "../../../components/programs/bundle";
+import { stepInput, withSudo } from "../../../components/programs/stepCommand";
+import { warningsIn } from "../../../components/programs/warnings";
+import { preflightParameters } from "../../../components/render/hosts/requirements";
+import {
+  suspectedConflicts,
+  type CheckedHost,
+} from "../../../components/resources/hosts/conflicts";
+import { ipv6AddressOf } from "../../../config/facts/dualStack";
+import { loginOf } from "../../../config/facts/logins";
+import { specOfHost } from "../../../config/facts/ownSettings";
+import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { forAll } from "../hosts/forAll";
+import { cannotConnect, type Access, type Connections } from "./connections";
+
+/** What the preflights have said. Each text names its host. */
+export interface Findings {
+  /** `pulumi up` would stop at these. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Runs the preflights of the first `pulumi up`, which change nothing.
+ *
+ * @throws Failure if a host cannot be reached.
+ */
+export async function preflight(
+  settings: StackSettings,
+  access: Access,
+  connections: Connections,
+): Promise<Findings> {
+  const { adopt } = settings.spec;
+  const check = async (host: Omit<CheckedHost, "printed">, suspected: string): Promise<Checked> => {
+    const { name, address, role } = host;
+    const login = loginOf(settings, name);
+    const entry = hostsOf(settings.spec).find((one) => one.name === name) ?? host;
+    const ofRole = preflightParameters(role, specOfHost(settings.spec, entry));
+    const parameters = {
+      // A new cluster has no id yet, so a host of any cluster is one of another.
+      ...{ HOST_NAME: name, ADDRESS: address, ROLE: role, CLUSTER_ID: adopt?.clusterId ?? "new" },
+      ...ofRole,
+      SUSPECTED: ofRole.SUSPECTED + suspected,
+      IPV6_ADDRESS: ipv6AddressOf(entry),
+      ADOPT: adoptionDigestOf(settings.spec, name),
+    };
+    const script =
+      withSudo(name, login.user) +
+      stepInput("preflight", parameters) +
+      preflightProgram(parameters);
+    const { code, stdout, stderr } = await connections.run(access, login, script);
+    if (code === 255) throw cannotConnect(access, login, stderr);
+    const problem =
+      code === 0 ? undefined : stderr.trim() || `${name}: preflight ended with ${code}`;
+    return { name, address, role, printed: stdout, problem };
+  };
+  const first = await forAll(hostEntriesOf(settings.spec), ({ host, role }) =>
+    check({ ...host, role }, ""),
+  );
+  const conflicts = suspectedConflicts(first);
+  const all = await forAll(first, async (one) => {
+    const suspected = conflicts.get(one.name);
+    return suspected === undefined ? one : check(one, suspected);
+  });
+  return {
+    problems: all.flatMap(({ problem }) => problem ?? []),
+    warnings: all.flatMap(({ printed }) => warningsIn(printed)),
+  };
+}
+
+interface Checked extends CheckedHost {
+  readonly problem: string | undefined;
+}

@@ -1,0 +1,111 @@
+import type * as clack from "@clack/prompts";
+import type { z } from "zod";
+
+import { Failure } from "../terminal/failure";
+
+/** What all questions have. */
+interface Question<T> {
+  readonly message: string;
+  /** How to answer it on the command line. */
+  readonly flag: string;
+  /** What `--yes` answers. */
+  readonly proposal?: T;
+}
+
+/** Says what is wrong with an answer; `undefined` accepts it. */
+export type Check = (answer: string) => string | undefined;
+
+/** Accepts the answers that a schema accepts. */
+export function checkOf(schema: z.ZodType): Check {
+  return (answer) => schema.safeParse(answer).error?.issues[0]?.message;
+}
+
+/**
+ * Asks in a terminal. Without one a question never waits: it returns its proposal, or `undefined`, and {@link requireAnswers} names the
+ * flags of all such questions at once.
+ */
+export class Questions {
+  private readonly open: string[] = [];
+
+  /** @param acceptsProposals questions with a proposal are not asked. */
+  constructor(
+    private readonly acceptsProposals: boolean,
+    private readonly hasTerminal = process.stdin.isTTY && process.stdout.isTTY,
+  ) {}
+
+  /** Asks for a line of text. */
+  text(question: Question<string>, check: Check): Promise<string | undefined> {
+    const { message, proposal = "" } = question;
+    return this.ask<string>(question, (prompts) =>
+      prompts.text({ message, initialValue: proposal, validate: (answer = "") => check(answer) }),
+    );
+  }
+
+  /** Asks for a text without showing it. */
+  password(question: Question<string>, check: Check): Promise<string | undefined> {
+    const { message } = question;
+    return this.ask<string>(question, (prompts) =>
+      prompts.password({ message, clearOnError: true, validate: (answer = "") => check(answer) }),
+    );
+  }
+
+  /** Asks for one of several values. @param labels what is shown for each. */
+  select(
+    question: Question<string>,
+    labels: Readonly<Record<string, string>>,
+  ): Promise<string | undefined> {
+    const { message, proposal } = question;
+    const options = Object.entries(labels).map(([value, label]) => ({ value, label }));
+    return this.ask<string>(question, (prompts) =>
+      prompts.select({ message, options, ...(proposal && { initialValue: proposal }) }),
+    );
+  }
+
+  /** Asks for yes or no. @param preselected what Enter answers. */
+  async confirm(question: Question<boolean>, preselected: boolean): Promise<boolean> {
+    const { message } = question;
+    const answer = await this.ask(question, (prompts) =>
+      prompts.confirm({ message, initialValue: preselected }),
+    );
+    return answer === true;
+  }
+
+  /** @throws Failure if questions could not be asked. */
+  requireAnswers(): void {
+    if (this.open.length === 0) return;
+    const lines = this.open.join("\n");
+    throw new Failure(`there is no terminal in which to ask; nothing was written\n${lines}`);
+  }
+
+  /** Whether somebody can and wants to decide on a proposal. */
+  get isInteractive(): boolean {
+    return this.hasTerminal && !this.acceptsProposals;
+  }
+
+  private async ask<T>(
+    { message, flag, proposal }: Question<T>,
+    prompt: (prompts: typeof clack) => Promise<T | symbol>,
+  ): Promise<T | undefined> {
+    if (this.acceptsProposals && proposal !== undefined) return proposal;
+    if (!this.hasTerminal) {
+      const accept = typeof proposal === "string" ? `, or --yes for ${proposal}` : "";
+      this.open.push(`  ${message}\n    fix: ${flag}${accept}`);
+      return proposal;
+    }
+    const answer = await prompt(await loadPrompts());
+    if (typeof answer === "symbol") throw new Failure("canceled; nothing was written");
+    return answer;
+  }
+}
+
+/** The library is an ES module, and most runs do not need it. */
+async function loadPrompts(): Promise<typeof clack> {
+  try {
+    return await import("@clack/prompts");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ERR_REQUIRE_ESM") throw error;
+    throw new Failure(
+      "questions need Node.js 22.12 or later\n  fix: update Node.js, or answer with options and --yes",
+    );
+  }
+}

@@ -1,0 +1,32 @@
+import { say } from "../terminal/print";
+import type { NewStack } from "./newStack";
+import { installedPackage, type Project } from "./project";
+
+/** Says what was written, and what to do next. @param purpose what `pulumi up` will do. */
+export function showResult(project: Project, stack: NewStack, purpose: string): void {
+  const files = [...project.missing.keys(), stack.fileName].join(", ");
+  const lines = [`Wrote ${files}. The stack ${stack.reference} is selected.`];
+  if (stack.needsLogin) lines.push("Pulumi's state is in ~/.pulumi. Back it up after each change.");
+  if (stack.passphrase !== undefined) {
+    lines.push(
+      "The passphrase is stored nowhere. `pulumi` asks for it, and kubeadm-ha's commands need it in the environment:",
+      "  read -rs PULUMI_CONFIG_PASSPHRASE; export PULUMI_CONFIG_PASSPHRASE",
+    );
+  }
+  if (!project.readsStackFile) {
+    lines.push("This project's program reads the file only if it calls clusterFromStackFile().");
+  }
+  say(...lines);
+  say(`To ${purpose}, ${installation()}run \`pulumi up\`.`);
+}
+
+/** What must be installed first, as the beginning of a sentence's second part; empty if nothing is missing. */
+function installation(): string {
+  if (installedPackage() === undefined) {
+    return "install kubeadm-ha in this folder (`npm install PATH-OR-URL`), and ";
+  }
+  // Pulumi looks for its SDK in the program's folder. Only npm puts a peer dependency there.
+  return installedPackage("@pulumi/pulumi") === undefined
+    ? "add Pulumi's SDK to this project (`pnpm add @pulumi/pulumi`, or the same with your package manager), and "
+    : "";
+}

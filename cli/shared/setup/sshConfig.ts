@@ -1,0 +1,56 @@
+import { hostOrAddress, linuxUser } from "../../../config/schema/values";
+import { runSsh } from "../hosts/sshClient";
+import { Failure } from "../terminal/failure";
+import { jumpIn } from "./jumpOption";
+import { targetText, type Target } from "./target";
+
+/** An SSH server with what the user's configuration of ssh says about it. */
+export interface Server {
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  /** The private keys that ssh would try. They need not exist. */
+  readonly keyFiles: readonly string[];
+  readonly knownHostsFiles: readonly string[];
+  /** Its name in those files, if that is not its address. */
+  readonly hostKeyAlias: string | undefined;
+  /** The jump host; a text if ssh gets there in a way that Pulumi cannot follow. */
+  readonly jump: Target | string | undefined;
+}
+
+/**
+ * Resolves aliases and defaults with `ssh -G`. Pulumi does not read ssh's configuration, so the stack file gets the results.
+ *
+ * @throws Failure if the result cannot stand in a stack file.
+ */
+export async function resolveTarget(target: Target): Promise<Server> {
+  const user = target.user === undefined ? [] : ["-l", target.user];
+  const port = target.port === undefined ? [] : ["-p", String(target.port)];
+  const { code, stdout, stderr } = await runSsh(["-G", ...user, ...port, "--", target.host], "");
+  if (code !== 0) throw new Failure(`${targetText(target)}: ssh -G has failed: ${stderr.trim()}`);
+  const all = (key: string): string[] =>
+    stdout
+      .split(/\r?\n/)
+      .flatMap((line) => (line.startsWith(`${key} `) ? line.slice(key.length + 1) : []));
+  const one = (key: string): string | undefined => all(key).find((value) => value !== "none");
+  const server = {
+    host: (one("hostname") ?? "").toLowerCase(),
+    port: Number(one("port")),
+    user: one("user") ?? "",
+    keyFiles: all("identityfile"),
+    knownHostsFiles: [...all("userknownhostsfile"), ...all("globalknownhostsfile")].flatMap(
+      // The names are separated by spaces, and may contain some. On Windows they begin with a drive or a placeholder.
+      (files) => files.split(/ (?=[/~]|[A-Za-z]:[\\/]|__PROGRAMDATA__)/),
+    ),
+    hostKeyAlias: one("hostkeyalias"),
+    jump: jumpIn({ proxyJump: one("proxyjump"), proxyCommand: one("proxycommand") }),
+  };
+  for (const [schema, value] of [
+    [hostOrAddress, server.host],
+    [linuxUser, server.user],
+  ] as const) {
+    const problem = schema.safeParse(value).error?.issues[0]?.message;
+    if (problem !== undefined) throw new Failure(`${targetText(target)}: ${value} ${problem}`);
+  }
+  return server;
+}

@@ -1,0 +1,77 @@
+import { Document, isMap, isScalar } from "yaml";
+
+import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
+import { parseStackText } from "../../../config/sources/stackText";
+import type { Tree } from "../../../config/tree";
+import type { NewStack } from "./newStack";
+import type { Secrets } from "./secrets";
+
+/** What stands above a setting, by its path. */
+type Comments = Readonly<Record<string, string>>;
+
+const usualComments: Comments = {
+  "kubernetes.version": "A new value upgrades the cluster, one minor version at a time.",
+  "kubernetes.kubeletServingCertificates":
+    "The cluster's CA signs the kubelets' certificates, so that their clients can verify them.",
+  "containerd.package": "Kubernetes needs containerd 2 from 1.38 on: docs/configure/containerd.md.",
+  ssh: "How Pulumi logs in, as root or with passwordless sudo. It does not read ~/.ssh/config.",
+  "ssh.bastion": "The jump host.",
+  loadBalancer:
+    "How clients and nodes reach the API. To change it later: docs/operate/endpoint.md.",
+  "loadBalancer.onControlPlanes": "The API servers use port 6443 on the same machines.",
+  "loadBalancer.virtualIp": "If the machine that has this address fails, it moves to another one.",
+  "loadBalancer.endpoint":
+    "It forwards TCP to port 6443 of the control planes: docs/configure/load-balancers.md.",
+  controlPlanes:
+    "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.\n" +
+    "With `schedulable`, your pods run there too; kubernetes.kubelet.systemReserved keeps them from starving etcd.",
+  workers: "Add or delete an entry, and run `pulumi up`.",
+  network:
+    "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
+  "network.ipv6": "Dual stack: docs/configure/dual-stack.md.",
+  "network.cni": "The pod network: docs/configure/pod-networks.md.",
+};
+
+/**
+ * The text of a new stack file, with comments.
+ *
+ * @param docs the folder of kubeadm-ha's manual, relative to the project.
+ * @param ownComments further or other ones, by path.
+ */
+export function stackText(settings: Tree, docs: string, ownComments: Comments = {}): string {
+  const comments = { ...usualComments, ...ownComments };
+  // Pulumi reads words such as `no` and numbers such as `1_000` as YAML 1.1 does.
+  const options = { compat: "yaml-1.1", aliasDuplicateObjects: false };
+  const document = new Document({ config: settings }, options);
+  const annotate = (node: unknown, prefix: string): void => {
+    if (!isMap(node)) return;
+    for (const [i, { key, value }] of node.items.entries()) {
+      if (!isScalar(key)) continue;
+      const path = `${prefix}${String(key.value)}`;
+      const comment = Object.hasOwn(comments, path) ? comments[path] : undefined;
+      key.commentBefore = comment?.replace(/^/gm, " ").replace("docs/", `${docs}/`) ?? null;
+      key.spaceBefore = prefix === "" && i > 0;
+      annotate(value, `${path}.`);
+    }
+  };
+  annotate(document.get("config"), "");
+  return (
+    `# yaml-language-server: $schema=${docs}/stack-file.schema.json\n` +
+    `# \`pulumi up\` applies this file. ${docs}/reference/configuration.md describes every setting.\n` +
+    document.toString({ lineWidth: 0 })
+  );
+}
+
+/** A stack file that is not written yet, as `pulumi up` will get it. */
+export function plannedStackFile(
+  text: string,
+  { fileName, name }: Pick<NewStack, "fileName" | "name">,
+  secrets: Secrets = {},
+): StackFile {
+  const parsed = parseStackText(text, "kubeadm-ha");
+  const texts = Object.entries({ ...parsed?.config, ...secrets }).map(
+    ([key, value]) => [key, typeof value === "string" ? value : JSON.stringify(value)] as const,
+  );
+  const file = { fileName, defaultName: name, encryptedKeys: Object.keys(secrets), text: parsed };
+  return stackFileOf(file, Object.fromEntries(texts));
+}

@@ -1,0 +1,217 @@
+import type { SshLogin } from "../../../config/facts/logins";
+import { ssh } from "../../../config/schema/ssh";
+import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
+import { forAll } from "../hosts/forAll";
+import type { SshResult } from "../hosts/sshClient";
+import { Failure } from "../terminal/failure";
+import { withProgress } from "../terminal/progress";
+import { cannotConnect, type Access, type Connections } from "./connections";
+import { factsScript, parseFacts, type Facts } from "./facts";
+import { trustedKeys } from "./hostKeys";
+import { keyText, loginKeys, type LoginKey } from "./loginKeys";
+import type { Overrides } from "./overrides";
+import type { Questions } from "./questions";
+import { resolveTarget, type Server } from "./sshConfig";
+import { targetText, type Target, type WantedHost } from "./target";
+
+/** A host after the first login. */
+export interface SurveyedHost extends WantedHost {
+  readonly login: SshLogin;
+  readonly facts: Facts;
+}
+
+/** The hosts, and how to get to them. */
+export interface Survey {
+  readonly hosts: readonly SurveyedHost[];
+  readonly access: Access;
+}
+
+/** What all steps of a setup work with. */
+export interface Context {
+  readonly connections: Connections;
+  readonly questions: Questions;
+  readonly overrides: Overrides;
+}
+
+/**
+ * Finds out how to log in to the hosts, and asks each about itself.
+ *
+ * @param jump the jump host, if the user has named one.
+ * @throws Failure with the problems of all hosts.
+ */
+export async function survey(
+  wanted: readonly WantedHost[],
+  jump: Target | undefined,
+  context: Context,
+): Promise<Survey> {
+  const { overrides } = context;
+  const resolved = await resolveAll(wanted, overrides);
+  const jumps = resolved.map((host) => [host.server, host.jump ?? host.server.jump] as const);
+  const jumpServer = await jumpServerOf(jump, jumps, overrides);
+  const named = wanted.flatMap(({ keyFile }) => keyFile ?? []);
+  const ofSsh = resolved.flatMap(({ server }) => server.keyFiles);
+  const keys = loginKeys([...named, ...ofSsh], overrides);
+  const entry = jumpServer && (await enterJumpHost(jumpServer, keys, context));
+  return logIn(resolved, { keyFile: entry?.keyFile, bastion: entry?.bastion }, keys, context);
+}
+
+/** Asks further hosts about themselves, with the key and the jump host that have worked for others. */
+export async function surveyMore(
+  wanted: readonly WantedHost[],
+  access: Access,
+  context: Context,
+): Promise<Survey> {
+  return logIn(await resolveAll(wanted, context.overrides), access, [access.keyFile], context);
+}
+
+type ResolvedHost = WantedHost & { readonly server: Server };
+
+async function resolveAll(
+  wanted: readonly WantedHost[],
+  overrides: Overrides,
+): Promise<ResolvedHost[]> {
+  const resolved = await forAll(wanted, async (host) => ({
+    ...host,
+    server: await resolve(host.target, overrides),
+  }));
+  requireDistinct(resolved.map(({ server }) => server));
+  return resolved;
+}
+
+/** @param entry how to get through the jump host. */
+async function logIn(
+  resolved: readonly ResolvedHost[],
+  entry: Access,
+  keys: readonly LoginKey[],
+  { connections, questions, overrides }: Context,
+): Promise<Survey> {
+  const { bastion } = entry;
+  const servers = resolved.map(({ server }) => server);
+  const hostKeys = await trustedKeys(servers, entry, connections, questions);
+  const hosts = resolved.map(({ server, ...host }, i) => ({
+    ...host,
+    login: loginOf(server, hostKeys[i]),
+  }));
+
+  const virtualIp = overrides.get("loadBalancer.virtualIp", machineAddress);
+  const learn = async (): Promise<Survey> => {
+    // Servers count refused logins, so the keys are tried on one host only.
+    const [first] = hosts;
+    const keyFile =
+      keys.length === 1 || first === undefined
+        ? keys[0]
+        : await acceptedKey(first.login, bastion, keys, connections);
+    const access = { keyFile, bastion };
+    const found = await forAll(hosts, async (host) => {
+      const result = await connections.run(access, host.login, factsScript(virtualIp));
+      if (isRefusal(result)) throw refusal(host.login, [keyFile], result);
+      if (result.code === 255) throw cannotConnect(access, host.login, result.stderr);
+      return { ...host, facts: factsOf(host.login, result, virtualIp) };
+    });
+    return { hosts: found, access };
+  };
+  return withProgress("logging in", learn());
+}
+
+/** The stack's settings come before ssh's configuration. */
+async function resolve(target: Target, overrides: Overrides): Promise<Server> {
+  const server = await resolveTarget({
+    host: target.host,
+    user: target.user ?? overrides.get("ssh.user", linuxUser),
+    port: target.port ?? overrides.get("ssh.port", port),
+  });
+  return withKnownHosts(server, overrides);
+}
+
+function withKnownHosts(server: Server, overrides: Overrides): Server {
+  const file = overrides.get("ssh.knownHosts", localPath);
+  return { ...server, knownHostsFiles: file === undefined ? server.knownHostsFiles : [file] };
+}
+
+function requireDistinct(servers: readonly Server[]): void {
+  const names = servers.map(({ host, port }) => targetText({ host, port }));
+  const twice = names.find((name, i) => names.indexOf(name) !== i);
+  if (twice !== undefined) throw new Failure(`${twice} is named twice\n  fix: name each host once`);
+}
+
+/** A stack has one jump host for all hosts. @param jumps each host with its own. */
+async function jumpServerOf(
+  named: Target | undefined,
+  jumps: readonly (readonly [Server, Server["jump"]])[],
+  overrides: Overrides,
+): Promise<Server | undefined> {
+  const fix = "fix: name one jump host for all hosts with --jump";
+  const setting = overrides.get("ssh.bastion", ssh.shape.bastion);
+  const user = setting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
+  const targets = jumps.flatMap(([server, own]) => {
+    const target = named ?? (setting && { ...setting, user }) ?? own;
+    if (typeof target !== "string") return target ?? [];
+    throw new Failure(
+      `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host\n  ${fix}`,
+    );
+  });
+  const [target, ...others] = new Map(targets.map((one) => [targetText(one), one])).values();
+  if (target === undefined) return undefined;
+  if (others.length > 0) {
+    const all = [target, ...others].map(targetText).join(", ");
+    throw new Failure(`the hosts have different jump hosts: ${all}\n  ${fix}`);
+  }
+  return withKnownHosts(await resolveTarget(target), overrides);
+}
+
+/** Only after a login there can the other hosts be asked for their keys. */
+async function enterJumpHost(
+  server: Server,
+  keys: readonly LoginKey[],
+  { connections, questions, overrides }: Context,
+): Promise<Access> {
+  const direct = { keyFile: undefined, bastion: undefined };
+  const pinned = overrides.get("ssh.bastion", ssh.shape.bastion)?.hostKey;
+  const hostKey = pinned ?? (await trustedKeys([server], direct, connections, questions))[0];
+  const bastion = loginOf(server, hostKey);
+  return { keyFile: await acceptedKey(bastion, undefined, keys, connections), bastion };
+}
+
+/** The first key with which the login succeeds. A jump host need not offer a shell after it. */
+async function acceptedKey(
+  login: SshLogin,
+  bastion: SshLogin | undefined,
+  keys: readonly LoginKey[],
+  connections: Connections,
+): Promise<LoginKey> {
+  for (const [i, keyFile] of keys.entries()) {
+    const result = await connections.run({ keyFile, bastion }, login, "");
+    if (!isRefusal(result)) return keyFile;
+    if (i === keys.length - 1) throw refusal(login, keys, result);
+  }
+  throw new Error("there is always a key to try");
+}
+
+function isRefusal({ code, stderr }: SshResult): boolean {
+  return code === 255 && /Permission denied|Too many authentication failures/.test(stderr);
+}
+
+function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResult): Failure {
+  const [, open] = /Permissions \d+ for '(.*)' are too open/.exec(stderr) ?? [];
+  const fix =
+    open === undefined
+      ? "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
+      : `others can read ${open}, so ssh ignores it; run \`chmod 600\` on it`;
+  return new Failure(
+    `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}\n  fix: ${fix}`,
+  );
+}
+
+function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefined): Facts {
+  const facts = parseFacts(result.stdout, virtualIp);
+  if (facts.addresses.length > 0) return facts;
+  // Images of clouds answer root with the name of the right user.
+  const said = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
+  throw new Failure(
+    `${targetText(login)}: the host names no IPv4 address${said.trim() && `; it says: ${said.trim()}`}\n  fix: check that this user can run bash there, and that \`ip -4 address\` shows one`,
+  );
+}
+
+function loginOf({ host, port, user }: Server, hostKey: string | undefined): SshLogin {
+  return { host, port, user, hostKey };
+}

@@ -1,0 +1,48 @@
+import type { Role } from "../../../config/facts/topology";
+import { Failure } from "../terminal/failure";
+
+/** An SSH server as the user names it. The host may be an alias of ssh's configuration. */
+export interface Target {
+  readonly host: string;
+  readonly user?: string | undefined;
+  readonly port?: number | undefined;
+}
+
+/** A host of the new stack, with what the user has said about it. */
+export interface WantedHost {
+  readonly target: Target;
+  readonly name?: string | undefined;
+  /** The cluster address. */
+  readonly address?: string | undefined;
+  /** The network interface that has the cluster address, if `address` is not given. */
+  readonly device?: string | undefined;
+  readonly keyFile?: string | undefined;
+  /** The jump host; the name of an option of ssh if that has anything else. */
+  readonly jump?: Target | string | undefined;
+  readonly role: Role;
+  /** Whether a control plane runs the users' pods. */
+  readonly schedulable?: boolean;
+}
+
+/** Reads `[USER@]HOST[:PORT]`; `undefined` if the text is something else. The user's name may contain an `@`. */
+export function targetIn(text: string): Target | undefined {
+  const [, user, host, port] =
+    /^(?:ssh:\/\/)?(?:(\w[\w.@-]*)@)?(\w[\w.-]*)(?::(\d{1,5}))?$/.exec(text) ?? [];
+  if (host === undefined || Number(port) < 1 || Number(port) > 65535) return undefined;
+  return { host, user, port: port === undefined ? undefined : Number(port) };
+}
+
+/** Like {@link targetIn}. @throws Failure if the text is something else. */
+export function parseTarget(text: string): Target {
+  const target = targetIn(text);
+  if (target !== undefined) return target;
+  const fix = /[{,]/.test(text)
+    ? "write each host as an argument of its own; not every shell expands { }"
+    : "write [USER@]ADDRESS[:PORT], such as admin@192.168.1.11; IPv6 is not supported";
+  throw new Failure(`${JSON.stringify(text)} is not a host\n  fix: ${fix}`);
+}
+
+/** A server in a message. */
+export function targetText({ host, user, port = 22 }: Target): string {
+  return `${user === undefined ? "" : `${user}@`}${host}${port === 22 ? "" : `:${port}`}`;
+}

@@ -1,0 +1,39 @@
+import { parseAllDocuments } from "yaml";
+
+import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
+import { documentValue } from "../../../config/yamlDocument";
+import { Failure } from "../terminal/failure";
+
+/** The text of a file that an option names. @throws Failure */
+export function readUsersFile(file: string): string {
+  const text = readLocalFile(file);
+  if (text === undefined) throw new Failure(whyUnreadable(file) ?? `cannot read the file ${file}`);
+  return text.replace(/\r\n?/g, "\n");
+}
+
+/**
+ * The values of a YAML text's documents, without the empty ones. Tags such as Ansible's `!vault` are ignored.
+ *
+ * @param source its name in messages. They do not quote the text, which may contain passwords.
+ * @throws Failure
+ */
+export function parseYamlDocuments(text: string, source: string): unknown[] {
+  const values = parseAllDocuments(text, { merge: true, logLevel: "silent" }).map((document) => {
+    try {
+      const [error] = document.errors;
+      if (error !== undefined) throw error;
+      return documentValue(document);
+    } catch (error) {
+      const [reason = ""] = (error as Error).message.split(/:?\n/);
+      throw new Failure(`${source} is not valid YAML: ${reason}`);
+    }
+  });
+  return values.filter((value) => value !== null);
+}
+
+/** The value of a YAML text with one document; `null` if the text is empty. */
+export function parseYaml(text: string, source: string): unknown {
+  const [value = null, ...more] = parseYamlDocuments(text, source);
+  if (more.length === 0) return value;
+  throw new Failure(`${source} has several YAML documents\n  fix: remove the lines \`---\``);
+}

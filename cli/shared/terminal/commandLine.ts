@@ -1,0 +1,46 @@
+import { Command, Help as Layout } from "commander";
+
+/** An example in a command's help. */
+export type Example = readonly [commandLine: string, whatItDoes: string];
+
+/** What a command's help says. */
+export interface Help {
+  /** Its line in the list of all commands. */
+  readonly summary: string;
+  /** The text above its options. Default: the summary. */
+  readonly description?: string;
+  /** Each command line without the program's name. */
+  readonly examples: readonly Example[];
+  /** What its exit statuses mean, unless there are only 0 and 1. */
+  readonly exitStatus?: string;
+}
+
+/** A command with its help. */
+export function documentedCommand(name: string, help: Help): Command {
+  const { summary, description = summary, examples, exitStatus } = help;
+  const lines = examples.map(([line, what]) => `  # ${what}\n  kubeadm-ha ${line}`);
+  const exits =
+    exitStatus === undefined ? "" : `\n\n${new Layout().boxWrap(`Exit status: ${exitStatus}`, 80)}`;
+  return new Command(name)
+    .summary(summary)
+    .description(description)
+    .addHelpText("after", `\nExamples:\n${lines.join("\n")}${exits}`);
+}
+
+/** A command with its help, and with the options that choose a cluster, which `readStack` takes. */
+export function stackCommand(name: string, help: Help): Command {
+  return documentedCommand(name, help)
+    .option("-s, --stack <name>", "the Pulumi stack (default: the selected one)")
+    .option("--config-file <file>", "the stack file (default: Pulumi.<stack>.yaml)")
+    .option("--cluster <name>", "the component's name, if the program has several clusters");
+}
+
+/** A command, and all commands below it. */
+export function commandsIn(command: Command): readonly Command[] {
+  return [command, ...command.commands.flatMap(commandsIn)];
+}
+
+/** The words that call a command, such as `kubeadm-ha status`. */
+export function pathOf(command: Command): string {
+  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+}

@@ -1,0 +1,59 @@
+// The question that each command asks before it drains, reboots or restarts something, or does what cannot be undone.
+import { createInterface } from "node:readline";
+import type { Readable, Writable } from "node:stream";
+
+import { Option } from "commander";
+
+import { endpointText } from "../../../config/facts/topology";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { Failure } from "./failure";
+
+/** Where the user reads and types. */
+export interface Terminal {
+  readonly input: Readable & { readonly isTTY?: boolean };
+  readonly output: Writable;
+}
+
+/** What {@link yesOption} adds to a command's options. */
+export interface YesOption {
+  readonly yes?: boolean | undefined;
+}
+
+/** What a command asks. */
+export interface Confirmation extends YesOption {
+  /** The stack's settings, or words for a cluster that has no stack. */
+  readonly cluster: NamedSpec | string;
+  readonly question: string;
+  /** What the command does if nobody can answer, as in a pipeline. */
+  readonly withoutTerminal: "go on" | "refuse";
+}
+
+/** The option that answers the question of {@link confirm}. */
+export function yesOption(help = "do not ask in a terminal"): Option {
+  return new Option("-y, --yes", help);
+}
+
+/**
+ * Names the cluster and asks, unless the user has given `--yes`.
+ *
+ * @throws Failure for any other answer than yes, and at the end of the input.
+ */
+export async function confirm(
+  { cluster, question, yes, withoutTerminal }: Confirmation,
+  { input, output }: Terminal = { input: process.stdin, output: process.stderr },
+): Promise<void> {
+  if (yes === true) return;
+  if (input.isTTY !== true) {
+    if (withoutTerminal === "go on") return;
+    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
+  }
+  const name =
+    typeof cluster === "string" ? cluster : `${cluster.name}, https://${endpointText(cluster)}`;
+  output.write(`cluster: ${name}\n${question} [y/N] `);
+  const lines = createInterface({ input, terminal: false });
+  const answer = await new Promise<string>((resolve) => {
+    lines.once("line", resolve).once("close", () => resolve(""));
+  });
+  lines.close();
+  if (!/^y(es)?$/i.test(answer.trim())) throw new Failure("not confirmed; nothing was changed");
+}

@@ -1,0 +1,15 @@
+import { existsSync, readFileSync } from "node:fs";
+import path from "node:path";
+
+const root = path.join(__dirname, "..", "..", "..");
+
+/** The folder with kubeadm-ha's package.json and docs/: a clone, or the installed package, whose code is in dist/. */
+export const packageFolder: string = existsSync(path.join(root, "docs"))
+  ? root
+  : path.dirname(root);
+
+/** kubeadm-ha's own version. */
+export function packageVersion(): string {
+  const manifest = readFileSync(path.join(packageFolder, "package.json"), "utf8");
+  return (JSON.parse(manifest) as { version: string }).version;
+}

@@ -1,0 +1,32 @@
+// What commands print may quote the cluster, a host or a hook, so no control character passes these functions.
+import { printable } from "../../../components/text/printable";
+
+/** Programs that expect a terminal end their lines with a carriage return. */
+function shown(text: string): string {
+  return printable(text.replaceAll("\r\n", "\n"));
+}
+
+/** Prints a text that has its own line breaks. */
+export function write(text: string): void {
+  process.stdout.write(shown(text));
+}
+
+/** Prints lines. */
+export function print(...lines: readonly string[]): void {
+  write(`${lines.join("\n")}\n`);
+}
+
+/** Prints a paragraph of what a command has found or done: lines, and an empty line after them. */
+export function say(...lines: readonly string[]): void {
+  print(lines.join("\n"), "");
+}
+
+/** Prints a line on standard error, so that standard output stays what programs read. */
+export function note(line: string): void {
+  process.stderr.write(shown(`${line}\n`));
+}
+
+/** Prints a warning on standard error. */
+export function warn(text: string): void {
+  note(`warning: ${text}`);
+}

@@ -1,0 +1,63 @@
+import { Option, type Command } from "commander";
+
+import type { TurnRules } from "../../../components/render/turns/rules";
+import { namespacedName } from "../../../config/schema/rollout";
+import { Failure } from "../terminal/failure";
+import { note } from "../terminal/print";
+
+/** The options with which a command goes on although applications are interrupted. */
+export interface TurnOptions {
+  readonly mayInterrupt?: readonly string[];
+  readonly emergency?: true;
+}
+
+/** Adds {@link TurnOptions} to a command that takes nodes out of service. */
+export function withTurnOptions(command: Command): Command {
+  return command
+    .option(
+      "--may-interrupt <namespace/name,...>",
+      "applications that may lose their last Ready pod; the command does not wait for them either",
+      parseApplications,
+    )
+    .option(
+      "--emergency",
+      "go on whatever becomes of the applications: wait for nothing, and run none of your commands",
+    );
+}
+
+/** What {@link withDryRunOptions} adds to a command's options. */
+export interface DryRunOptions {
+  readonly dryRun?: true;
+  readonly json?: true;
+}
+
+/** Adds `--dry-run` with this help, and `--json`, which implies it. A user who has not asked for a dry run is told so. */
+export function withDryRunOptions(command: Command, help: string): Command {
+  return command
+    .option("--dry-run", help)
+    .addOption(
+      new Option("--json", "only do a dry run, and print it as JSON").implies({ dryRun: true }),
+    )
+    .hook("preAction", () => {
+      if (command.getOptionValueSource("dryRun") === "implied")
+        note("With --json, this is only a dry run: nothing is changed.");
+    });
+}
+
+function parseApplications(text: string, earlier: readonly string[] = []): string[] {
+  const names = text.split(",");
+  if (names.every((name) => namespacedName.safeParse(name).success)) return [...earlier, ...names];
+  throw new Failure(
+    `--may-interrupt ${text}: must be a namespace and a name\n  fix: write it like default/shop,db/postgres`,
+  );
+}
+
+/** The rules with what the command line adds to them. */
+export function withOverrides(rules: TurnRules, options: TurnOptions): TurnRules {
+  const names = [...(rules.mayInterrupt ?? []), ...(options.mayInterrupt ?? [])];
+  return {
+    ...rules,
+    mayInterrupt: names.length === 0 ? undefined : names,
+    emergency: options.emergency ?? rules.emergency,
+  };
+}

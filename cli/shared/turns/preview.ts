@@ -1,0 +1,129 @@
+// What the running cluster says about turns that have not begun. Commands print these types as JSON, so their fields must keep their meaning.
+import type { Rollout } from "../../../components/plan/rollout";
+import type { KubeletLimits } from "../../../components/plan/updateEffects";
+import { formatList } from "../../../components/plan/words";
+import type { TurnKind } from "../../../components/steps/turn";
+import { printableLine } from "../../../components/text/printable";
+
+/** What the step `preview-turns` is asked. */
+export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" | "joining">> {
+  /** Each is judged by itself, against the cluster as it is now. */
+  readonly turns: readonly {
+    readonly nodes: readonly string[];
+    readonly kind: TurnKind;
+    readonly kubelet?: KubeletLimits | undefined;
+  }[];
+}
+
+/** What a turn does to an application, the most serious first, with the words for it. */
+const effects = {
+  blocks: "blocks",
+  waits: "makes the turn wait",
+  ends: "loses pods for good",
+  pauses: "pauses",
+  stays: "is not restarted",
+  returns: "has a pod that waits until the node is back",
+  moves: "moves",
+  restarts: "restarts",
+} as const;
+
+/** An application that has pods on the nodes of a turn. */
+export interface AffectedApplication {
+  /** `namespace/name`, as in `mayInterrupt`. */
+  readonly application: string;
+  /** The kind of the pods' owner, such as `Deployment`. */
+  readonly kind: string;
+  readonly effect: keyof typeof effects;
+  readonly why?: string;
+  /** The names of its pods that are disturbed. */
+  readonly pods: readonly string[];
+  /** Its PodDisruptionBudgets that allow no eviction now. The drain waits for them. */
+  readonly budgets: readonly string[];
+}
+
+/** The answer to a {@link TurnQuestion}. */
+export interface TurnPreview {
+  readonly turns: readonly {
+    readonly nodes: readonly string[];
+    readonly kind: TurnKind;
+    readonly applications: readonly AffectedApplication[];
+  }[];
+  /** The bound volumes that no remaining node can use. */
+  readonly volumes: readonly {
+    /** `namespace/name`, as in `mayLoseVolumes`. */
+    readonly claim: string;
+    readonly volume: string;
+    readonly nodes: readonly string[];
+    readonly effect: "blocks" | "lost";
+  }[];
+  /** The nodes whose turn has begun and not ended, each with the command that has begun it. */
+  readonly unfinished: readonly { readonly node: string; readonly by: string }[];
+}
+
+/** Whether a run would stop. */
+export function isBlocked({ turns, volumes }: TurnPreview): boolean {
+  const all = [...turns.flatMap(({ applications }) => applications), ...volumes];
+  return all.some(({ effect }) => effect === "blocks");
+}
+
+const headings: Readonly<Record<TurnKind, string>> = {
+  restart: "restarting the kubelet of",
+  drain: "draining",
+  remove: "removing",
+  pods: "restarting the pods of",
+};
+
+/**
+ * A preview in words. The lines that belong to the one before are indented.
+ *
+ * @param wayOn says how to accept the interruption of these applications.
+ */
+export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => string): string[] {
+  const { turns, volumes, unfinished } = preview;
+  const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
+  const blocking = turns.flatMap(({ applications }) =>
+    applications.flatMap(({ application, effect }) => (effect === "blocks" ? application : [])),
+  );
+  const kept = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
+  const lines = [
+    ...unfinished.map(
+      ({ node, by }) => `the turn of ${node} has not ended; \`${by}\` has begun it`,
+    ),
+    ...turns
+      .filter(({ applications }) => applications.length > 0)
+      .flatMap(({ nodes, kind, applications }) => [
+        `${headings[kind]} ${formatList(nodes)}:`,
+        ...applications.toSorted((a, b) => rank(a) - rank(b)).map(applicationLine),
+      ]),
+    ...volumes.map(
+      ({ claim, volume, nodes, effect }) =>
+        `the claim ${claim} ${effect === "blocks" ? "blocks" : "loses its data"}: its volume ${volume} is only on ${formatList(nodes)}`,
+    ),
+    ...(blocking.length === 0
+      ? []
+      : [
+          `fix: give each application that blocks a Ready pod on another node, or a node that takes its pods; or accept the interruption: ${wayOn([...new Set(blocking)])}`,
+        ]),
+    ...(kept.length === 0
+      ? []
+      : [
+          `fix: move the data and delete the claim, or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
+        ]),
+  ];
+  return lines.length === 0
+    ? ["no application is interrupted, and no pod moves"]
+    : lines.map(printableLine);
+}
+
+function applicationLine({ application, kind, effect, why, budgets }: AffectedApplication): string {
+  const held =
+    budgets.length === 0
+      ? ""
+      : `; the PodDisruptionBudget ${formatList(budgets)} allows no eviction now, and the drain waits for it`;
+  return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${held}`;
+}
+
+/** The way on for a command with `TurnOptions`. */
+export function withMayInterrupt(names: readonly string[]): string {
+  return `add --may-interrupt ${names.join(",")}`;
+}

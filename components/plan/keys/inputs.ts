@@ -1,0 +1,75 @@
+// What all parts of a change of keys look at.
+import type { GivenKeys } from "../../../config/clusterConfig";
+import type { ReplaceableKey } from "../../../config/facts/keys";
+import type { Objection } from "../../../config/failure";
+import type { Spec } from "../../../config/schema/spec";
+import type { OwnKeyName } from "../../../config/sources/ownKeys";
+import type { KeyState, KeyVersion } from "../../state/keyState";
+
+/** The keys that a cluster has. */
+export interface FormerKeys {
+  readonly state: KeyState;
+  /** Whether a run has brought all hosts to that state. */
+  readonly hasEnded: boolean;
+  /** The certificate or the public key of a generated key; `undefined` if Pulumi has not created it yet. */
+  readonly generated: (name: OwnKeyName, version: KeyVersion) => string | undefined;
+}
+
+/** What the stack file says of keys. */
+export interface AskedKeys {
+  readonly spec: Pick<Spec, "keys" | "etcd">;
+  readonly given: GivenKeys;
+  /** See `encryptsSecrets`. */
+  readonly encryptsSecrets: boolean;
+}
+
+/** A part of the change: the state after it, or why it cannot be made. */
+export type Outcome = KeyState | Objection[];
+
+/** Whether the stack has this key, and not the user or nobody. */
+export function isManaged(key: ReplaceableKey, { spec, encryptsSecrets }: AskedKeys): boolean {
+  if (key === "encryption") return encryptsSecrets;
+  return key !== "etcd/ca" || spec.etcd.topology !== "existing";
+}
+
+/** The certificate or the public key of a key; `undefined` if it is not known yet. */
+export function publicPartOf(
+  name: OwnKeyName,
+  version: KeyVersion,
+  { generated }: FormerKeys,
+): string | undefined {
+  const text = version.given?.publicPart ?? generated(name, version);
+  return typeof text === "string" ? text : undefined;
+}
+
+/** The refusal of a number that is lower than the cluster's. */
+export function lowered(setting: "credentials" | "extensions", was: number): Objection {
+  return {
+    problem: `keys.${setting} is ${was} in the cluster, and can never go down`,
+    fix: `set keys.${setting} to ${was}`,
+  };
+}
+
+/** The parts of fixes that name where the keys are, and how to replace them. */
+export const whereToFind = "control planes have the cluster's files in /var/lib/kubeadm-ha/pki";
+export const toReplace = "to replace the key, follow kubeadm-ha/docs/operate/replacing-keys.md";
+
+/** What can be wrong with a key of the secret `pki` in a running cluster. Each problem follows the path of its entry. */
+export const keyMistakes = {
+  added: {
+    problem: "the cluster already has a generated key",
+    fix: `remove this one from pki, a CA with its certificate; ${toReplace}`,
+  },
+  changed: {
+    problem: "is not the key that the cluster has",
+    fix: `set that one again (${whereToFind}); ${toReplace}`,
+  },
+  removed: {
+    problem: "is missing, but the cluster has this key",
+    fix: `set it again, a CA with its certificate (${whereToFind}); ${toReplace}`,
+  },
+  unknown: {
+    problem: "is not known in this preview, so it may differ from the cluster's",
+    fix: "keep the resource that it comes from as it is, or update only that first, with `pulumi up --target`",
+  },
+} as const satisfies Record<string, Objection>;

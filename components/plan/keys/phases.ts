@@ -1,0 +1,140 @@
+// Takes a replacement of keys from one phase to the next, or back.
+import type { GivenKey } from "../../../config/clusterConfig";
+import {
+  keysInWords,
+  replaceableKeys,
+  replacementPhases,
+  type ReplaceableKey,
+  type ReplacementPhase,
+} from "../../../config/facts/keys";
+import type { Objection } from "../../../config/failure";
+import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import { isUnderWay, type KeyState, type KeyVersion, type Replacement } from "../../state/keyState";
+import { isManaged, publicPartOf, type AskedKeys, type FormerKeys, type Outcome } from "./inputs";
+import { publicKeyDigest } from "./keyDigests";
+
+const phases = ["none", ...replacementPhases] as const;
+
+/** Applies `keys.replace`. Only neighboring phases work together, so each must have reached all hosts before another one begins. */
+export function withPhase(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
+  const { replacement } = state;
+  const wanted = asked.spec.keys?.replace;
+  const managed = replaceableKeys.filter((key) => isManaged(key, asked));
+  const keys = replaceableKeys.filter((key) => (wanted?.only ?? managed).includes(key));
+  const foreign = keys.filter((key) => !managed.includes(key));
+  if (foreign.length > 0) {
+    const problem = `keys.replace.only: kubeadm-ha does not manage ${keysInWords(foreign)} in this cluster`;
+    const fix = `remove ${foreign.join(" and ")} from the list; kubeadm-ha/docs/operate/replacing-keys.md says how to replace a key that you manage yourself`;
+    return [{ problem, fix }];
+  }
+
+  if (!isUnderWay(replacement)) {
+    const isSame = keys.join() === replacement?.keys.join();
+    if (wanted === undefined) return state;
+    if (wanted.phase === "drop" && replacement?.phase === "drop" && isSame) return state;
+    if (wanted.phase !== "trust") return [notBegun(wanted.phase, replacement)];
+    return former.hasEnded ? begin(state, keys, former, asked) : [unfinished(replacement)];
+  }
+
+  // Without a list, a key that has become managed since the phase `trust` is left out.
+  if (wanted?.only !== undefined && keys.join() !== replacement.keys.join()) {
+    const problem = `keys.replace.only: the replacement of ${keysInWords(replacement.keys)} is under way, and its list cannot change`;
+    return [{ problem, fix: `set keys.replace.only to [${replacement.keys.join(", ")}]` }];
+  }
+  const phase = wanted?.phase ?? "none";
+  if (phase === replacement.phase) return state;
+  const at = phases.indexOf(replacement.phase);
+  const allowed = former.hasEnded ? [phases[at + 1], phases[at - 1]] : [replacement.from];
+  return allowed.includes(phase)
+    ? inPhase(state, replacement, phase, former)
+    : [skipped(replacement, former.hasEnded)];
+}
+
+function begin(
+  state: KeyState,
+  keys: readonly ReplaceableKey[],
+  former: FormerKeys,
+  { given }: AskedKeys,
+): Outcome {
+  const names = ownKeyNames.filter((name) => keys.includes(name));
+  const known = [...state.dropped, ...ownKeyNames.map((name) => digestOf(name, state, former))];
+  const stale = names.filter((name) => {
+    const publicPart = given.get(name)?.publicPart;
+    return typeof publicPart === "string" && known.includes(publicKeyDigest(publicPart));
+  });
+  if (stale.length > 0) {
+    return stale.map((name) => ({
+      problem: `${pathOf(`${name}.key`)} is a key that the cluster has or has had, so it cannot be the new key`,
+      fix: "set the new key, a CA with its certificate; or remove these entries from pki, and kubeadm-ha generates one",
+    }));
+  }
+  const stage = state.stage + 1;
+  const version = (key: GivenKey | undefined): KeyVersion => ({
+    generation: stage + 1,
+    ...(key && { given: key }),
+  });
+  const next = Object.fromEntries(names.map((name) => [name, version(given.get(name))]));
+  const { added, writer } = state.secretKeys;
+  return {
+    ...state,
+    stage,
+    replacement: { keys, phase: "trust", from: "none", next },
+    secretKeys: { added: keys.includes("encryption") ? added + 1 : added, writer },
+  };
+}
+
+function inPhase(
+  state: KeyState,
+  replacement: Replacement,
+  phase: Replacement["phase"],
+  former: FormerKeys,
+): KeyState {
+  const { keys, next } = replacement;
+  const { added } = state.secretKeys;
+  // Every API server can read with a key that was added earlier, also if its replacement was called off.
+  const writer = phase === "switch" || phase === "drop" ? added : added - 1;
+  const moved = {
+    ...state,
+    stage: state.stage + 1,
+    replacement: { keys, phase, from: replacement.phase, next },
+    ...(keys.includes("encryption") && { secretKeys: { added, writer } }),
+  };
+  if (isUnderWay(moved.replacement)) return moved;
+  const ended = { ...moved, replacement: { keys, phase, from: replacement.phase, next: {} } };
+  if (phase === "none") return ended;
+  const old = ownKeyNames.filter((name) => name in next);
+  return {
+    ...ended,
+    versions: { ...state.versions, ...next },
+    dropped: [...state.dropped, ...old.flatMap((name) => digestOf(name, state, former) ?? [])],
+  };
+}
+
+function digestOf(name: OwnKeyName, state: KeyState, former: FormerKeys): string | undefined {
+  const publicPart = publicPartOf(name, state.versions[name], former);
+  return publicPart === undefined ? undefined : publicKeyDigest(publicPart);
+}
+
+function notBegun(phase: ReplacementPhase, last: Replacement | undefined): Objection {
+  const dropped = last?.phase === "drop" ? ", and dropped keys cannot come back" : "";
+  return {
+    problem: `keys.replace.phase is ${phase}, but no such replacement is under way${dropped}`,
+    fix: "remove keys.replace, or begin a replacement with the phase trust",
+  };
+}
+
+function unfinished(last: Replacement | undefined): Objection {
+  const instead = last?.phase === "drop" ? "with the phase drop" : "without keys.replace";
+  return {
+    problem: "a replacement cannot begin, because the last change of keys has not ended",
+    fix: `first run \`pulumi up\` ${instead}`,
+  };
+}
+
+function skipped({ keys, phase }: Replacement, hasEnded: boolean): Objection {
+  const following = phases[phases.indexOf(phase) + 1];
+  return {
+    problem: `the replacement of ${keysInWords(keys)} is in the phase ${phase}${hasEnded ? "" : ", which has not ended"}, and no phase can be left out`,
+    fix: `set keys.replace.phase to ${hasEnded ? following : phase}; to call the replacement off, go back by one phase in each run, and remove keys.replace last`,
+  };
+}

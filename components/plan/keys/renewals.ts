@@ -1,0 +1,88 @@
+// Gives CAs new certificates for the keys that they have, and refuses every other change of the secret `pki`.
+import { X509Certificate } from "node:crypto";
+
+import type { GivenKey } from "../../../config/clusterConfig";
+import type { Objection } from "../../../config/failure";
+import { ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import { isUnderWay, type KeyState, type KeyVersion } from "../../state/keyState";
+import {
+  isManaged,
+  keyMistakes,
+  lowered,
+  publicPartOf,
+  type AskedKeys,
+  type FormerKeys,
+  type Outcome,
+} from "./inputs";
+import { certificateDigest, publicKeyDigest } from "./keyDigests";
+
+/** Compares the secret `pki` with the newest keys, accepts its renewed certificates, and extends the generated CAs. */
+export function withRenewals(state: KeyState, former: FormerKeys, asked: AskedKeys): Outcome {
+  const { spec, given } = asked;
+  const extensions = spec.keys?.extensions ?? 0;
+  if (extensions < state.extensions) return [lowered("extensions", state.extensions)];
+  const isExtended = extensions > state.extensions;
+  const renewal = former.state.stage + 1;
+  const refusals: Objection[] = [];
+  const versions = { ...state.versions };
+  for (const name of ownKeyNames.filter((one) => isManaged(one, asked))) {
+    const newest = state.replacement?.next[name] ?? state.versions[name];
+    const [has, key] = [publicPartOf(name, newest, former), given.get(name)];
+    const mistake = mistakeIn(name, key, newest, has);
+    if (mistake) refusals.push(mistake);
+    else if (name === "sa") continue;
+    else if (key === undefined ? isExtended : isRenewed(key, has)) {
+      versions[name] = { ...newest, renewal, ...(key && { given: key }) };
+    }
+  }
+  if (refusals.length > 0) return refusals;
+  if (ownKeyNames.every((name) => versions[name] === state.versions[name])) {
+    if (!isExtended) return state;
+    const problem = "keys.extensions only extends generated CAs, and all CAs are in the secret pki";
+    const fix = `set keys.extensions back to ${state.extensions}, and set renewed certificates in pki (kubeadm-ha/docs/operate/replacing-keys.md)`;
+    return [{ problem, fix }];
+  }
+  if (isUnderWay(state.replacement) || isUnderWay(former.state.replacement)) {
+    const fix =
+      "set keys.extensions and the certificates in pki back until the phase drop has ended";
+    return [{ problem: "no CA can be extended during a replacement of keys", fix }];
+  }
+  return { ...state, stage: renewal, versions, extensions };
+}
+
+function isRenewed({ publicPart }: GivenKey, has: string | undefined): boolean {
+  if (typeof publicPart !== "string" || has === undefined) return false;
+  return certificateDigest(publicPart) !== certificateDigest(has);
+}
+
+/** @param has the certificate or the public key of the cluster's key. */
+function mistakeIn(
+  name: OwnKeyName,
+  key: GivenKey | undefined,
+  version: KeyVersion,
+  has: string | undefined,
+): Objection | undefined {
+  const about = (ending: string, { problem, fix }: Objection): Objection => ({
+    problem: `${pathOf(`${name}.${ending}`)}: ${problem}`,
+    fix,
+  });
+  if (key === undefined) return version.given && about("key", keyMistakes.removed);
+  const { publicPart } = key;
+  if (typeof publicPart !== "string") return about("key", keyMistakes.unknown);
+  if (has === undefined || publicKeyDigest(has) !== publicKeyDigest(publicPart)) {
+    return about("key", version.given ? keyMistakes.changed : keyMistakes.added);
+  }
+  if (name === "sa" || issuerOf(has) === issuerOf(publicPart)) return undefined;
+  return about("crt", {
+    problem:
+      "has another subject or key identifier than the cluster's CA, so the certificates that the CA has issued would become invalid",
+    fix: "renew the certificate with the same subject and the same subject key identifier",
+  });
+}
+
+/** What the certificates that a CA has issued say of it. Node.js does not show the key identifier, so it is found by its OID in the DER. */
+function issuerOf(certificate: string): string {
+  const { subject, raw } = new X509Certificate(certificate);
+  const at = raw.indexOf("0603551d0e04", 0, "hex") + 6;
+  return `${subject} ${at < 6 ? "" : raw.toString("hex", at, at + 1 + raw.readUInt8(at))}`;
+}

@@ -1,0 +1,153 @@
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+
+import type { Role } from "../../config/facts/topology";
+import { storedFormat } from "../state/format";
+import { steps, type PrepareStep, type Step } from "../steps/steps";
+import { compact } from "./compact";
+import { networkVariables } from "./networkVariables";
+import { preflightText } from "./preflightText";
+import { scriptsOf } from "./sharedScripts";
+
+/** Where the preparation installs the scripts on a host; `run` in it takes a step's name. */
+export const scriptsPath = "/usr/local/lib/kubeadm-ha/scripts";
+
+/** Everything that runs on hosts. */
+const folder = join(__dirname, "..", "scripts");
+
+/** Each script's file by its name. Hosts have no folders by subject, so no two scripts may have the same name. */
+const files = new Map(
+  readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".sh"))
+    .map((path) => [basename(path, ".sh"), join(folder, path)]),
+);
+
+/** A script of `components/scripts`, by its name without `.sh`. Those about pod networks end with what is known of these. */
+function script(name: string): string {
+  const file = files.get(basename(name));
+  if (file === undefined) throw new Error(`${folder} has no ${basename(name)}.sh`);
+  return readFileSync(file, "utf8") + networkVariables(name);
+}
+
+/**
+ * A line that ends a program on a host that a later release has prepared. It follows the parameters. The host has the check itself, because
+ * Pulumi's state has this line several times for each host. A missing or damaged check refuses nothing, so that a preparation can repair it.
+ */
+export function formatGuard(): string {
+  const check = `bash ${scriptsPath}/check-format ${storedFormat} \${CLUSTER_ID-}`;
+  return `${check} >&2 2>/dev/null || (($? != 3)) || exit 3\n`;
+}
+
+/**
+ * The scripts of a host as text by their path below {@link scriptsPath}.
+ *
+ * @param roles a control plane may be a load balancer, too.
+ */
+export function installedScripts(...roles: readonly Role[]): ReadonlyMap<string, string> {
+  const { shared, steps: own } = scriptsOf(roles);
+  return new Map([
+    ["run", script("run")],
+    ["check-format", `FORMAT=${storedFormat}\n${script("check-format")}`],
+    ["load.sh", script("load")],
+    ["load-order", shared.map((name) => `shared/${name}.sh\n`).join("")],
+    ...shared.map((name) => [`shared/${name}.sh`, script(name)] as const),
+    ...own.map((name) => [`steps/${name}.sh`, script(name)] as const),
+  ]);
+}
+
+/** The program of a preflight with exactly these parameters. It runs before anything is installed on a host. */
+export function preflightProgram(parameters: object): string {
+  return `${formatGuard()}${compact(preflightText(script, { ...parameters }))}run_step preflight\n`;
+}
+
+/** What every step that only reads can use. */
+const inspectionScripts = [
+  ...["sections", "services", "log-files", "etcd-service"],
+  ...["settings-digest", "containerd-version", "drop-ins"],
+];
+
+/**
+ * The program that a step brings: see `StepDefinition.program`. bash has read all of it when the step begins.
+ *
+ * @param role whose shared scripts a program of the kind `role` has.
+ */
+export function programOf(step: Step, role: Role = "control-plane"): string {
+  const { program, needs = [] } = steps[step];
+  const textWith = (...first: readonly string[]): string =>
+    [...first, ...needs, step].map(script).join("");
+  const run = `run_step ${step}\n`;
+  switch (program) {
+    case "role":
+      return formatGuard() + textWith(...scriptsOf([role]).shared) + run;
+    case "inspection":
+      return `${textWith(...inspectionScripts)}main; exit\n`;
+    case "conversion":
+      return (
+        textWith(...scriptsOf(["control-plane"]).shared, "services", "conversion", "layout") + run
+      );
+    case "short":
+      return formatGuard() + compact(textWith()) + run;
+    case "lock":
+      return `${textWith()}main </dev/null; exit\n`;
+    case undefined:
+      throw new Error(`the step ${step} brings no program`);
+  }
+}
+
+/** The program of a preparation: it brings the scripts of the host's roles, and runs the step from them. */
+export function preparationProgram(step: PrepareStep, ...roles: readonly Role[]): string {
+  const end = "END_OF_SCRIPT";
+  const texts = [...installedScripts(...roles)].map(
+    ([name, text]) => `script ${name} <<'${end}'\n${text}${end}\n`,
+  );
+  return [
+    formatGuard(),
+    script("launch/install"),
+    ...texts,
+    `source "$NEW_SCRIPTS/load.sh" "$NEW_SCRIPTS" ${step}\n`,
+    `run_step ${step}\n`,
+  ].join("");
+}
+
+/** A program that is uploaded. */
+export interface Program {
+  readonly text: string;
+  /** SHA-256 of the text, in hexadecimal. */
+  readonly digest: string;
+}
+
+const preparations = new Map<string, Program>();
+
+/** The program of {@link preparationProgram} with its digest. All hosts with the same roles share one. */
+export function preparationOf(step: PrepareStep, roles: readonly Role[]): Program {
+  const key = [step, ...roles].join(" ");
+  const known = preparations.get(key);
+  if (known !== undefined) return known;
+  const text = preparationProgram(step, ...roles);
+  const program = { text, digest: createHash("sha256").update(text).digest("hex") };
+  preparations.set(key, program);
+  return program;
+}
+
+/** The program that checks an uploaded preparation, and runs it. */
+export function uploadRunner(): string {
+  return compact(script("run-upload"));
+}
+
+/** The program of a teardown, which runs the one that is installed on the host. */
+export function teardownProgram(hasRegistries = false): string {
+  const registries = `${script("files")}${script("registry-files")}undo_early_registries\n`;
+  return formatGuard() + compact((hasRegistries ? registries : "") + script("begin-teardown"));
+}
+
+/** The program with which `kubeadm-ha bundle create` gets Kubernetes' keyring as a host does. Its arguments are a repository and a file. */
+export function keyringProgram(): string {
+  const download = 'download() { /usr/lib/apt/apt-helper download-file "$@" >/dev/null; }';
+  return `${script("debian-repositories")}${download}\napt_kubernetes_keyring download "$@"\n`;
+}
+
+/** The program that claims a host for its stack, or releases it. */
+export function claimProgram(): string {
+  return formatGuard() + compact(script("claim"));
+}

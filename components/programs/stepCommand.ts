@@ -1,0 +1,47 @@
+import { steps, writtenValues, type Step } from "../steps/steps";
+import { assignments, shellQuote } from "../text/assignments";
+import { scriptsPath } from "./bundle";
+
+/** How long a step may run before it is ended on its host, in seconds. */
+export function timeLimit(step: Step): number {
+  return steps[step].isLong ? 3600 : 900;
+}
+
+/**
+ * What a command for a step begins with. `timeout` ends a step that takes too long: the engine's own timeouts do not reach a command
+ * that runs.
+ */
+export function asRoot(step: Step, user: string): string {
+  const sudo = user === "root" ? "" : "sudo -n ";
+  return `${sudo}timeout -k 30 ${timeLimit(step)}`;
+}
+
+/** The beginning of a step's standard input: its values as shell assignments. */
+export function stepInput(step: Step, values: object): string {
+  return assignments(writtenValues(step, values));
+}
+
+/** The command that runs an installed step on a host. */
+export function installedStep(step: Step, user: string): string {
+  return `${asRoot(step, user)} ${scriptsPath}/run ${step}`;
+}
+
+/** The command that runs a step whose program follows its parameters on standard input. */
+export function broughtStep(step: Step, user: string): string {
+  return `${asRoot(step, user)} bash -s`;
+}
+
+/**
+ * A line in front of a preflight's program: bash reads a line at a time, and sudo's bash the rest. It is on standard input because a failure
+ * shows the command's text.
+ */
+export function withSudo(host: string, user: string): string {
+  const hint = [
+    `${host}: preflight: user ${user} cannot use sudo without a password; nothing was changed`,
+    `  fix: on ${host}, as root: apt-get install sudo; echo '${user} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/kubeadm-ha`,
+    "  (kubeadm-ha/SECURITY.md has a narrower rule)",
+  ].join("\n");
+  // 127: there is no sudo.
+  const explain = `case $code in 1 | 127) printf '%s\\n' ${shellQuote(hint)} >&2 ;; esac`;
+  return `{ ${broughtStep("preflight", user)}; code=$?; ${explain}; exit $code; }\n`;
+}

@@ -1,0 +1,70 @@
+// Decides which add-ons a run applies and which charts it uninstalls, for the run and for the plan.
+import type { Spec } from "../../../config/schema/spec";
+import { appliedAddons, type AddonSummary } from "../../state/addonSummaries";
+import { restoreId } from "../../state/restoreProgress";
+import type { StackState } from "../../state/state";
+import { addonsPart } from "../../steps/repeats";
+import { manifestParameters } from "./parameters";
+
+/** The add-ons that a run applies. The step adds those that a failed run has touched, which only the cluster knows. */
+export interface DueAddons {
+  readonly addons: readonly AddonSummary[];
+  /** Why the unchanged add-ons are among them; `undefined` if they are not. */
+  readonly allBecause: "restore" | "upgrade" | "failure" | undefined;
+}
+
+/** Compares the wanted add-ons with the state. A bootstrap is never due: the cluster shows whether it is missing. */
+export function dueAddons(
+  state: StackState,
+  spec: Spec,
+  wanted: readonly AddonSummary[],
+): DueAddons {
+  const allBecause = reasonForAll(state, spec);
+  const known = appliedAddons(state).summaries.filter(({ bootstrap }) => !bootstrap);
+  const isDue = ({ digest }: AddonSummary): boolean =>
+    allBecause !== undefined || !known.some((one) => one.digest === digest);
+  return { addons: wanted.filter((one) => !one.bootstrap && isDue(one)), allBecause };
+}
+
+/** Whether the step `apply-manifests` is sure to run. It also runs for another login, and for new keys or replicas of metrics-server. */
+export function mustApplyManifests(
+  state: StackState,
+  spec: Spec,
+  wanted: readonly AddonSummary[],
+): boolean {
+  const before = state.applied("apply-manifests");
+  if (before === undefined) return spec.metricsServer || wanted.length > 0;
+  const { ADDONS, MAY_DELETE } = manifestParameters(spec, wanted, () => "");
+  return (
+    before.ADDONS !== ADDONS ||
+    before.MAY_DELETE !== MAY_DELETE ||
+    Boolean(before.METRICS_SERVER) !== spec.metricsServer ||
+    reasonForAll(state, spec) !== undefined
+  );
+}
+
+/** The charts that are uninstalled. One that becomes a bootstrap is not, and neither is one that moves to another namespace. */
+export function removedReleases(
+  former: readonly AddonSummary[],
+  wanted: readonly AddonSummary[],
+): AddonSummary[] {
+  const isAmong = (all: readonly AddonSummary[], { release, namespace }: AddonSummary): boolean =>
+    all.some((one) => one.release?.name === release?.name && one.namespace === namespace);
+  const stays = (gone: AddonSummary): boolean =>
+    isAmong(wanted, gone) ||
+    wanted.some((one) => one.bootstrap && one.name === gone.name) ||
+    wanted.some((one) => one.release?.name === gone.release?.name && !isAmong(former, one));
+  return former.filter((one) => one.release !== undefined && !one.bootstrap && !stays(one));
+}
+
+function reasonForAll(state: StackState, spec: Spec): DueAddons["allBecause"] {
+  const before = state.applied("apply-manifests");
+  if (before === undefined) return undefined;
+  if (![before.RESTORED, ""].includes(restoreId(spec.restore))) return "restore";
+  // An upgrade replaces objects of kubeadm's that an add-on may have patched.
+  if (before.KUBERNETES_VERSION !== spec.kubernetes.version) return "upgrade";
+  // Up to format 12, a run that failed has left no trace of how far it got.
+  const { begun, ended } = state.runs;
+  const hasFailed = begun?.asked[addonsPart] !== ended?.asked[addonsPart];
+  return hasFailed && appliedAddons(state).inState.length > 0 ? "failure" : undefined;
+}

@@ -1,0 +1,99 @@
+import { clusterScopedKinds, groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
+import { listed, type ObjectTraits } from "../../../config/sources/addonContents";
+import { readManifest } from "../../../config/sources/manifest";
+import type { AddonSummary } from "../../state/addonSummaries";
+
+/** An object that the step `apply-manifests` applies. */
+export interface AppliedObject extends GroupKind, ObjectTraits {
+  /** Empty if its kind is known to have no namespaces. */
+  readonly namespace: string;
+  readonly name: string;
+  /** Its name in warnings and in `addonsMayDelete`, such as `Deployment/shop/web`. Equal titles mean the same object. */
+  readonly title: string;
+  /** The name of its add-on; `undefined` for an object of the setting `metricsServer`. */
+  readonly addon: string | undefined;
+  /** Of its content. It covers a Secret's values, which could be guessed from it: compare it, and never show or store it. */
+  readonly digest: string;
+}
+
+/** The fields of metrics-server's manifest that depend on its certificate, which a configuration does not have. */
+const certificateKeys = ["tls.crt", "tls.key", "caBundle", "kubeadm-ha/certificate"];
+
+const dataKinds = [
+  "PersistentVolumeClaim",
+  "PersistentVolume",
+  "CustomResourceDefinition",
+  "Namespace",
+];
+
+/**
+ * The objects of metrics-server and of the add-ons, each once. An object that both have counts as the add-on's, which is applied later.
+ *
+ * @param metricsServer its manifest, which may be empty.
+ */
+export function manifestObjects(
+  addons: readonly Pick<AddonSummary, "name" | "objects">[],
+  metricsServer = "",
+): AppliedObject[] {
+  const own = readManifest(metricsServer).objects;
+  const found = [
+    { name: undefined, objects: own.map((one) => listed(one, undefined, certificateKeys)) },
+    ...addons,
+  ];
+  const defined = found.flatMap(({ objects }) => objects.flatMap((one) => one[5]?.defines ?? []));
+  const described = found.flatMap(({ name: addon, objects }) =>
+    objects.map(([apiVersion, kind, given, name, digest, traits]): AppliedObject => {
+      const type = { kind, group: groupOf(apiVersion) };
+      const isClusterScoped = isCustom(type)
+        ? defined.some((one) => one.isClusterScoped && isSameKind(one, type))
+        : clusterScopedKinds.includes(kind);
+      const namespace = isClusterScoped ? "" : given;
+      const parts = [isCustom(type) ? `${kind}.${type.group}` : kind, namespace, name];
+      const title = parts.filter((part) => part !== "").join("/");
+      return { ...type, namespace, name, title, addon, digest, ...traits };
+    }),
+  );
+  return [...new Map(described.map((object) => [object.title, object])).values()];
+}
+
+/** What decides about an object that has left the manifests. */
+export interface PruningFacts {
+  /** The objects of the last run. */
+  readonly applied: readonly AppliedObject[];
+  readonly wanted: readonly AppliedObject[];
+  /** The wanted setting `addonsMayDelete`. */
+  readonly mayDelete: readonly string[];
+}
+
+/**
+ * What `components/scripts/addons/prune.sh` does with an object that has left the manifests. The cluster may still keep one that is
+ * called `deleted` here: if the object existed before its add-on, or if it owns a volume.
+ *
+ * @returns `kept` for its resource policy, or until `addonsMayDelete` has its title; `needed` for a Namespace or a CRD that stays because a wanted object needs it.
+ */
+export function pruningOf(
+  object: AppliedObject,
+  { applied, wanted, mayDelete }: PruningFacts,
+): "deleted" | "kept" | "needed" {
+  const isNeeded = (outer: AppliedObject): boolean =>
+    wanted.some((one) => one.title === outer.title || holds(outer, one));
+  const isRetained = ({ isKept, title }: AppliedObject): boolean =>
+    isKept === true && !mayDelete.includes(title);
+  if (isNeeded(object)) return "needed";
+  if (isRetained(object)) return "kept";
+  if (applied.some((inner) => holds(object, inner) && isRetained(inner))) return "kept";
+  if (!isCustom(object) && !dataKinds.includes(object.kind)) return "deleted";
+  const goesWith = (outer: AppliedObject): boolean =>
+    holds(outer, object) && pruningOf(outer, { applied, wanted, mayDelete }) === "deleted";
+  return mayDelete.includes(object.title) || applied.some(goesWith) ? "deleted" : "kept";
+}
+
+/** Whether the first is the Namespace or the CRD of the second. */
+function holds({ kind, group, name, defines }: AppliedObject, inner: AppliedObject): boolean {
+  if (kind === "Namespace" && group === "") return name === inner.namespace;
+  return defines !== undefined && isSameKind(defines, inner);
+}
+
+function isSameKind(one: GroupKind, other: GroupKind): boolean {
+  return one.kind === other.kind && one.group === other.group;
+}

@@ -1,0 +1,40 @@
+import { nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import type { AddonContents } from "../../../config/sources/addonContents";
+import type { AddonSummary } from "../../state/addonSummaries";
+import type { BuiltParameters } from "../../steps/steps";
+import { yamlDocuments } from "../../text/yaml";
+import { metricsServerManifest } from "./metricsServer";
+
+/**
+ * Builds the parameters of the step `apply-manifests`, for the run and for the plan.
+ *
+ * @param metricsServer renders its manifest for a number of nodes. The certificate in it is an output of resources.
+ */
+export function manifestParameters<T>(
+  spec: Spec,
+  addons: readonly AddonSummary[],
+  metricsServer: (nodes: number) => T,
+): BuiltParameters<"apply-manifests", T | "", "METRICS_SERVER"> {
+  return {
+    METRICS_SERVER: spec.metricsServer ? metricsServer(nodesOf(spec).length) : "",
+    ADDONS: JSON.stringify(addons),
+    MAY_DELETE: spec.addonsMayDelete.join("\n"),
+  };
+}
+
+/** The manifest of metrics-server for a preview and a plan, which do not have its certificate. */
+export function metricsServerWithoutKeys(nodes: number): string {
+  return metricsServerManifest(nodes, { caCertificate: "", certificate: "", key: "" });
+}
+
+/** What a preview and the plain state show of an add-on: its objects, and a chart's hooks by event. */
+export function previewOf(
+  { shown }: AddonContents,
+  namespace?: string,
+): Readonly<Record<string, string>> {
+  const texts = Object.entries(shown).map(
+    ([part, objects]) => [part, yamlDocuments(objects)] as const,
+  );
+  return { ...Object.fromEntries(texts), ...(namespace !== undefined && { namespace }) };
+}

@@ -1,0 +1,250 @@
+import { isIPv4 } from "node:net";
+
+import { minor } from "semver";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { ipv6AddressOf } from "../../../config/facts/dualStack";
+import { sharedFormerOf, specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
+import { sandboxImageOf } from "../../../config/facts/kubeadmImages";
+import { specOfHost } from "../../../config/facts/ownSettings";
+import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
+import { imagesOf, podsOf } from "../../../config/facts/staticPods";
+import {
+  adoptionDigestOf,
+  endpointOf,
+  etcdVersionOf,
+  hasEtcd,
+  loadBalancerHostsOf,
+  loadBalancerOfRole,
+  managedLoadBalancerOf,
+  nodesOf,
+  type HostEntry,
+} from "../../../config/facts/topology";
+import { secondsOf } from "../../../config/schema/fragments/scalars";
+import type {
+  HostAddress,
+  HostSpec,
+  ManagedLoadBalancerSpec,
+  Spec,
+} from "../../../config/schema/spec";
+import { valueAt, type Tree } from "../../../config/tree";
+import { podNetworkOf } from "../../network/podNetwork";
+import { yesIf } from "../../steps/definition";
+import type { BuiltParameters, PrepareStep } from "../../steps/steps";
+import {
+  configParameters,
+  lowestVersionParameter,
+  registryMirror,
+  serviceParameters,
+} from "../kubernetes/containerd";
+import { imagesConfiguration, kubeletArguments } from "../kubernetes/kubeadm";
+import { versionParameters } from "../kubernetes/versions";
+import { kubernetesRepository, mirrorSource } from "./apt";
+import { etcdReleases, packagesOf } from "./packages";
+import { coversDefaultMirror } from "./registries";
+
+/** The preparation a role needs, with its parameters. `T` is the type of the cluster's id. */
+export type PrepareParameters<T> = {
+  readonly [S in PrepareStep]: {
+    readonly step: S;
+    readonly inputs: BuiltParameters<S, T, "CLUSTER_ID"> & { readonly HOST_NAME: string };
+  };
+}[PrepareStep];
+
+/** What a preparation takes from the local files that the settings name. */
+export type PreparationFiles = Pick<ClusterConfig, "aptKey" | "etcdChecksums">;
+
+/** A host, and what its preparation needs of the stack. */
+export interface HostToPrepare<T> extends HostEntry {
+  readonly config: PreparationFiles & { readonly spec: Spec };
+  readonly clusterId: T;
+}
+
+/** Which of kubeadm's images a role runs: CoreDNS may be scheduled anywhere. */
+const workerImages = ["coredns", "kube-proxy", "pause"];
+const controlPlaneImages = ({ etcd }: Spec): readonly string[] => [
+  ...workerImages,
+  // For an existing etcd, steps need the etcdctl in it.
+  ...(etcd.topology === "external" ? [] : ["etcd"]),
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+];
+
+/** The parameters of a host's preparation: packages, runtime and images of its role. */
+export function prepareParameters<T>(context: HostToPrepare<T>): PrepareParameters<T> {
+  const { role, host, config } = context;
+  const base = baseParameters(context);
+  switch (role) {
+    case "load-balancer":
+      return { step: "prepare-load-balancer", inputs: base };
+    case "etcd":
+      return { step: "prepare-etcd", inputs: { ...base, ...etcdParameters(config) } };
+    case "control-plane":
+    case "worker":
+      return {
+        step: "prepare-node",
+        inputs: {
+          ...base,
+          ...nodeParameters(role, host, config.spec),
+          ADDRESS: base.ADOPT === undefined ? undefined : host.address,
+          IPV6_ADDRESS: ipv6AddressOf(host),
+        },
+      };
+  }
+}
+
+function etcdParameters({ spec, etcdChecksums }: HostToPrepare<unknown>["config"]) {
+  const { etcd } = spec;
+  if (etcd.topology !== "external")
+    throw new Error(`a host is for an external etcd, but the stack has ${etcd.topology} etcd`);
+  return {
+    ETCD_VERSION: etcdVersionOf(spec, etcd),
+    ...etcdDownload(spec, etcdChecksums),
+  };
+}
+
+/** The parameters with which a host downloads a release of an external etcd. */
+export function etcdDownload(
+  { mirror }: Spec,
+  checksums: ClusterConfig["etcdChecksums"],
+): Record<"ETCD_SOURCE" | "SHA256_AMD64" | "SHA256_ARM64", string> {
+  return {
+    ETCD_SOURCE: mirror.files === undefined ? etcdReleases : `${mirror.files}/etcd`,
+    SHA256_AMD64: checksums.amd64 ?? "",
+    SHA256_ARM64: checksums.arm64 ?? "",
+  };
+}
+
+/** containerd's file for `mirror.images`; empty without that mirror, or if `registries` writes the file. */
+export function defaultMirror(spec: Spec): string {
+  const { images } = spec.mirror;
+  return images === undefined || coversDefaultMirror(spec) ? "" : registryMirror(images);
+}
+
+function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: Spec) {
+  const own = specOfHost(spec, host);
+  const { version, cluster } = spec.kubernetes;
+  const images = role === "control-plane" ? controlPlaneImages(spec) : workerImages;
+  return {
+    ...versionParameters(spec, host),
+    ...heldKubeletParameters(spec, own.kubernetes.version),
+    KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
+    ...serviceParameters(spec),
+    ...lowestVersionParameter(own),
+    REGISTRY_MIRROR: defaultMirror(spec),
+    KUBEADM_IMAGES: images.join("|"),
+    KUBEADM_CONFIG: imagesConfiguration(version, cluster),
+    IMAGES: [...podNetworkOf(spec).images, ...imagesOf(podsOf(spec, host))].join("\n"),
+    ...configParameters(own.containerd.settings),
+    KUBELET_ARGUMENTS: kubeletArguments(own.kubernetes.kubeletArguments),
+    ...shutdownParameter(own.kubernetes.kubelet),
+    HAS_ETCD: hasEtcd(role, spec) ? "yes" : "no",
+    EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
+    HAS_LOAD_BALANCER: loadBalancerOfRole(role, spec) === undefined ? "no" : "yes",
+    APPROVES_KUBELETS: yesIf(role === "control-plane" && requestsServingCertificates(spec)),
+  } as const;
+}
+
+/** A worker that is held back keeps the sandbox image of its kubelet's version, because another one would restart containerd. */
+function heldKubeletParameters(
+  { kubernetes: { version, cluster }, mirror }: Spec,
+  kubeletVersion: string,
+): { KUBELET_REPOSITORY?: string; SANDBOX_IMAGE?: string } {
+  if (minor(kubeletVersion) === minor(version)) return {};
+  return {
+    ...(mirror.apt === undefined && { KUBELET_REPOSITORY: kubernetesRepository(kubeletVersion) }),
+    SANDBOX_IMAGE: sandboxImageOf(kubeletVersion, cluster),
+  };
+}
+
+function baseParameters<T>({ host, role, config, clusterId }: HostToPrepare<T>) {
+  const { spec, aptKey } = config;
+  return {
+    ADOPT: adoptionDigestOf(spec, host.name),
+    HOST_NAME: host.name,
+    ROLE: role,
+    CLUSTER_ID: clusterId,
+    APT_SOURCE: mirrorSource(spec.mirror.apt),
+    APT_KEY: aptKey ?? "",
+    ...packagesOf(role, spec),
+    SERVICE_UPDATES: spec.serviceUpdates === "system" ? "system" : undefined,
+    PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
+    HOSTS_ENTRIES: spec.network.hostsEntries ? hostsEntries(entriesOf(spec)) : "",
+  } as const;
+}
+
+/**
+ * What is reached without the HTTP proxy: the cluster's networks, its endpoint and the mirror. Single hosts are left out: each new one
+ * would restart containerd on all others.
+ */
+export function proxyExceptions(spec: Spec): string[] {
+  const { mirror, network } = spec;
+  const mirrors = [mirror.apt?.url, mirror.images, mirror.files].filter((url) => url !== undefined);
+  return [
+    ...new Set([
+      ...["localhost", "127.0.0.1", network.podSubnet, network.serviceSubnet],
+      ...(network.ipv6 ? ["::1", network.ipv6.podSubnet, network.ipv6.serviceSubnet] : []),
+      ...[".svc", `.${network.dnsDomain}`],
+      endpointOf(spec).host,
+      ...mirrors.map((url) => new URL(url).hostname),
+    ]),
+  ];
+}
+
+/** The names of the endpoint and of the former one, and each node. */
+function entriesOf(spec: Spec): HostAddress[] {
+  const former = spec.formerLoadBalancer;
+  const separate = specOfSeparateFormer(spec);
+  const shared = sharedFormerOf(spec);
+  const present = endpointEntries(spec, endpointOf(spec).host, managedLoadBalancerOf(spec));
+  const left =
+    former && (separate ?? shared)
+      ? endpointEntries(
+          separate ?? spec,
+          former.endpoint,
+          shared ?? managedLoadBalancerOf(separate ?? spec),
+        )
+      : [];
+  const isNew = (one: HostAddress): boolean =>
+    !present.some(({ name, address }) => name === one.name && address === one.address);
+  return [
+    ...present,
+    ...left.filter(isNew),
+    ...nodesOf(spec).map(({ name, address }) => ({ name, address })),
+  ];
+}
+
+/** An endpoint's name, if it has one, with the virtual IP or every load balancer's address. */
+function endpointEntries(
+  spec: Spec,
+  host: string,
+  balancer: ManagedLoadBalancerSpec | undefined,
+): HostAddress[] {
+  const virtualIp = balancer?.virtualIp;
+  const addresses =
+    virtualIp === undefined ? loadBalancerHostsOf(spec).map(({ address }) => address) : [virtualIp];
+  return isIPv4(host) ? [] : addresses.map((address) => ({ name: host, address }));
+}
+
+/** The lines that the product adds to /etc/hosts. If there are none, the host removes those of an earlier run. */
+export function hostsEntries(entries: readonly HostAddress[]): string {
+  return entries.map(({ address, name }) => `${address} ${name}\n`).join("");
+}
+
+/**
+ * For how long a node's kubelet delays a shutdown. Without a grace period there is no parameter.
+ *
+ * @param kubelet the kubelet's settings as they hold on that node.
+ */
+export function shutdownParameter(kubelet: Tree): { readonly SHUTDOWN_SECONDS?: string } {
+  const byPriority = kubelet["shutdownGracePeriodByPodPriority"];
+  const periods: readonly unknown[] = Array.isArray(byPriority) ? byPriority : [];
+  // The kubelet ends the pods of one priority after the other. It refuses to have both settings.
+  const sum = periods.reduce<number>(
+    (all, one) => all + Number(valueAt(one, "shutdownGracePeriodSeconds") ?? 0),
+    0,
+  );
+  const seconds = Math.ceil(Math.max(sum, secondsOf(kubelet["shutdownGracePeriod"]) ?? 0));
+  return seconds > 0 ? { SHUTDOWN_SECONDS: String(seconds) } : {};
+}

@@ -1,0 +1,60 @@
+import type { RenderedCharts } from "../../../config/charts/renderCharts";
+import type { HostAddress } from "../../../config/schema/spec";
+import { podNetworkOf } from "../../network/podNetwork";
+import type { BuiltParameters } from "../../steps/steps";
+import { yamlDocument, yamlDocuments } from "../../text/yaml";
+import type { ClusterSettings } from "./clusterSettings";
+import { initConfiguration, kubeProxyConfiguration } from "./kubeadm";
+import { smokeTestParameters } from "./smokeTest";
+
+/**
+ * Builds the parameters of the step `addons`, for the run and for the plan.
+ *
+ * @param host the control plane that runs the step.
+ */
+export function addonParameters(
+  { effective: spec, kubeadm }: ClusterSettings,
+  {
+    cniManifest,
+    charts,
+  }: { readonly cniManifest: string | undefined; readonly charts?: RenderedCharts },
+  host: HostAddress,
+): BuiltParameters<"addons"> {
+  const { DNS_ADDRESS, DNS_DOMAIN, POD_NETWORK_HELP, DUAL_STACK } = smokeTestParameters(spec);
+  const chart = charts?.network;
+  return {
+    CNI_MANIFEST: podNetworkOf(spec).manifest(cniManifest) ?? "",
+    CNI_CHART: chart && JSON.stringify({ ...chart.applied, manifest: undefined }),
+    KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+    KUBE_PROXY_CONFIG: yamlDocument(kubeProxyConfiguration(kubeadm)),
+    DRAIN_RBAC: drainRbac(),
+    DNS_ADDRESS,
+    DNS_DOMAIN,
+    POD_NETWORK_HELP,
+    DUAL_STACK,
+  };
+}
+
+const rbac = "rbac.authorization.k8s.io";
+const name = "kubeadm-ha:drain";
+
+/**
+ * What a kubelet must read to drain its own node, beside what Kubernetes allows it: which PodDisruptionBudget prevents an eviction.
+ */
+export function drainRbac(): string {
+  return yamlDocuments([
+    {
+      apiVersion: `${rbac}/v1`,
+      kind: "ClusterRole",
+      metadata: { name },
+      rules: [{ apiGroups: ["policy"], resources: ["poddisruptionbudgets"], verbs: ["list"] }],
+    },
+    {
+      apiVersion: `${rbac}/v1`,
+      kind: "ClusterRoleBinding",
+      metadata: { name },
+      roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
+      subjects: [{ kind: "Group", name: "system:nodes", apiGroup: rbac }],
+    },
+  ]);
+}

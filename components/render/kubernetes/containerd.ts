@@ -1,0 +1,119 @@
+import { stringify } from "smol-toml";
+
+import {
+  criPlugins,
+  imageKeys,
+  lowestContainerdFor,
+  newImageKeys,
+  serverKeys,
+  snapshotKeys,
+} from "../../../config/facts/containerd";
+import { defaultMirrorApis, splitUrl } from "../../../config/facts/registries";
+import type { Spec } from "../../../config/schema/spec";
+import { asTree, type Tree } from "../../../config/tree";
+import { merge } from "../../text/merge";
+
+/** Placeholder for the sandbox (pause) image. The host replaces it: only the installed kubeadm knows which image it needs. */
+export const sandboxImagePlaceholder = "@SANDBOX_IMAGE@";
+
+/** The directory with one `hosts.toml` for each registry. */
+export const registryConfigPath = "/etc/containerd/certs.d";
+
+/** The host's own additions, which no run changes. `components/scripts/host/drop-ins.sh` checks them. */
+const dropIns = "/etc/containerd/conf.d/*.toml";
+
+/**
+ * The configuration of containerd 1, in version 2: the systemd cgroup driver, which the kubelet uses too, and kubeadm's sandbox image.
+ *
+ * @param settings the user's `containerd.settings`, merged into the CRI plugin's section.
+ */
+export function containerdConfig(settings: Tree): string {
+  return fileOf(2, { [criPlugins.server]: criSettings(settings) });
+}
+
+/** The configuration of containerd 2, in version 3. Each setting goes where containerd's own conversion would put it. */
+export function containerd2Config(settings: Tree): string {
+  const { sandbox_image: sandbox, cni, containerd, ...rest } = criSettings(settings);
+  const [server, others] = split(rest, serverKeys);
+  const [images, runtime] = split(others, [...imageKeys, ...newImageKeys]);
+  const [snapshots, { runtimes, ...ofRuntimes }] = split(containerd, snapshotKeys);
+  const { bin_dir: binaries, ...network } = asTree(cni);
+  const pinned = sandbox === undefined ? {} : { pinned_images: { sandbox } };
+  const converted = Object.entries(asTree(runtimes)).map(([name, one]) => {
+    const { sandbox_mode: sandboxer, ...kept } = asTree(one);
+    return [name, { sandboxer, ...kept }] as const;
+  });
+  return fileOf(3, {
+    [criPlugins.images]: merge({ ...pinned, ...snapshots }, images),
+    [criPlugins.runtime]: {
+      ...runtime,
+      cni: { bin_dirs: binaries === undefined ? undefined : [binaries], ...network },
+      containerd: { ...ofRuntimes, runtimes: Object.fromEntries(converted) },
+    },
+    ...(Object.keys(server).length > 0 && { [criPlugins.server]: server }),
+  });
+}
+
+/** The parameters with which a step writes the configuration in the version of the host's containerd. */
+export function configParameters(settings: Tree): {
+  CONTAINERD_CONFIG: string;
+  CONTAINERD_2_CONFIG: string;
+} {
+  return {
+    CONTAINERD_CONFIG: containerdConfig(settings),
+    CONTAINERD_2_CONFIG: containerd2Config(settings),
+  };
+}
+
+/** The parameters for containerd's package and service, which a member only gets with its update. */
+export function serviceParameters({ containerd }: Spec): {
+  CONTAINERD_PACKAGE: string;
+  OPEN_FILES: string;
+} {
+  return { CONTAINERD_PACKAGE: containerd.package, OPEN_FILES: String(containerd.openFiles) };
+}
+
+/** The parameter with which steps refuse a containerd that is too old for the stack's Kubernetes. */
+export function lowestVersionParameter({ kubernetes }: Spec): { LOWEST_CONTAINERD?: string } {
+  const lowest = lowestContainerdFor(kubernetes.version);
+  return lowest === undefined ? {} : { LOWEST_CONTAINERD: lowest };
+}
+
+function criSettings(settings: Tree): Tree {
+  return merge(
+    {
+      sandbox_image: sandboxImagePlaceholder,
+      cni: { bin_dir: "/opt/cni/bin", conf_dir: "/etc/cni/net.d" },
+      containerd: {
+        runtimes: {
+          runc: { runtime_type: "io.containerd.runc.v2", options: { SystemdCgroup: true } },
+        },
+      },
+      registry: { config_path: registryConfigPath },
+    },
+    settings,
+  );
+}
+
+function fileOf(version: number, plugins: Tree): string {
+  return `# Written by kubeadm-ha.\n${stringify({ version, imports: [dropIns], plugins })}`;
+}
+
+/** The entries of a table that have one of these keys, and the others. */
+function split(table: unknown, keys: readonly string[]): [Tree, Tree] {
+  const entries = Object.entries(asTree(table));
+  const part = (wanted: boolean): Tree =>
+    Object.fromEntries(entries.filter(([key]) => keys.includes(key) === wanted));
+  return [part(true), part(false)];
+}
+
+/** `hosts.toml` for pulling the images of all registries from a mirror, which has them under their original paths. */
+export function registryMirror(url: string): string {
+  const capabilities = ["pull", "resolve"];
+  // containerd adds `/v2` to a path that does not end with it.
+  const isPlain = splitUrl(url)[1] === "" || url.endsWith("/v2");
+  const tables = isPlain
+    ? [[url, { capabilities }] as const]
+    : defaultMirrorApis(url).map((api) => [api, { capabilities, override_path: true }] as const);
+  return `# Written by kubeadm-ha.\n${stringify({ host: Object.fromEntries(tables) })}`;
+}

@@ -1,0 +1,50 @@
+import { createHmac } from "node:crypto";
+
+import {
+  controlPlaneFilesPath,
+  type ControlPlaneFiles,
+} from "../../../config/sources/controlPlaneFiles";
+import { isTree, type Tree } from "../../../config/tree";
+import { yamlDocument } from "../../text/yaml";
+
+/** kubeadm's components that read such files. */
+const components = ["apiServer", "controllerManager", "scheduler"] as const;
+
+/**
+ * What `pulumi preview` shows of the files on control planes: the text of each, or a fingerprint of a secret one. A change of it makes
+ * `update-control-plane` run.
+ *
+ * @param key a secret, so that nobody can guess a short text from its fingerprint.
+ */
+export function shownFiles(
+  files: ControlPlaneFiles,
+  secretFiles: ControlPlaneFiles,
+  key: string,
+): string {
+  const fingerprints = Object.entries(secretFiles).map(([name, text]) => {
+    const fingerprint = createHmac("sha256", key).update(text).digest("hex").slice(0, 16);
+    return [name, `secret ${fingerprint}`];
+  });
+  const shown = { ...files, ...Object.fromEntries(fingerprints) } as ControlPlaneFiles;
+  return Object.keys(shown).length === 0 ? "" : yamlDocument(shown);
+}
+
+/** kubeadm's ClusterConfiguration, with the folder of the files in each component whose arguments name one. */
+export function withFilesFolder(configuration: Tree): Tree {
+  const volume = {
+    name: "kubeadm-ha-files",
+    hostPath: controlPlaneFilesPath,
+    mountPath: controlPlaneFilesPath,
+    readOnly: true,
+    pathType: "Directory",
+  };
+  const using = components.flatMap((name) => {
+    const component = configuration[name];
+    if (!isTree(component)) return [];
+    const { extraArgs, extraVolumes } = component;
+    if (!JSON.stringify(extraArgs ?? []).includes(`${controlPlaneFilesPath}/`)) return [];
+    const own: readonly unknown[] = Array.isArray(extraVolumes) ? extraVolumes : [];
+    return [[name, { ...component, extraVolumes: [...own, volume] }] as const];
+  });
+  return { ...configuration, ...Object.fromEntries(using) };
+}

@@ -1,0 +1,164 @@
+import { apiServerPort, metricsPorts } from "../../../config/facts/ports";
+import { kubeadmApi } from "../../../config/facts/versions";
+import type { HostAddress, NodeSpec } from "../../../config/schema/spec";
+import { isTree, type Tree } from "../../../config/tree";
+import { merge } from "../../text/merge";
+import { yamlDocument, yamlDocuments } from "../../text/yaml";
+import { clusterConfiguration, type KubeadmCluster } from "./kubeadmCluster";
+
+/** containerd's CRI socket, as the kubelet and kubeadm need it. */
+const criSocket = "unix:///run/containerd/containerd.sock";
+
+/** kubeadm's complete configuration for a control plane: for `kubeadm init`, and for single phases of it later. */
+export function initConfiguration(cluster: KubeadmCluster, node: HostAddress): string {
+  return yamlDocuments([
+    {
+      apiVersion: `kubeadm.k8s.io/${cluster.api}`,
+      kind: "InitConfiguration",
+      localAPIEndpoint: localApiEndpoint(node),
+      nodeRegistration: nodeRegistration(cluster, node),
+      bootstrapTokens: [],
+      ...patches(cluster),
+      // kubeadm waits four minutes for a control plane, but only after its first request, which fails after one minute by default.
+      ...(cluster.api !== "v1beta3" && { timeouts: { kubernetesAPICall: "4m0s" } }),
+    },
+    clusterConfiguration(cluster),
+    kubeletConfiguration(cluster.fragments.kubelet, cluster.verifiesKubelets),
+    kubeProxyConfiguration(cluster),
+  ]);
+}
+
+/** kube-proxy's configuration. The cluster records a digest of its text, so another text installs kube-proxy again. */
+export function kubeProxyConfiguration({ isMonitored, fragments }: KubeadmCluster): Tree {
+  const generated = {
+    apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+    kind: "KubeProxyConfiguration",
+    ...(isMonitored && { metricsBindAddress: `0.0.0.0:${metricsPorts.kubeProxy}` }),
+  };
+  return merge(generated, fragments.kubeProxy);
+}
+
+/**
+ * The configuration that all kubelets share. A node's own settings are a patch of it.
+ *
+ * @param fragment the user's part of it.
+ * @param isVerified whether API servers verify the kubelets, which then need serving certificates. Default: false.
+ */
+export function kubeletConfiguration(fragment: Tree, isVerified = false): Tree {
+  const generated = {
+    apiVersion: "kubelet.config.k8s.io/v1beta1",
+    kind: "KubeletConfiguration",
+    cgroupDriver: "systemd",
+    // Without systemd-resolved, prepare-node creates it. kubeadm would use what the first control plane has.
+    resolvConf: "/run/systemd/resolve/resolv.conf",
+    ...(isVerified && { serverTLSBootstrap: true }),
+  };
+  return merge(generated, fragment);
+}
+
+/**
+ * The configuration for `kubeadm config images list`.
+ *
+ * @param fragment the user's part of the ClusterConfiguration, which can set another registry.
+ */
+export function imagesConfiguration(kubernetesVersion: string, fragment: Tree): string {
+  const generated = {
+    apiVersion: `kubeadm.k8s.io/${kubeadmApi(kubernetesVersion)}`,
+    kind: "ClusterConfiguration",
+    kubernetesVersion: `v${kubernetesVersion}`,
+  };
+  return yamlDocument(merge(generated, imageSettings(fragment)));
+}
+
+/** The settings that name images: a change of another one must not prepare every node again. */
+function imageSettings({ imageRepository, dns, proxy, etcd }: Tree): Tree {
+  const local = isTree(etcd) && isTree(etcd["local"]) ? etcd["local"] : {};
+  const settings = {
+    imageRepository,
+    dns,
+    proxy,
+    ...((local["imageRepository"] ?? local["imageTag"]) !== undefined && {
+      etcd: { local: { imageRepository: local["imageRepository"], imageTag: local["imageTag"] } },
+    }),
+  };
+  // Without those that are not set.
+  return JSON.parse(JSON.stringify(settings)) as Tree;
+}
+
+/** Where the join credential is (components/scripts/node/node.sh). */
+const joinKubeconfigPath = "/var/lib/kubeadm-ha/join.conf";
+
+/**
+ * The configuration for `kubeadm join`. A worker has its taints from the beginning, so no other pod can start there. A control plane
+ * begins with kubeadm's own.
+ */
+export function joinConfiguration(
+  cluster: KubeadmCluster,
+  node: HostAddress & Partial<Pick<NodeSpec, "taints">>,
+  role: "control-plane" | "worker",
+): string {
+  const { taints = [] } = node;
+  return yamlDocuments([
+    {
+      apiVersion: `kubeadm.k8s.io/${cluster.api}`,
+      kind: "JoinConfiguration",
+      discovery: { file: { kubeConfigPath: joinKubeconfigPath } },
+      nodeRegistration: {
+        ...nodeRegistration(cluster, node),
+        ...(role === "worker" && taints.length > 0 && { taints }),
+      },
+      ...(role === "control-plane" && {
+        controlPlane: { localAPIEndpoint: localApiEndpoint(node) },
+      }),
+      ...patches(cluster),
+    },
+  ]);
+}
+
+function patches({ patchesFolder }: KubeadmCluster): Tree {
+  return patchesFolder === undefined ? {} : { patches: { directory: patchesFolder } };
+}
+
+function localApiEndpoint(node: HostAddress): Record<string, unknown> {
+  return { advertiseAddress: node.address, bindPort: apiServerPort };
+}
+
+function nodeRegistration(cluster: KubeadmCluster, node: HostAddress): Record<string, unknown> {
+  const ipv6Address = cluster.ipv6?.addresses.get(node.name);
+  const args = {
+    "node-ip": ipv6Address === undefined ? node.address : `${node.address},${ipv6Address}`,
+    // kubeadm only sets it if the hostname differs now. A host that is renamed later would lose its Node.
+    "hostname-override": node.name,
+  };
+  return {
+    name: node.name,
+    criSocket,
+    kubeletExtraArgs:
+      cluster.api === "v1beta3"
+        ? args
+        : Object.entries(args).map(([name, value]) => ({ name, value })),
+    ignorePreflightErrors: ignoredPreflightErrors(cluster),
+  };
+}
+
+/**
+ * The user's list, and a check that would fail. With stacked etcd: /var/lib/etcd must be empty, but `init` has created the data, and a
+ * new file system contains lost+found. With external etcd: the members' version cannot be read if one of them is down, and then no
+ * control plane could join. The product has its own checks.
+ */
+function ignoredPreflightErrors(cluster: KubeadmCluster): readonly string[] {
+  const { etcdEndpoints, ignorePreflightErrors: own } = cluster;
+  // kubeadm accepts "all" only alone.
+  if (own.some((name) => name.toLowerCase() === "all")) return ["all"];
+  return [
+    etcdEndpoints === undefined ? "DirAvailable--var-lib-etcd" : "ExternalEtcdVersion",
+    ...own,
+  ];
+}
+
+/** The user's arguments of the kubelet as one line. Their names and values need no quoting (config/schema/kubernetes.ts). */
+export function kubeletArguments(args: Readonly<Record<string, string>>): string {
+  return Object.entries(args)
+    .map(([name, value]) => `--${name}=${value}`)
+    .join(" ");
+}

@@ -1,0 +1,210 @@
+import { subnetList, type Subnets } from "../../../config/facts/dualStack";
+import { etcdPorts } from "../../../config/facts/ports";
+import { requestsServingCertificates } from "../../../config/facts/servingCertificates";
+import {
+  certificateNamesOf,
+  endpointText,
+  etcdEndpointsOf,
+  externalEtcdFiles,
+  nodesOf,
+} from "../../../config/facts/topology";
+import { kubeadmApi, kubeadmValidityHours, type KubeadmApi } from "../../../config/facts/versions";
+import type { NamedSpec } from "../../../config/schema/spec";
+import { asTree, isTree, type Tree } from "../../../config/tree";
+import { merge } from "../../text/merge";
+import { withFilesFolder } from "./controlPlaneFiles";
+import { encryptionArguments } from "./encryption";
+
+/** The settings that all kubeadm configurations of a cluster have in common. */
+export interface KubeadmCluster {
+  /** kubeadm's configuration API. */
+  readonly api: KubeadmApi;
+  readonly clusterName: string;
+  /** Without a leading v. */
+  readonly kubernetesVersion: string;
+  /** The control-plane endpoint, `host:port`. */
+  readonly endpoint: string;
+  readonly podSubnet: string;
+  readonly serviceSubnet: string;
+  /** Only with dual stack: the IPv6 networks, and the IPv6 address of each node by its name. */
+  readonly ipv6?: Subnets & { readonly addresses: ReadonlyMap<string, string | undefined> };
+  readonly dnsDomain: string;
+  /** Names and addresses for the API servers' certificates, in addition to kubeadm's and the user's. */
+  readonly certificateNames: readonly string[];
+  /** How long the certificates that kubeadm issues are valid. */
+  readonly certificateValidityHours: number;
+  /** The client URLs of an external or existing etcd; `undefined` with stacked etcd. */
+  readonly etcdEndpoints?: readonly string[];
+  /** Whether other hosts can read the components' metrics. */
+  readonly isMonitored: boolean;
+  /** Whether the API servers use the generated key for Secrets. It depends on the state: see `encryptsSecrets`. */
+  readonly encryptsSecrets?: boolean;
+  /** Whether the cluster's CA is being replaced, so that its file has two certificates. */
+  readonly hasTwoCas?: boolean;
+  /** Whether the kubelets request serving certificates, and the API servers verify them. */
+  readonly verifiesKubelets?: boolean;
+  /** kubeadm preflight checks whose errors are shown as warnings. */
+  readonly ignorePreflightErrors: readonly string[];
+  /** The folder on the host that has kubeadm's patches; `undefined` without patches. */
+  readonly patchesFolder?: string;
+  /** The user's settings, merged over the generated ones. */
+  readonly fragments: {
+    readonly cluster: Tree;
+    readonly kubelet: Tree;
+    readonly kubeProxy: Tree;
+  };
+}
+
+/** The kubeadm settings of a stack file. */
+export function kubeadmCluster(spec: NamedSpec): KubeadmCluster {
+  const { kubernetes, network } = spec;
+  const replace = spec.keys?.replace;
+  return {
+    api: kubeadmApi(kubernetes.version),
+    clusterName: spec.name,
+    kubernetesVersion: kubernetes.version,
+    endpoint: endpointText(spec),
+    podSubnet: network.podSubnet,
+    serviceSubnet: network.serviceSubnet,
+    ...(network.ipv6 && {
+      ipv6: {
+        ...network.ipv6,
+        addresses: new Map(nodesOf(spec).map(({ name, ipv6Address }) => [name, ipv6Address])),
+      },
+    }),
+    dnsDomain: network.dnsDomain,
+    certificateNames: certificateNamesOf(spec),
+    certificateValidityHours: kubernetes.certificates.validityHours,
+    ...(spec.etcd.topology !== "stacked" && { etcdEndpoints: etcdEndpointsOf(spec.etcd) }),
+    isMonitored: spec.monitoring !== undefined,
+    ...(replace &&
+      replace.phase !== "drop" &&
+      (replace.only?.includes("ca") ?? true) && { hasTwoCas: true }),
+    verifiesKubelets: requestsServingCertificates(spec),
+    ignorePreflightErrors: kubernetes.ignorePreflightErrors,
+    fragments: {
+      cluster: kubernetes.cluster,
+      kubelet: kubernetes.kubelet,
+      kubeProxy: kubernetes.kubeProxy,
+    },
+  };
+}
+
+/** The ClusterConfiguration: the user's settings over the generated ones. */
+export function clusterConfiguration(cluster: KubeadmCluster): Tree {
+  const { api, certificateValidityHours } = cluster;
+  const configuration = merge(
+    {
+      apiVersion: `kubeadm.k8s.io/${api}`,
+      kind: "ClusterConfiguration",
+      clusterName: cluster.clusterName,
+      kubernetesVersion: `v${cluster.kubernetesVersion}`,
+      controlPlaneEndpoint: cluster.endpoint,
+      networking: {
+        podSubnet: subnetList(cluster, "podSubnet"),
+        serviceSubnet: subnetList(cluster, "serviceSubnet"),
+        dnsDomain: cluster.dnsDomain,
+      },
+      ...(cluster.etcdEndpoints !== undefined && {
+        etcd: {
+          external: {
+            endpoints: [...cluster.etcdEndpoints],
+            ...externalEtcdFiles,
+          },
+        },
+      }),
+      // Like the generated CAs; an own CA with RSA signs such keys, too. v1beta3 does not have this setting.
+      ...(api === "v1beta4" && { encryptionAlgorithm: "ECDSA-P256" }),
+      ...(certificateValidityHours !== kubeadmValidityHours && {
+        certificateValidityPeriod: `${certificateValidityHours}h0m0s`,
+      }),
+    },
+    cluster.hasTwoCas ? withSignerFile(cluster) : cluster.fragments.cluster,
+  );
+  const { apiServer } = configuration;
+  return withFilesFolder({
+    ...configuration,
+    // A fragment can have kubeadm's placeholders for these two.
+    clusterName: cluster.clusterName,
+    kubernetesVersion: `v${cluster.kubernetesVersion}`,
+    ...(cluster.isMonitored && readableComponents(cluster, configuration)),
+    ...(cluster.etcdEndpoints === undefined && { etcd: stackedEtcd(cluster, configuration) }),
+    apiServer: {
+      ...(isTree(apiServer) && apiServer),
+      certSANs: apiServerNames(cluster),
+      extraArgs: apiServerArguments(cluster),
+    },
+  });
+}
+
+/** Names and addresses that the API servers' certificates have in addition to kubeadm's: the stack's and the user's. */
+export function apiServerNames(cluster: KubeadmCluster): readonly string[] {
+  const { certSANs } = userApiServer(cluster);
+  const own = Array.isArray(certSANs) ? certSANs.map(String) : [];
+  return [...new Set([...cluster.certificateNames, ...own])];
+}
+
+function apiServerArguments(cluster: KubeadmCluster): unknown {
+  return withArguments(cluster.api, userApiServer(cluster)["extraArgs"], {
+    // Without this argument an API server takes a minute to end, because it waits for its watches.
+    "shutdown-watch-termination-grace-period": "3s",
+    ...(cluster.verifiesKubelets && {
+      "kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt",
+    }),
+    ...(cluster.encryptsSecrets && encryptionArguments),
+  });
+}
+
+/**
+ * The components that serve their metrics on the loopback address by default, on all addresses. kubeadm has one configuration for all
+ * control planes, which cannot contain a host's address.
+ */
+function readableComponents({ api }: KubeadmCluster, configuration: Tree): Tree {
+  const readable = (component: unknown): Tree => {
+    const own = asTree(component);
+    return {
+      ...own,
+      extraArgs: withArguments(api, own["extraArgs"], { "bind-address": "0.0.0.0" }),
+    };
+  };
+  const { controllerManager, scheduler } = configuration;
+  return { controllerManager: readable(controllerManager), scheduler: readable(scheduler) };
+}
+
+/** The user's settings with a file for the controller manager's signer, which refuses one with two certificates. */
+function withSignerFile({ api, fragments: { cluster } }: KubeadmCluster): Tree {
+  const own = isTree(cluster["controllerManager"]) ? cluster["controllerManager"] : {};
+  const signer = { "cluster-signing-cert-file": "/etc/kubernetes/pki/signer.crt" };
+  const extraArgs = withArguments(api, own["extraArgs"], signer);
+  return { ...cluster, controllerManager: { ...own, extraArgs } };
+}
+
+/** The members of a stacked etcd can only join: `init` creates the data of the first one (docs/develop/design.md#etcd-never-starts-a-second-cluster). */
+function stackedEtcd({ api, isMonitored }: KubeadmCluster, configuration: Tree): Tree {
+  const etcd = isTree(configuration["etcd"]) ? configuration["etcd"] : {};
+  const local = isTree(etcd["local"]) ? etcd["local"] : {};
+  const extraArgs = withArguments(api, local["extraArgs"], {
+    "initial-cluster-state": "existing",
+    ...(isMonitored && { "listen-metrics-urls": `http://0.0.0.0:${etcdPorts.metrics}` }),
+  });
+  return { ...etcd, local: { ...local, extraArgs } };
+}
+
+/** The user's arguments of a component, and others that they can replace. */
+function withArguments(
+  api: KubeadmApi,
+  own: unknown,
+  others: Readonly<Record<string, string>>,
+): unknown {
+  if (api === "v1beta3") return { ...others, ...(isTree(own) && own) };
+  const list: readonly unknown[] = Array.isArray(own) ? own : [];
+  const added = Object.entries(others)
+    .map(([name, value]) => ({ name, value }))
+    .filter(({ name }) => !list.some((one) => isTree(one) && one["name"] === name));
+  return [...added, ...list];
+}
+
+function userApiServer({ fragments }: KubeadmCluster): Tree {
+  const { apiServer } = fragments.cluster;
+  return asTree(apiServer);
+}

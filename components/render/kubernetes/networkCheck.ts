@@ -1,0 +1,25 @@
+import { ciliumVersion } from "../../../config/facts/cilium";
+import type { Spec } from "../../../config/schema/spec";
+import { otherNetworks } from "../../network/daemons";
+import { podNetworkOf } from "../../network/podNetwork";
+import type { Values } from "../../steps/steps";
+
+/**
+ * The parameters of the step `check-members` that are about the pod network.
+ *
+ * @param ownManifest the text of `network.cni.file`.
+ */
+export function networkCheckParameters(
+  spec: Spec,
+  ownManifest: string | undefined,
+): Pick<Values<"check-members">, "NETWORK_PLUGIN" | "OTHER_NETWORKS" | "CILIUM_SETTINGS"> {
+  const { cni } = spec.network;
+  return {
+    NETWORK_PLUGIN: cni.plugin,
+    OTHER_NETWORKS: otherNetworks(podNetworkOf(spec).manifest(ownManifest) ?? ""),
+    CILIUM_SETTINGS:
+      cni.plugin === "cilium"
+        ? `${ciliumVersion} ${cni.routing} ${cni.replaceKubeProxy} ${cni.encryption}`
+        : "",
+  };
+}

@@ -1,0 +1,27 @@
+import { endpointText, nodesOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { addressIn } from "../../../config/schema/values";
+import { podNetworkOf } from "../../network/podNetwork";
+import { yesIf } from "../../steps/definition";
+import type { Values } from "../../steps/steps";
+
+/** kubeadm's CoreDNS Service has the tenth address of the service subnet. */
+const dnsAddressIndex = 10;
+
+/** The parameters of the step `probe`. `verify` and `addons` take a part of them. */
+export function smokeTestParameters(spec: Spec): Values<"probe"> {
+  const { network } = spec;
+  const { isVerified, enforcesPolicies, help } = podNetworkOf(spec);
+  return {
+    ENDPOINT: endpointText(spec),
+    DNS_ADDRESS: addressIn(network.serviceSubnet, dnsAddressIndex),
+    DNS_DOMAIN: network.dnsDomain,
+    POD_NETWORK: enforcesPolicies ? "enforcing" : isVerified ? "verify" : "none",
+    POD_NETWORK_HELP: help,
+    DUAL_STACK: yesIf(network.ipv6 !== undefined),
+    NODE_NAMES: nodesOf(spec)
+      .filter((node) => !node.maintenance)
+      .map(({ name }) => `${name}\n`)
+      .join(""),
+  };
+}

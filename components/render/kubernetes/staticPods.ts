@@ -1,0 +1,53 @@
+// The parameter PODS of the step `update-static-pods`. components/scripts/control-plane/user-pods.sh describes its lines.
+import {
+  fullNameOf,
+  listIn,
+  objectIn,
+  placeholdersIn,
+  podsOf,
+  withSecrets,
+} from "../../../config/facts/staticPods";
+import type { HostAddress, Spec } from "../../../config/schema/spec";
+import type { ControlPlaneFiles } from "../../../config/sources/controlPlaneFiles";
+
+/** The static pods of a control plane. It is secret, because the texts have their secrets. */
+export function podLines(spec: Spec, host: HostAddress, secrets: ControlPlaneFiles): string {
+  return podsOf(spec, host)
+    .flatMap(({ name, virtualIp, manifest, files }) => {
+      const pod = objectIn(manifest.text);
+      const containers = listIn(pod, "containers").map(
+        (container) => `container ${fullNameOf(pod)}-${host.name}/${String(container["name"])}`,
+      );
+      // The manifest is the last file, because the kubelet starts the pod at once.
+      const texts = [...files, manifest].map(({ path, mode, text }) => {
+        const secrecy = placeholdersIn(text, "secret").length > 0 ? "secret" : "plain";
+        const encoded = Buffer.from(withSecrets(text, secrets)).toString("base64");
+        return `file ${path} ${mode} ${secrecy} ${encoded}`;
+      });
+      return [...(virtualIp ? [`address ${virtualIp}`] : []), ...containers, ...texts].map(
+        (line) => `${name} ${line}\n`,
+      );
+    })
+    .join("");
+}
+
+/** One of these lines. */
+export interface PodLine {
+  readonly name: string;
+  readonly kind: string;
+  readonly value: string;
+  /** A file's mode and text. */
+  readonly details: string;
+  readonly isSecret: boolean;
+}
+
+/** Reads what {@link podLines} has written. */
+export function readPodLines(text = ""): PodLine[] {
+  return text
+    .split("\n")
+    .filter((line) => line !== "")
+    .map((line) => {
+      const [name = "", kind = "", value = "", ...details] = line.split(" ");
+      return { name, kind, value, details: details.join(" "), isSecret: details[1] === "secret" };
+    });
+}

@@ -1,0 +1,113 @@
+import { sharedFormerOf } from "../../../config/facts/formerLoadBalancer";
+import {
+  loadBalancerHostsOf,
+  loadBalancerOfRole,
+  loadBalancerOnControlPlanes,
+} from "../../../config/facts/topology";
+import type { HostAddress, ManagedLoadBalancerSpec, Spec } from "../../../config/schema/spec";
+import { droppedKeys } from "../../steps/common";
+import type { BuiltParameters, Values, ValuesOf } from "../../steps/steps";
+import { hostLines } from "../../text/records";
+import { haproxyBackend, haproxyConfig } from "./haproxy";
+import { keepalivedConfig } from "./keepalived";
+import { loadBalancerCheck } from "./loadBalancerCheck";
+import { nginxConfig } from "./nginx";
+
+/** The settings of the hosts in `loadBalancerHostsOf`; `undefined` if there are no such hosts. */
+export function balancerOf(spec: Spec): ManagedLoadBalancerSpec | undefined {
+  if (loadBalancerHostsOf(spec).length === 0) return undefined;
+  return loadBalancerOfRole(
+    loadBalancerOnControlPlanes(spec) ? "control-plane" : "load-balancer",
+    spec,
+  );
+}
+
+/** What a load balancer needs of the cluster's keys: see `ClusterPki`. `T` is an input of a resource, or in the plan a text. */
+export interface BalancerKeys<T> {
+  readonly caCertificate: T;
+  readonly hasOwnCa: boolean;
+  readonly droppedKeys: ValuesOf<typeof droppedKeys>;
+}
+
+/** Builds the parameters of the step that configures a load balancer, for the run and for the plan. */
+export function balancerParameters<T>(
+  balancer: ManagedLoadBalancerSpec,
+  spec: Spec,
+  host: HostAddress,
+  keys: BalancerKeys<T>,
+): BuiltParameters<"configure-load-balancer", T, "CA_CERTIFICATE"> {
+  return {
+    ADDRESS: host.address,
+    KIND: balancer.kind,
+    PORT: String(balancer.port),
+    CA_CERTIFICATE: keys.caCertificate,
+    ...keys.droppedKeys,
+    BALANCER_CONFIG: balancerConfig(balancer, spec, host, keys.hasOwnCa),
+    BALANCER_CHECK: loadBalancerCheck(balancer),
+    ...virtualIpParameters(balancer, spec),
+    KEEPALIVED_CONFIG: keepalivedOf(balancer, spec, host),
+  };
+}
+
+function keepalivedOf(
+  { virtualIp, vrrp }: ManagedLoadBalancerSpec,
+  spec: Spec,
+  own: HostAddress,
+): string {
+  if (virtualIp === undefined) return "";
+  const hosts = loadBalancerHostsOf(spec);
+  return keepalivedConfig({
+    ...vrrp,
+    virtualIp,
+    formerVirtualIp: sharedFormerOf(spec)?.virtualIp,
+    own,
+    peers: hosts.filter(({ name }) => name !== own.name),
+    position: hosts.findIndex(({ name }) => name === own.name),
+  });
+}
+
+/** The configuration of HAProxy or nginx on one host. @param hasOwnCa whether the cluster's CA is the user's. */
+function balancerConfig(
+  balancer: ManagedLoadBalancerSpec,
+  spec: Spec,
+  { address }: HostAddress,
+  hasOwnCa: boolean,
+): string {
+  const { controlPlanes, etcd, monitoring } = spec;
+  const formerPort = sharedFormerOf(spec)?.port;
+  if (balancer.kind !== "haproxy") return nginxConfig({ ...balancer, formerPort }, controlPlanes);
+  const metricsAddress = monitoring === undefined ? undefined : address;
+  return haproxyConfig({ ...balancer, formerPort }, controlPlanes, {
+    etcdTopology: etcd.topology,
+    metricsAddress,
+    hasOwnCa,
+  });
+}
+
+/** What the steps of a load balancer are told about the virtual IP. */
+function virtualIpParameters(
+  { virtualIp, vrrp }: ManagedLoadBalancerSpec,
+  spec: Spec,
+): Record<"VIRTUAL_IP" | "VRRP_HOSTS" | "TAKEOVER_SECONDS", string> {
+  if (virtualIp === undefined) return { VIRTUAL_IP: "", VRRP_HOSTS: "", TAKEOVER_SECONDS: "" };
+  return {
+    VIRTUAL_IP: virtualIp,
+    VRRP_HOSTS: hostLines(loadBalancerHostsOf(spec)),
+    // keepalived takes the address when almost four advertisements were missed.
+    TAKEOVER_SECONDS: String(Math.floor((4 * vrrp.advertIntervalMs) / 1000)),
+  };
+}
+
+/** What the verification of a load balancer needs beside its host's name. */
+export function loadBalancerVerification(
+  balancer: ManagedLoadBalancerSpec,
+  spec: Spec,
+): Values<"verify-load-balancer"> {
+  return {
+    KIND: balancer.kind,
+    PORT: String(balancer.port),
+    BACKEND: haproxyBackend,
+    SERVERS: hostLines(spec.controlPlanes.filter(({ maintenance }) => !maintenance)),
+    ...virtualIpParameters(balancer, spec),
+  };
+}

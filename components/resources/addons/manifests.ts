@@ -1,0 +1,99 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { nodesOf } from "../../../config/facts/topology";
+import { readContents } from "../../../config/sources/addonContents";
+import { runStep, type After } from "../../engine/command";
+import { hooked } from "../../engine/hooks";
+import { Part } from "../../engine/part";
+import { deliveryOf } from "../../render/addons/delivery";
+import { dueAddons } from "../../render/addons/due";
+import { metricsServerHost, metricsServerManifest } from "../../render/addons/metricsServer";
+import {
+  manifestParameters,
+  metricsServerWithoutKeys,
+  previewOf,
+} from "../../render/addons/parameters";
+import { appliedAddons, contentsOf, summariesOf } from "../../state/addonSummaries";
+import { certificateSuffix, keysInUse } from "../../state/keyState";
+import type { Cluster } from "../kubernetes/cluster";
+import { caValidityHours, Certificates } from "../pki/certificates";
+import { sendingHooks } from "./send";
+
+/**
+ * Applies and prunes metrics-server and the user's add-ons. A stack that has never had either gets no resource. One that has had them
+ * keeps the step, which prunes them: also those of a first run that failed, and those that a restore brings back.
+ *
+ * @param after all other steps that end a run.
+ */
+export function applyManifests(cluster: Cluster, after: After): remote.Command | undefined {
+  const { name, spec, state, config } = cluster;
+  const first = cluster.first.host;
+  if (!spec.metricsServer && spec.addons.length === 0 && !state.has("manifests")) return undefined;
+  const parent = new Part("Manifests", `${name}-manifests`, {}, { parent: cluster.parent });
+  const wanted = summariesOf(config);
+  const delivery = (isNew: boolean): string => {
+    const { addons, allBecause } = dueAddons(state, spec, wanted);
+    return deliveryOf(config.addons, {
+      wanted,
+      former: appliedAddons(state).summaries,
+      due: isNew ? wanted : addons,
+      isMetricsDue: isNew || allBecause !== undefined,
+      formerMetrics: state.applied("apply-manifests")?.METRICS_SERVER ?? "",
+    });
+  };
+  const applied = runStep(
+    `${name}-apply-manifests`,
+    "apply-manifests",
+    first.target,
+    manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
+    {
+      parent,
+      dependsOn: after,
+      secret: true,
+      publicOutput: true,
+      options: hooked(parent, () => sendingHooks(name, config, first.target.host.name, delivery)),
+      runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
+    },
+  );
+
+  // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
+  const show = (type: string, own: string, shown: pulumi.Inputs): void => {
+    new Part(type, `${name}-${own}`, shown, { parent, dependsOn: [applied], protect: false });
+  };
+  if (spec.metricsServer) {
+    const manifest = metricsServerWithoutKeys(nodesOf(spec).length);
+    show("MetricsServer", "metrics-server", previewOf(readContents({ name: "", manifest })));
+  }
+  for (const addon of config.addons) {
+    show(
+      "Addon",
+      `addon-${addon.name}`,
+      previewOf(contentsOf(addon, config.charts), addon.namespace),
+    );
+  }
+  return applied;
+}
+
+/**
+ * metrics-server has a CA of its own, because Kubernetes would accept a certificate of the cluster's CA as a user. That CA is replaced
+ * whenever the front proxy's CA, which serves the same connection, is replaced or extended.
+ */
+function metricsServer(
+  { name: prefix, pki }: Cluster,
+  nodes: number,
+  parent: pulumi.Resource,
+): pulumi.Output<string> {
+  const certificates = new Certificates({ parent, prefix, isDeletable: true });
+  const suffix = certificateSuffix(keysInUse(pki.keys, "front-proxy-ca").signer);
+  const ca = certificates.authority(`metrics-server-ca${suffix}`, "metrics-server-ca");
+  const leaf = certificates.leaf(`metrics-server${suffix}`, ca, {
+    commonName: metricsServerHost,
+    dnsNames: [metricsServerHost],
+    use: "both",
+    validityHours: caValidityHours,
+  });
+  return pulumi
+    .output({ ...leaf, caCertificate: ca.certificate })
+    .apply((tls) => metricsServerManifest(nodes, tls));
+}

@@ -1,0 +1,76 @@
+// Brings the add-ons' manifests to a host. They are no resource's input, because the state would then have two encrypted copies of
+// them, and Pulumi writes the whole state after each step (docs/develop/design.md#add-ons).
+import { execFile } from "node:child_process";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { loginOf } from "../../../config/facts/logins";
+import { isMocked } from "../../engine/isMocked";
+import { settle } from "../../engine/settle";
+import { asRoot } from "../../programs/stepCommand";
+import { mustApplyManifests } from "../../render/addons/due";
+import { sshClientFault } from "../../ssh/clientFault";
+import { StackAccess } from "../../ssh/stackAccess";
+import { summariesOf } from "../../state/addonSummaries";
+import type { StackState } from "../../state/state";
+import { printableLine } from "../../text/printable";
+
+/**
+ * Bash reads only this line of its input, and `cat` the rest. The file is `DELIVERY_FILE` of scripts/addons/applied-addons.sh. It
+ * may have secrets, so it is in memory, only root can read it, and the step deletes it.
+ */
+const receiver = "umask 077; mkdir -p /run/kubeadm-ha && cat >/run/kubeadm-ha/addons; exit";
+
+/**
+ * Ends a run at its beginning that could not send the manifests at its end. A preview sends nothing, and may run on another machine.
+ *
+ * @throws RunError if the run applies manifests, and `ssh` cannot work on this machine.
+ */
+export function requireSshForAddons(state: StackState, config: ClusterConfig): void {
+  if (isMocked() || pulumi.runtime.isDryRun()) return;
+  const fault = mustApplyManifests(state, config.spec, summariesOf(config)) && sshClientFault();
+  if (!fault) return;
+  throw new pulumi.RunError(
+    `this run must send the manifests of add-ons or metrics-server with \`ssh\`, but ${fault.problem}; nothing was changed\n` +
+      `  fix: ${fault.fix}, then run \`pulumi up\` again`,
+  );
+}
+
+/**
+ * The hooks that send the manifests right before the step `apply-manifests` runs.
+ *
+ * @param cluster the name of the cluster's component.
+ * @param delivery builds what is sent. `isNew` is true for the step's first run, and for `pulumi up --replace`.
+ */
+export function sendingHooks(
+  cluster: string,
+  config: ClusterConfig,
+  host: string,
+  delivery: (isNew: boolean) => string,
+): pulumi.ResourceHookBinding {
+  const hook = (name: string, isNew: boolean): pulumi.ResourceHook[] => [
+    new pulumi.ResourceHook(`kubeadm-ha-${name}-${cluster}`, () =>
+      send(config, host, delivery(isNew)),
+    ),
+  ];
+  return { beforeCreate: hook("send-all", true), beforeUpdate: hook("send-changes", false) };
+}
+
+async function send(config: ClusterConfig, host: string, delivery: string): Promise<void> {
+  const key = config.sshPrivateKey && (await settle(config.sshPrivateKey)).known?.value;
+  const command = `${asRoot("apply-manifests", loginOf(config, host).user)} bash -s`;
+  const access = new StackAccess(config, key);
+  await new Promise<void>((resolve, reject) => {
+    const child = execFile("ssh", [...access.arguments(host), command], (error, _, stderr) => {
+      if (error === null) return resolve();
+      const { problem, fix } = sshClientFault() ?? {
+        problem: printableLine(stderr.trim()) || "no answer",
+        fix: `see that \`kubeadm-ha ssh ${host}\` works`,
+      };
+      const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${problem}`;
+      reject(new Error(`${text}\n  fix: ${fix}, then run \`pulumi up\` again`));
+    });
+    child.stdin?.on("error", () => undefined).end(`${receiver}\n${delivery}\n`);
+  }).finally(() => access.remove());
+}

@@ -1,0 +1,100 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { HostEntry } from "../../../config/facts/topology";
+import { runStep, type StepOptions } from "../../engine/command";
+import type { StackState } from "../../state/state";
+import type { Host } from "../hosts/host";
+import type { Authority } from "../pki/certificates";
+import type { EtcdPki } from "./etcdPki";
+
+/** What {@link replaceEtcdCa} needs. */
+export interface CaReplacementArgs {
+  /** Whether the stack has taken the cluster over, or is about to. */
+  readonly isAdopted: boolean;
+  /** The stack's CA for etcd. */
+  readonly authority: Authority;
+  readonly pki: EtcdPki;
+  readonly state: StackState;
+  /** The members, and then the control planes. */
+  readonly hosts: readonly Host[];
+  readonly lostHosts: readonly HostEntry[];
+  /** The endpoint answers once these are there. */
+  readonly endpointReady: readonly pulumi.Resource[];
+  readonly parent: pulumi.Resource;
+}
+
+/**
+ * Gives a running external etcd the stack's new CA, if the key of its former one was lost with a state. In three rounds, one host after the
+ * other, all come to trust both CAs, show certificates of the new one, and drop the former one. Afterwards the hosts are as the ordinary
+ * steps want them, so those know nothing of it.
+ *
+ * @returns the last Command; `undefined` for a stack that has never replaced a CA.
+ * @throws RunError if a host in maintenance would be left with the former CA.
+ */
+export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefined {
+  const { authority, pki, state, parent } = args;
+  const isDue =
+    args.isAdopted && authority.resource !== undefined && !state.has("etcd-check-members");
+  // The steps stay in the state, so that the next run has nothing to delete. They do nothing on a host that has the new CA.
+  const hosts = args.hosts.filter((host) => isDue || state.has(`${host.name}-drop-etcd-ca`));
+  if (isDue) refuseMaintenance(hosts);
+
+  let last: remote.Command | undefined;
+  const inTurn = (): StepOptions => ({
+    parent,
+    // What is missing on one host is known before the first is changed.
+    dependsOn: last ? [last] : [...hosts.map(({ prepared }) => prepared), ...args.endpointReady],
+    ...(!isDue && { options: { ignoreChanges: ["stdin"] } }),
+  });
+  const common = (host: Host) =>
+    ({
+      ROLE: host.role === "etcd" ? "etcd" : "control-plane",
+      ETCD_CA_CERTIFICATE: authority.certificate,
+    }) as const;
+  const trust = (
+    host: Host,
+    suffix: "trust-etcd-ca" | "drop-etcd-ca",
+    former: "keep" | "drop",
+  ): remote.Command =>
+    runStep(
+      `${host.resourceName}-${suffix}`,
+      "trust-etcd-ca",
+      host.target,
+      {
+        ...common(host),
+        ADDRESS: host.address,
+        FORMER: former,
+        GONE: args.lostHosts.map(({ host: { address } }) => address).join(" "),
+      },
+      inTurn(),
+    );
+  const { certificate, key } = pki.apiServerClient;
+  const reissue = (host: Host): remote.Command =>
+    runStep(
+      `${host.resourceName}-reissued-certificates`,
+      "certificates-reissued",
+      host.target,
+      {
+        ...(host.role === "etcd"
+          ? pki.hostCertificates(host.name)
+          : { CLIENT_CERTIFICATE: certificate, CLIENT_KEY: key }),
+        ...common(host),
+      },
+      { ...inTurn(), secret: true },
+    );
+
+  for (const host of hosts) last = trust(host, "trust-etcd-ca", "keep");
+  for (const host of hosts) last = reissue(host);
+  for (const host of hosts) last = trust(host, "drop-etcd-ca", "drop");
+  return last;
+}
+
+function refuseMaintenance(hosts: readonly Host[]): void {
+  const away = hosts.find(({ mode }) => mode === "maintenance");
+  if (away === undefined) return;
+  throw new pulumi.RunError(
+    `etcd's CA cannot be replaced while ${away.name} is in maintenance, because that host would be cut off from etcd\n` +
+      `  fix: bring ${away.name} back and remove \`maintenance: true\`, or switch it off for good and set \`gone: true\``,
+  );
+}

@@ -1,0 +1,110 @@
+import { isIPv4 } from "node:net";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ExternalEtcdSpec } from "../../../config/schema/spec";
+import { Certificates, type Leaf, type LeafArgs } from "../pki/certificates";
+import type { HostCertificates } from "../pki/clusterPki";
+import type { Trust } from "../pki/signers";
+
+/** What an {@link EtcdPki} needs. */
+export interface EtcdPkiArgs {
+  readonly etcd: ExternalEtcdSpec;
+  /** The cluster's etcd CA. */
+  readonly trust: Trust;
+  /** All hosts have passed their preflights: a run that is refused issues no certificates. */
+  readonly hostsReady: pulumi.Resource;
+}
+
+/** A member's certificates. */
+interface MemberCertificates {
+  readonly server: Leaf;
+  readonly peer: Leaf;
+}
+
+/**
+ * The certificates of an external etcd: a server's and a peer's for each member, one for the API servers, one for
+ * etcdctl on the members' hosts. Unlike the CAs they are renewed: once one is within `earlyRenewalHours` of its end, the next
+ * run renews it.
+ */
+export class EtcdPki extends pulumi.ComponentResource {
+  /** How API servers log in (the key is secret). */
+  readonly apiServerClient: Leaf;
+
+  private readonly members: ReadonlyMap<string, MemberCertificates>;
+  private readonly client: Leaf;
+  private readonly trust: Trust;
+
+  /** @param name what the logical names of all resources begin with. */
+  constructor(name: string, args: EtcdPkiArgs, opts: pulumi.ComponentResourceOptions) {
+    const { etcd, trust, hostsReady } = args;
+    super("kubeadm-ha:index:EtcdPki", `${name}-pki`, {}, opts);
+    this.trust = trust;
+    const certificates = new Certificates({ parent: this, prefix: name, after: [hostsReady] });
+    const { validityHours, earlyRenewalHours, serverNames } = etcd.certificates;
+    const leaf = (
+      name: string,
+      leafArgs: Omit<LeafArgs, "validityHours" | "earlyRenewalHours">,
+    ): Leaf =>
+      certificates.leaf(name + trust.signer.suffix, trust.signer, {
+        ...leafArgs,
+        validityHours,
+        earlyRenewalHours,
+      });
+
+    this.members = new Map(
+      etcd.hosts.map(({ name, address }) => {
+        const member = {
+          commonName: name,
+          dnsNames: [name, "localhost"],
+          ipAddresses: [address, "127.0.0.1"],
+          // A member is a client too: of its peers, and of itself for the gateway and for health checks.
+          use: "both",
+        } as const;
+        const server = {
+          ...member,
+          dnsNames: [
+            ...new Set([...member.dnsNames, ...serverNames.filter((one) => !isIPv4(one))]),
+          ],
+          ipAddresses: [...new Set([...member.ipAddresses, ...serverNames.filter(isIPv4)])],
+        };
+        return [
+          name,
+          { server: leaf(`${name}-server`, server), peer: leaf(`${name}-peer`, member) },
+        ];
+      }),
+    );
+    this.apiServerClient = leaf("api-server-client", {
+      commonName: "kube-apiserver-etcd-client",
+      use: "client",
+    });
+    this.client = leaf("client", { commonName: "kubeadm-ha-etcd-client", use: "client" });
+    this.registerOutputs();
+  }
+
+  /** What is installed on a member's host. */
+  hostCertificates(name: string): HostCertificates<"certificates-etcd"> {
+    const { server, peer } = this.of(name);
+    return {
+      ETCD_CA_CERTIFICATE: this.trust.bundle,
+      SERVER_CERTIFICATE: server.certificate,
+      SERVER_KEY: server.key,
+      PEER_CERTIFICATE: peer.certificate,
+      PEER_KEY: peer.key,
+      CLIENT_CERTIFICATE: this.client.certificate,
+      CLIENT_KEY: this.client.key,
+    };
+  }
+
+  /** A member's certificates (PEM, not secret): the server's and the peer's. */
+  memberCertificates(name: string): pulumi.Output<[server: string, peer: string]> {
+    const { server, peer } = this.of(name);
+    return pulumi.all([server.certificate, peer.certificate]);
+  }
+
+  private of(name: string): MemberCertificates {
+    const member = this.members.get(name);
+    if (member === undefined) throw new Error(`no etcd member is called ${name}`);
+    return member;
+  }
+}

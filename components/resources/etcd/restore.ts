@@ -1,0 +1,116 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { Spec } from "../../../config/schema/spec";
+import { runStep } from "../../engine/command";
+import { outputOf } from "../../engine/printed";
+import { withoutWarnings } from "../../programs/warnings";
+import { acceptedSource, restoreId } from "../../state/restoreProgress";
+import type { StackState } from "../../state/state";
+import { hostLines } from "../../text/records";
+import { firstAvailable, type Host, type HostWithSecrets } from "../hosts/host";
+
+/** A restore of etcd that the stack file asks for. */
+export interface Restore {
+  /** What to restore. */
+  readonly from: string;
+  /** The host whose etcd member is restored. The others join it. */
+  readonly member: HostWithSecrets;
+  /** The source is there and intact, and etcd is stopped on all other hosts. */
+  readonly prepared: readonly remote.Command[];
+}
+
+/** Where the steps of a restore belong. */
+interface RestoreOptions {
+  readonly parent: pulumi.Resource;
+  readonly after: readonly pulumi.Resource[];
+  readonly state: StackState;
+}
+
+/**
+ * Registers the first part of a restore: comparing its source with the data of all members, and then stopping etcd's other members.
+ *
+ * @param name what the logical names of its resources begin with.
+ * @param members the hosts with an etcd member.
+ * @param after the initialization of the cluster, which a restore does not repeat, and all steps that could otherwise fail while etcd is
+ *   stopped. Pulumi starts no step after a failure.
+ * @returns `undefined` if the stack file asks for no restore.
+ */
+export function prepareRestore(
+  name: string,
+  restore: Spec["restore"],
+  members: readonly HostWithSecrets[],
+  { parent, after, state }: RestoreOptions,
+): Restore | undefined {
+  if (restore === undefined) return undefined;
+  const available = members.filter(({ host }) => host.mode === "normal");
+  const member =
+    available.find(({ host }) => host.name === restore.host) ?? firstAvailable(members);
+  const id = restoreId(restore);
+  const lines = hostLines(members.map(({ host }) => host));
+  const others = available.filter((other) => other !== member).map(({ host }) => host);
+  const ready = [...after, ...members.map(({ secretsInstalled }) => secretsInstalled)];
+  const accepted = acceptedSource(state);
+  const isAccepted = accepted.RESTORE === id;
+  const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
+  // Once the source is accepted, the parameter stays as it is, or the step would run again in the middle of the restore.
+  const inspected = isAccepted ? accepted.INSPECTED : printedBy(inspections);
+  const fetched = runStep(
+    `${name}-fetch-snapshot`,
+    "fetch-snapshot",
+    member.host.target,
+    {
+      MEMBERS: lines,
+      FROM: restore.from,
+      RESTORE: id,
+      EVEN_IF_HEALTHY: restore.evenIfHealthy ? "yes" : "no",
+      INSPECTED: inspected,
+    },
+    { parent, dependsOn: [...ready, ...inspections] },
+  );
+  const stopped = others.map((host) =>
+    runStep(
+      `${host.resourceName}-stop-etcd`,
+      "stop-etcd",
+      host.target,
+      { RESTORE: id, MEMBERS: lines },
+      { parent, dependsOn: [fetched] },
+    ),
+  );
+  return { from: restore.from, member, prepared: [fetched, ...stopped] };
+}
+
+/**
+ * Registers the steps that report which data these hosts have. The data may change between two attempts, so the steps run in every run
+ * until the restore's source is accepted. From then on they neither run again nor are added.
+ */
+function inspectData(
+  hosts: readonly Host[],
+  isAccepted: boolean,
+  { parent, after, state }: RestoreOptions,
+): remote.Command[] {
+  const inspections: remote.Command[] = [];
+  for (const host of hosts) {
+    const lastAttempt = state.registered(`${host.name}-inspect-etcd-data`)?.ATTEMPT;
+    const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
+    if (attempt === undefined) continue;
+    inspections.push(
+      runStep(
+        `${host.resourceName}-inspect-etcd-data`,
+        "inspect-etcd-data",
+        host.target,
+        { ADDRESS: host.address },
+        { parent, dependsOn: after, publicOutput: true, runsAgainFor: { ATTEMPT: attempt } },
+      ),
+    );
+  }
+  return inspections;
+}
+
+/** The lines of all inspections; `undefined` if there are none. */
+function printedBy(inspections: readonly remote.Command[]): pulumi.Output<string> | undefined {
+  if (inspections.length === 0) return undefined;
+  return pulumi
+    .all(inspections.map(outputOf))
+    .apply((outputs) => outputs.map((output) => withoutWarnings(output).trimEnd()).join("\n"));
+}

@@ -1,0 +1,73 @@
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { loginOf } from "../../../config/facts/logins";
+import {
+  dedicatedLoadBalancersOf,
+  etcdHostsOf,
+  loadBalancerOfRole,
+  type HostEntry,
+  type Role,
+} from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import type { StepTarget } from "../../engine/command";
+import { connectionOf } from "../../engine/connection";
+import type { StackState } from "../../state/state";
+
+/** A host's entry in the stack file, and the stack that it belongs to. */
+export interface HostArgs extends HostEntry {
+  readonly config: ClusterConfig;
+  readonly state: StackState;
+  /** The cluster's id; the host's marker carries it. */
+  readonly clusterId: pulumi.Input<string>;
+}
+
+/**
+ * Where the steps of a host run.
+ *
+ * @param dialErrorLimit see `connectionOf`.
+ */
+export function targetOf(
+  { host, role, config }: Omit<HostArgs, "clusterId" | "state">,
+  dialErrorLimit?: number,
+): StepTarget {
+  return {
+    isOutOfReach: host.gone || host.maintenance,
+    connection: connectionOf(config, host.name, dialErrorLimit),
+    host: {
+      name: host.name,
+      login: loginOf(config, host.name),
+      bastion: config.bastion,
+      usesAgent: config.spec.ssh.agent,
+      isLast: hasOneHost(role, config.spec),
+    },
+    roles:
+      role === "control-plane" && loadBalancerOfRole(role, config.spec)
+        ? [role, "load-balancer"]
+        : [role],
+    generation: host.generation,
+    machineId: host.machineId,
+    repeats: config.repeats,
+    createdBy: config.createdBy?.get(host.name),
+  };
+}
+
+/**
+ * Whether the state has a step of a host.
+ *
+ * @param resourceName what the logical names of the host's resources begin with. A superseded host has another name than its entry.
+ */
+export function hasStep({ state }: HostArgs, resourceName: string, step: string): boolean {
+  return state.has(`${resourceName.slice(`${state.cluster}-`.length)}-${step}`);
+}
+
+/** Whether only one host is available for a role that the cluster cannot do without. */
+function hasOneHost(role: Role, spec: Spec): boolean {
+  const hosts = {
+    "load-balancer": dedicatedLoadBalancersOf(spec),
+    etcd: etcdHostsOf(spec),
+    "control-plane": spec.controlPlanes,
+    worker: [],
+  }[role];
+  return hosts.filter(({ maintenance }) => !maintenance).length === 1;
+}

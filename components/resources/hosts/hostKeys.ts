@@ -1,0 +1,94 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import type { SshLogin } from "../../../config/facts/logins";
+import { hostEntriesOf } from "../../../config/facts/topology";
+import { withPinnedKeys } from "../../../config/sources/settingsRecord";
+import { machineInput, type StepTarget } from "../../engine/command";
+import { connectionOf } from "../../engine/connection";
+import { hostKeyFile, readHostKey } from "../../engine/hostCommands";
+import { settle } from "../../engine/settle";
+import { wordFor } from "../../engine/placeholders";
+import type { StackState } from "../../state/state";
+import { targetOf } from "./hostArgs";
+import { Settings } from "./settings";
+
+/** About a minute: a machine that is seconds old may refuse logins until cloud-init has installed the key. */
+const retriesOfFirstLogin = 20;
+
+/** Adds the host keys that the state pins, if the setting `ssh.trustOnFirstUse` says so. */
+export function withFormerKeys(state: StackState, config: ClusterConfig): ClusterConfig {
+  return withPinnedKeys(config, state.pins);
+}
+
+/**
+ * With that setting, asks the machines without a key for theirs, and pins them all.
+ *
+ * @param pinned see {@link withFormerKeys}.
+ */
+export async function withTrustedKeys(
+  state: StackState,
+  pinned: ClusterConfig,
+  parent: pulumi.Resource,
+): Promise<ClusterConfig> {
+  const { spec } = pinned;
+  if (!spec.ssh.trustOnFirstUse) return pinned;
+  // No host can have an underscore in its name.
+  const bastion =
+    pinned.bastion && (await trusted(state, "jump_host", jumpHost(pinned, pinned.bastion), parent));
+  const config = { ...pinned, bastion };
+  const logins = hostEntriesOf(spec).map(async (entry) => {
+    const target = targetOf({ ...entry, config }, retriesOfFirstLogin);
+    return [entry.host.name, await trusted(state, entry.host.name, target, parent)] as const;
+  });
+  const known = { ...config, logins: new Map([...config.logins, ...(await Promise.all(logins))]) };
+  new Settings(state.cluster, "trusted-keys", known, { parent });
+  return known;
+}
+
+function jumpHost(config: ClusterConfig, login: SshLogin): StepTarget {
+  const name = "ssh.bastion";
+  const direct = { ...config, logins: new Map([[name, login]]), bastion: undefined };
+  const connection = connectionOf(direct, name, retriesOfFirstLogin);
+  const host = { name, login, usesAgent: config.spec.ssh.agent };
+  return { connection, host, roles: [], generation: 1, isOutOfReach: false };
+}
+
+async function trusted(
+  state: StackState,
+  host: string,
+  target: StepTarget,
+  parent: pulumi.Resource,
+): Promise<SshLogin> {
+  const name = `${state.cluster}-${host}-host-key`;
+  const { login } = target.host;
+  if (login.hostKey !== undefined || target.isOutOfReach) {
+    // It stays as it is, so the run after the first has nothing to delete. What it prints if it is replaced does not count.
+    if (state.has(`${host}-host-key`))
+      readHostKey(name, target, { parent, dependsOn: [], options: { ignoreChanges: ["*"] } });
+    return login;
+  }
+  const read = readHostKey(name, target, { parent, dependsOn: [] });
+  const { stdout } = read;
+  const { known } = await settle(stdout);
+  if (known === undefined && pulumi.runtime.isDryRun()) {
+    return { ...login, hostKey: `ssh-ed25519 ${wordFor(stdout)}` };
+  }
+  const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
+  if (hostKey !== undefined && !(await isOfFormerMachine(read, target)))
+    return { ...login, hostKey };
+  throw new pulumi.RunError(
+    `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed\n` +
+      "  fix: run `pulumi up` without --target, or set the host's `hostKey`",
+  );
+}
+
+/** A Command that `--target` leaves out keeps its outputs. The former machine's key must not be pinned for the new one. */
+async function isOfFormerMachine(read: remote.Command, target: StepTarget): Promise<boolean> {
+  const { host, port } = target.host.login;
+  const { known } = await settle(pulumi.all([read.stdin, read.connection]));
+  if (known === undefined) return false;
+  const [stdin, connection] = known.value;
+  return stdin !== machineInput(target) || connection.host !== host || connection.port !== port;
+}

@@ -1,0 +1,241 @@
+import * as pulumi from "@pulumi/pulumi";
+import * as random from "@pulumi/random";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import {
+  isOfFormerLoadBalancer,
+  specOfSeparateFormer,
+} from "../../../config/facts/formerLoadBalancer";
+import {
+  firstControlPlaneOf,
+  hostEntriesOf,
+  isKubernetesNode,
+  type HostEntry,
+} from "../../../config/facts/topology";
+import type { HostSpec } from "../../../config/schema/spec";
+import { inBatches } from "../../engine/batches";
+import type { StackState } from "../../state/state";
+import { supersededHosts } from "../../state/supersededHosts";
+import { suspectedConflicts } from "./conflicts";
+import { Host } from "./host";
+import type { HostArgs } from "./hostArgs";
+import { Machine } from "./machine";
+import { checkRegistries } from "./registries";
+import { claimMachine, LostHost, protectAdopted } from "./removable";
+
+/** What {@link Hosts} need. */
+export interface HostsArgs {
+  readonly config: ClusterConfig;
+  readonly state: StackState;
+  readonly clusterId: pulumi.Input<string>;
+  /** Whether the stack has taken the cluster over, or is about to. */
+  readonly isAdopted: boolean;
+  /** The workers are left out until {@link Hosts.withWorkers}. */
+  readonly workersWait: boolean;
+  /** The component whose children the hosts are. */
+  readonly parent: pulumi.Resource;
+}
+
+/** What the last check of each host has printed, by name. */
+type Results = pulumi.Output<Readonly<Record<string, string>>>;
+
+/** Machines that are checked together. */
+interface Checked {
+  readonly machines: readonly Machine[];
+  readonly results: Results;
+  /** Every machine has passed, and no two conflict. */
+  readonly ready: pulumi.Resource;
+}
+
+/** All hosts of a cluster. None is changed before every one has passed its preflight, except for workers that wait for a restore. */
+export class Hosts {
+  /** Every host has passed, and no two conflict. */
+  readonly ready: pulumi.Resource;
+  /** What the last check of each host has printed, by name. */
+  readonly results: Results;
+
+  private readonly byName: ReadonlyMap<string, Host>;
+
+  /** @param waiting the workers that are not registered yet. */
+  private constructor(
+    private readonly name: string,
+    private readonly parent: pulumi.Resource,
+    private readonly checked: Checked,
+    hosts: readonly Host[],
+    private readonly waiting: ReadonlyMap<string, HostArgs> = new Map(),
+  ) {
+    this.byName = new Map(hosts.map((host) => [host.name, host]));
+    this.results = checked.results;
+    this.ready = checked.ready;
+  }
+
+  /**
+   * Registers the preflight and the preparation of all hosts.
+   *
+   * @param name what the logical names of all resources begin with.
+   */
+  static async create(name: string, args: HostsArgs): Promise<Hosts> {
+    const { config, state, clusterId, isAdopted, workersWait, parent } = args;
+    const { spec, lostHosts } = config;
+    // The hosts of a former load balancer keep their settings, so the move to another one does not even contact them.
+    const former = { ...config, spec: specOfSeparateFormer(spec) ?? spec };
+    const argsOf = (entry: HostEntry): HostArgs => ({
+      ...entry,
+      config: isOfFormerLoadBalancer(entry) ? former : config,
+      state,
+      clusterId,
+    });
+    const all = hostEntriesOf(spec).map(argsOf);
+    const waiting = new Map(
+      all.filter(({ role }) => workersWait && role === "worker").map((one) => [one.host.name, one]),
+    );
+    const now = all.filter(({ host }) => !waiting.has(host.name));
+    const checked = await checkMachines(name, now, parent);
+    const { machines, ready } = checked;
+
+    // The protection of a cluster that is taken over needs all claims first. Other claims are registered with their hosts, in batches.
+    const claims = new Map(isAdopted ? machines.map((one) => [one, claimMachine(one, ready)]) : []);
+    const claimed = [...claims.values()].map(({ claim }) => claim);
+    const protection = isAdopted ? [protectAdopted(name, spec, claimed, parent)] : [];
+    const hostOn = (machine: Machine, after: readonly pulumi.Resource[] = []): Host =>
+      new Host(machine, claims.get(machine) ?? claimMachine(machine, ready), protection, after);
+
+    // In a cluster that exists, one node shows first whether the new packages and images can be had, and whether containerd works with a new proxy.
+    const { name: firstName } = firstControlPlaneOf(spec);
+    const first = machines.filter((one) => one.name === firstName && one.wasPrepared);
+    const tried = first.map((machine) => hostOn(machine));
+    const prepared = tried.map((host) => host.prepared);
+    const others = await inBatches(
+      machines.filter((machine) => !first.includes(machine)),
+      (machine) => hostOn(machine, isKubernetesNode(machine.role) ? prepared : []),
+      (host) => host.prepared,
+    );
+    for (const args of lostHosts.map(argsOf)) {
+      new LostHost(`${name}-${args.host.name}`, args, ready, { parent });
+    }
+    for (const old of supersededHosts(state, [...hostEntriesOf(spec), ...lostHosts])) {
+      // A lost host keeps the settings that the state has, so those of any entry will do.
+      const args = argsOf({ ...old.successor, host: { ...old.successor.host, gone: true } });
+      new LostHost(`${name}-${old.name}`, args, ready, { parent });
+    }
+    warnOfMaintenance(all);
+    return new Hosts(name, parent, checked, [...tried, ...others], waiting);
+  }
+
+  /** Whether {@link withWorkers} has anything to register. */
+  get hasWaitingWorkers(): boolean {
+    return this.waiting.size > 0;
+  }
+
+  /** Whether this entry of the stack file is a worker that is not registered yet. */
+  waits({ name }: Pick<HostSpec, "name">): boolean {
+    return this.waiting.has(name);
+  }
+
+  /**
+   * Registers the preflight and the preparation of the workers that have waited.
+   *
+   * @param after what must have succeeded before any of them is contacted.
+   * @returns all hosts.
+   */
+  async withWorkers(after: pulumi.Resource): Promise<Hosts> {
+    const { name, parent } = this;
+    const earlier = { ...this.checked, after };
+    const checked = await checkMachines(name, [...this.waiting.values()], parent, earlier);
+    const workers = await inBatches(
+      checked.machines,
+      (machine) => new Host(machine, claimMachine(machine, checked.ready), []),
+      (host) => host.prepared,
+    );
+    return new Hosts(name, parent, checked, [...this.byName.values(), ...workers]);
+  }
+
+  /** The preparation of each host. */
+  get prepared(): readonly pulumi.Resource[] {
+    return [...this.byName.values()].map((host) => host.prepared);
+  }
+
+  /** The host of an entry of the stack file. */
+  get({ name }: Pick<HostSpec, "name">): Host {
+    const host = this.byName.get(name);
+    if (host === undefined) throw new Error(`no host is called ${name}`);
+    return host;
+  }
+
+  /** The hosts of several entries, in their order. */
+  of(entries: readonly Pick<HostSpec, "name">[]): readonly Host[] {
+    return entries.map((entry) => this.get(entry));
+  }
+}
+
+/** @param earlier the hosts that were checked before these, and what else these wait for. */
+async function checkMachines(
+  name: string,
+  hosts: readonly HostArgs[],
+  parent: pulumi.Resource,
+  earlier?: Checked & { readonly after: pulumi.Resource },
+): Promise<Checked> {
+  const machines = await inBatches(
+    hosts,
+    (args) => new Machine(`${name}-${args.host.name}`, args, { parent }, earlier?.after),
+    (machine) => machine.preflight,
+  );
+  const results = checkTogether(machines, earlier);
+  const preflights = machines.map(({ preflight }) => preflight);
+  const checks = [...preflights, ...machines.flatMap((one) => checkRegistries(one) ?? [])];
+  // All hosts wait for this one resource, because an edge from every host to every other would be a million for a thousand hosts.
+  const ready = new random.RandomId(
+    `${name}-${earlier === undefined ? "hosts" : "workers"}-ready`,
+    { byteLength: 4 },
+    // The results are known when the checks that were repeated have passed, too.
+    { parent, dependsOn: results.apply(() => checks), ignoreChanges: ["*"] },
+  );
+  return { machines, results, ready };
+}
+
+/**
+ * Compares what all preflights have printed, and checks those hosts again that seem to conflict with others.
+ *
+ * @param earlier hosts that have passed before. They are compared with these, and not checked again.
+ * @returns what the last check of each host has printed, by name; known when all have passed.
+ */
+function checkTogether(all: readonly Machine[], earlier?: Checked): Results {
+  // Of two clones the later one is checked again. One in maintenance cannot be, and one that was a clone before may be none any more.
+  const rank = ({ target, wasRechecked }: Machine): number =>
+    target.isOutOfReach ? 0 : wasRechecked ? 2 : 1;
+  const hosts = [...all].sort((one, other) => rank(one) - rank(other));
+  const outputs = pulumi.all(hosts.map(({ preflight }) => preflight.stdout));
+  const former: Results = earlier?.results ?? pulumi.output<Record<string, string>>({});
+  return pulumi.all([outputs, former]).apply(([printed, before]) => {
+    const passed = (earlier?.machines ?? []).map(({ name, role, address }) => ({
+      name,
+      role,
+      address,
+      printed: before[name] ?? "",
+    }));
+    const checked = hosts.map(({ name, role, address, target, wasRechecked }, i) => {
+      // What it has printed is out of date, and nothing may ask the host again.
+      const isUnknown = target.isOutOfReach && wasRechecked;
+      return { name, role, address, printed: isUnknown ? "" : (printed[i] ?? "") };
+    });
+    const conflicts = suspectedConflicts([...passed, ...checked]);
+    const results = hosts.map((host, i): [string, pulumi.Input<string>] => {
+      const suspected = conflicts.get(host.name) ?? (host.wasRechecked ? "" : undefined);
+      return [
+        host.name,
+        suspected === undefined ? (printed[i] ?? "") : host.recheck(suspected).stdout,
+      ];
+    });
+    return pulumi.output({ ...before, ...Object.fromEntries(results) });
+  });
+}
+
+/** Pulumi shows the warning at the end of previews, too. */
+function warnOfMaintenance(entries: readonly HostEntry[]): void {
+  const names = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
+  if (names.length === 0) return;
+  void pulumi.log.warn(
+    `in maintenance: ${names.join(", ")}. Nothing contacts them, and no change reaches them.\n` +
+      "  fix: when they are back, take `maintenance: true` out of their entries and run `pulumi up`",
+  );
+}

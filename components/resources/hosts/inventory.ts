@@ -1,0 +1,50 @@
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { loginOf, type SshLogin } from "../../../config/facts/logins";
+import {
+  endpointText,
+  etcdEndpointsOf,
+  etcdVersionOf,
+  hostEntriesOf,
+  managedLoadBalancerOf,
+  nodesOf,
+} from "../../../config/facts/topology";
+import type { Inventory, NodeAddress } from "../../state/outputs";
+
+/** Where a cluster's parts are reached. */
+export interface Addresses {
+  /** The Kubernetes API: `https://host:port`. */
+  readonly endpoint: string;
+  readonly nodes: NodeAddress[];
+  /** Empty with stacked etcd. */
+  readonly etcdEndpoints: string[];
+}
+
+/** The addresses of a stack file's cluster. */
+export function addressesOf({ spec }: ClusterConfig): Addresses {
+  return {
+    endpoint: `https://${endpointText(spec)}`,
+    nodes: nodesOf(spec).map(({ name, address }) => ({ name, address })),
+    etcdEndpoints: spec.etcd.topology === "stacked" ? [] : [...etcdEndpointsOf(spec.etcd)],
+  };
+}
+
+/** The inventory of a stack file's cluster. */
+export function inventoryOf({ spec, logins, bastion }: ClusterConfig): Inventory {
+  const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
+  const ssh = ({ host, port, user }: SshLogin): string => `${user}@${host}:${port}`;
+  return {
+    name: spec.name,
+    kubernetesVersion: spec.kubernetes.version,
+    ...(spec.etcd.topology === "external" && { etcdVersion: etcdVersionOf(spec, spec.etcd) }),
+    endpoint: endpointText(spec),
+    ...(virtualIp !== undefined && { virtualIp }),
+    ...(bastion !== undefined && { bastion: ssh(bastion) }),
+    hosts: hostEntriesOf(spec).map(({ role, host: { name, address, maintenance } }) => ({
+      name,
+      role,
+      address,
+      ssh: ssh(loginOf({ logins }, name)),
+      ...(maintenance && { maintenance }),
+    })),
+  };
+}

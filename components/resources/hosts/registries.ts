@@ -1,0 +1,71 @@
+// The steps for the setting `registries`. They come before a node's preparation, which pulls images, and so they bring their own programs.
+// Their parameters have passwords, so their whole input is secret.
+import type { remote } from "@pulumi/command";
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { adoptionDigestOf, isKubernetesNode } from "../../../config/facts/topology";
+import { runStep, type StepOptions } from "../../engine/command";
+import { proxyExceptions } from "../../render/hosts/preparation";
+import {
+  fileLines,
+  registryFiles,
+  serverLines,
+  type Registries,
+} from "../../render/hosts/registries";
+import { hasStep, type HostArgs } from "./hostArgs";
+import type { Machine } from "./machine";
+
+/** Whether a host has the step that writes the files. It stays when the setting is removed, because it is also what removes them. */
+export function hasRegistries(resourceName: string, args: HostArgs): boolean {
+  const { role, config } = args;
+  const isWanted = config.spec.registries.length > 0;
+  return isKubernetesNode(role) && (isWanted || hasStep(args, resourceName, "registries"));
+}
+
+/** Tries the CAs and the logins from a node, and changes nothing; `undefined` without the setting, and for other hosts. */
+export function checkRegistries(machine: Machine): remote.Command | undefined {
+  const { role, config } = machine.args;
+  if (!isKubernetesNode(role) || config.spec.registries.length === 0) return undefined;
+  return runStep(
+    `${machine.resourceName}-registry-check`,
+    "check-registries",
+    machine.target,
+    {
+      SERVERS: registriesOf(config).apply(serverLines),
+      PROXY_EXCEPTIONS: proxyExceptions(config.spec).join(","),
+    },
+    { parent: machine, dependsOn: [machine.preflight], publicOutput: true, secret: true },
+  );
+}
+
+/** Gives a node the mirrors, the CAs and the logins; `undefined` unless it {@link hasRegistries}. */
+export function configureRegistries(
+  { resourceName, args, target }: Machine,
+  options: StepOptions,
+): remote.Command | undefined {
+  if (!hasRegistries(resourceName, args)) return undefined;
+  return runStep(
+    `${resourceName}-registries`,
+    "configure-registries",
+    target,
+    {
+      ROLE: args.role,
+      CLUSTER_ID: args.clusterId,
+      FILES: registryFilesOf(args.config),
+      ADOPT: adoptionDigestOf(args.config.spec, args.host.name),
+    },
+    { ...options, secret: true },
+  );
+}
+
+/** The parameter `FILES` of `configure-registries`, as a secret. */
+export function registryFilesOf(config: ClusterConfig): pulumi.Output<string> {
+  return registriesOf(config).apply((all) => fileLines(registryFiles(all)));
+}
+
+function registriesOf(config: ClusterConfig): pulumi.Output<Registries> {
+  const { registries, mirror } = config.spec;
+  const cas = config.registryCas;
+  return config.registryPasswords.apply((passwords) => ({ registries, mirror, cas, passwords }));
+}

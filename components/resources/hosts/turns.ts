@@ -1,0 +1,119 @@
+// Puts a step that disturbs a node between the two steps of that node's turn (docs/develop/design.md#turns).
+import type { remote } from "@pulumi/command";
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { Spec } from "../../../config/schema/spec";
+import { runStep, type After, type StepOptions } from "../../engine/command";
+import { Part } from "../../engine/part";
+import type { PlannedTurn, Rollout } from "../../plan/rollout";
+import { hasBegun, rulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
+import type { StackState } from "../../state/state";
+import type { DisturbingStep } from "../../steps/steps";
+import type { TurnKind } from "../../steps/turn";
+import type { Host, HostWithSecrets } from "./host";
+
+/** What the turns need of a run. */
+interface TurnsArgs {
+  /** That of the cluster's component. */
+  readonly name: string;
+  readonly parent: pulumi.Resource;
+  readonly config: { readonly spec: Spec };
+  readonly state: StackState;
+}
+
+/** The turns of one run. A turn's steps only exist once a run has needed them, and only run when the plan has that turn. */
+export class Turns {
+  private readonly planned: ReadonlyMap<string, PlannedTurn>;
+  private readonly repaired: ReadonlySet<string>;
+  private part?: pulumi.Resource;
+
+  /** @param judge the control plane that runs these steps, and the Command after which it has the administrator's credential. */
+  constructor(
+    private readonly run: TurnsArgs,
+    { turns, repaired }: Rollout,
+    private readonly judge: HostWithSecrets,
+  ) {
+    this.planned = new Map(turns.map((turn) => [`${turn.step}-${turn.node}`, turn]));
+    this.repaired = new Set(repaired);
+  }
+
+  /**
+   * Registers a step of a node in that node's turn.
+   *
+   * @param after what the turn waits for.
+   * @param register registers the step, with these dependencies.
+   * @returns the last Command, which the next node must wait for.
+   */
+  take(
+    node: Host,
+    step: DisturbingStep,
+    after: After,
+    register: (dependsOn: After) => remote.Command,
+  ): remote.Command {
+    const {
+      name,
+      state,
+      config: { spec },
+    } = this.run;
+    const key = `${step}-${node.name}`;
+    const turn = this.planned.get(key);
+    const isPlanned = turn !== undefined;
+    if (!isPlanned && !state.has(`begin-${key}`)) return register(after);
+
+    // A turn that the plan has again gets a new number, because a step that has failed must not run without a new beginning.
+    const former = state.registered(`begin-${key}`);
+    const number = String(Number(former?.TURN_NUMBER ?? 0) + (isPlanned ? 1 : 0));
+    const hasEnded = state.registered(`end-${key}`)?.TURN_NUMBER === number;
+    const { BEFORE_NODE, AFTER_NODE } = userCommandsOf(spec.kubernetes.rollout);
+    const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(rulesOf(spec)) };
+    // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
+    const kind = turn?.kind ?? "none";
+    const begin = runStep(
+      `${name}-begin-${key}`,
+      "begin-turn",
+      this.judge.host.target,
+      {
+        ...shared,
+        KIND: kind,
+        DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
+        KUBELET: turn?.kubelet && JSON.stringify(turn.kubelet),
+        BEFORE_NODE,
+        AFTER_NODE,
+      },
+      this.optionsOf(number, isPlanned, [...after, this.judge.secretsInstalled]),
+    );
+
+    const isLeftOver = !isPlanned && !hasEnded;
+    const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
+    return runStep(
+      `${name}-end-${key}`,
+      "end-turn",
+      this.judge.host.target,
+      {
+        ...shared,
+        KIND: isLeftOver ? (former?.KIND as TurnKind) : kind,
+        TURN_BEGUN: isCalledOff ? "no" : begin.stdout.apply(hasBegun),
+        AFTER_NODE,
+      },
+      this.optionsOf(number, !hasEnded, [register([...after, begin])]),
+    );
+  }
+
+  /** The options of both steps of a turn. A step that is not due ignores all changes, so it stays as the state has it. */
+  private optionsOf(
+    number: string,
+    isDue: boolean,
+    dependsOn: After,
+  ): StepOptions & { readonly runsAgainFor: { readonly TURN_NUMBER: string } } {
+    const { name, parent } = this.run;
+    this.part ??= new Part("Turns", name, {}, { parent });
+    return {
+      parent: this.part,
+      dependsOn,
+      runsAgainFor: { TURN_NUMBER: number },
+      publicOutput: true,
+      showsProgress: true,
+      options: isDue ? undefined : { ignoreChanges: ["*"] },
+    };
+  }
+}

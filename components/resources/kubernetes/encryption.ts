@@ -1,0 +1,81 @@
+// Encryption at rest with a generated key (docs/configure/encryption-at-rest.md).
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { ownArguments } from "../../../config/profile/withProfile";
+import type { Spec } from "../../../config/schema/spec";
+import { runStep } from "../../engine/command";
+import { encryptionArgument } from "../../render/kubernetes/encryption";
+import type { StackState } from "../../state/state";
+import type { Host } from "../hosts/host";
+import type { Cluster } from "./cluster";
+
+/**
+ * Whether the API servers encrypt Secrets with the generated key. Once they have begun, they go on without the profile, because nothing
+ * else could read those Secrets. Only the user's own configuration ends it.
+ *
+ * @param hasKey the secret `pki` has the key, so they have begun before this stack's first run.
+ * @throws RunError if they are to begin while a control plane is in maintenance.
+ */
+export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): boolean {
+  if (ownArguments(spec, "apiServer").some(([one]) => one === encryptionArgument)) return false;
+  const steps = [...spec.controlPlanes.map((node) => `${node.name}-encrypt`), "encrypt-secrets"];
+  if (steps.some((step) => state.has(step))) return true;
+  const continues = hasKey && !state.has("verify");
+  if (spec.profile !== "hardened" && !continues) return false;
+  const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
+  if (away === undefined) return true;
+  throw new pulumi.RunError(
+    `profile: Secrets cannot be encrypted while ${away.name} is in maintenance, because its API server could not read them; nothing was changed\n` +
+      `  fix: remove \`maintenance: true\` from ${away.name}, or set the profile later`,
+  );
+}
+
+/** Lets a control plane's API server write with the key. All others must be able to read with it, which their updates achieve. */
+export function beginEncryption(
+  { spec, turns, beforeJoins }: Cluster,
+  host: Host,
+  after: remote.Command,
+): remote.Command {
+  return turns.take(host, "encrypt", [after], (dependsOn) =>
+    runStep(
+      `${host.resourceName}-encrypt`,
+      "encrypt",
+      host.target,
+      { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
+      { parent: beforeJoins, dependsOn },
+    ),
+  );
+}
+
+/**
+ * Encrypts the Secrets that are older than the key, also those of a restored backup.
+ *
+ * @param verified the user's admission webhooks see these writes, so the cluster must work.
+ */
+export function encryptOlderSecrets(
+  { name, spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
+  verified: remote.Command,
+): remote.Command | undefined {
+  if (!kubeadm.encryptsSecrets) return undefined;
+  // A control plane that went into maintenance before its turn writes plain text until the run after it.
+  const waiting = spec.controlPlanes.filter(
+    (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
+  );
+  const { added, writer } = pki.keys.secretKeys;
+  return runStep(
+    `${name}-encrypt-secrets`,
+    "encrypt-secrets",
+    first.host.target,
+    {},
+    {
+      parent: afterJoins,
+      dependsOn: [verified],
+      runsAgainFor: {
+        RESTORED: restoreId,
+        WAITING: waiting.map((node) => node.name).join(" "),
+        KEY: added > 0 ? String(writer) : undefined,
+      },
+    },
+  );
+}

@@ -1,0 +1,183 @@
+// What the API's endpoint needs, and the order in which a running cluster moves to another one (docs/develop/design.md#moving-the-endpoint).
+import type { remote } from "@pulumi/command";
+
+import {
+  formerEndpointText,
+  managedFormerOf,
+  specOfSeparateFormer,
+} from "../../../config/facts/formerLoadBalancer";
+import { loadBalancerHostsOf, managedLoadBalancerOf } from "../../../config/facts/topology";
+import type { Spec } from "../../../config/schema/spec";
+import { runStep, type After } from "../../engine/command";
+import { initConfiguration } from "../../render/kubernetes/kubeadm";
+import { apiServerNames } from "../../render/kubernetes/kubeadmCluster";
+import { rolloutOrder } from "../../render/turns/order";
+import { mentionPattern, type EndpointMove } from "../../state/endpointMove";
+import type { Host } from "../hosts/host";
+import type { Cluster } from "./cluster";
+import { membershipOf, type Members } from "./members";
+import { installStaticPods } from "./staticPods";
+
+/**
+ * Registers what must be there before the API is asked at the endpoint: the user's static pods, which may serve it, and a move to it.
+ *
+ * @returns the cluster, whose `endpointReady` now includes these steps.
+ */
+export function prepareEndpoint(cluster: Cluster): Cluster {
+  const served = [...cluster.endpointReady, ...installStaticPods(cluster)];
+  return { ...cluster, endpointReady: [...served, ...moveToEndpoint(cluster, served)] };
+}
+
+/** Gives the API servers certificates for the endpoint, and then moves the nodes there. None of that needs the former endpoint. */
+function moveToEndpoint(cluster: Cluster, served: After): remote.Command[] {
+  const { spec, hosts, kubeadm, move } = cluster;
+  if (move === undefined) return [];
+  const controlPlanes = hosts.of(spec.controlPlanes);
+  const certified = controlPlanes.map((host) =>
+    runStep(
+      `${host.resourceName}-certify-endpoint`,
+      "certify-endpoint",
+      host.target,
+      {
+        CLUSTER_ID: cluster.pki.clusterId,
+        ADDRESS: host.address,
+        KUBEADM_CONFIG: initConfiguration(kubeadm, host),
+        CERTIFICATE_NAMES: apiServerNames(kubeadm).join(" "),
+      },
+      {
+        parent: cluster.beforeJoins,
+        dependsOn: [host.prepared],
+        runsAgainFor: {
+          ENDPOINT: kubeadm.endpoint,
+          MOVE: String(move.count),
+          MOVED_FROM: move.from,
+        },
+      },
+    ),
+  );
+  const workers = hosts.of(spec.workers.filter((worker) => !hosts.waits(worker)));
+  return moveNodes(cluster, move, [...controlPlanes, ...workers], [...certified, ...served]);
+}
+
+/**
+ * Moves the workers that have waited for a restore.
+ *
+ * @returns the last Commands.
+ */
+export function moveWaitingWorkers(
+  cluster: Cluster,
+  after: remote.Command,
+): readonly remote.Command[] {
+  const { move, hosts, spec } = cluster;
+  return move ? moveNodes(cluster, move, hosts.of(spec.workers), [after]) : [];
+}
+
+/** Every node must reach the endpoint before the first one uses it. */
+function moveNodes(
+  { spec, kubeadm, pki, turns, beforeJoins: parent }: Cluster,
+  { count }: EndpointMove,
+  nodes: readonly Host[],
+  after: After,
+): remote.Command[] {
+  const run = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: After) =>
+    runStep(
+      `${host.resourceName}-${step}`,
+      step,
+      host.target,
+      {
+        CLUSTER_ID: pki.clusterId,
+        ROLE: host.role === "worker" ? "worker" : "control-plane",
+        ADDRESS: host.address,
+        ENDPOINT: kubeadm.endpoint,
+      },
+      { parent, dependsOn, runsAgainFor: { MOVE: String(count) } },
+    );
+  const reached = nodes.map((host) => run("reach-endpoint", host, [host.prepared, ...after]));
+  const order = rolloutOrder(spec, nodes);
+  const moved = new Map<string, remote.Command>();
+  for (const host of nodes) {
+    const earlier = order.get(host.name)?.map((name) => moved.get(name)) ?? [];
+    // Only the nodes that go first need an edge to every proof.
+    const last = turns.take(
+      host,
+      "use-endpoint",
+      earlier.length > 0 ? earlier : reached,
+      (dependsOn) => run("use-endpoint", host, dependsOn),
+    );
+    moved.set(host.name, last);
+  }
+  return [...moved.values()].slice(-spec.kubernetes.rollout.workersAtOnce);
+}
+
+/**
+ * Writes the endpoint into the cluster's own objects. A restore may bring the former one back, so the step follows it.
+ *
+ * @param after the initialization, and a restore.
+ */
+export function publishEndpoint(cluster: Cluster, after: After): remote.Command | undefined {
+  const {
+    move,
+    first: { host, secretsInstalled },
+  } = cluster;
+  if (move === undefined) return undefined;
+  return runStep(
+    `${cluster.name}-publish-endpoint`,
+    "publish-endpoint",
+    host.target,
+    { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
+    {
+      parent: cluster.beforeJoins,
+      dependsOn: [...after, secretsInstalled, ...cluster.endpointReady],
+      runsAgainFor: { MOVE: String(move.count), RESTORED: cluster.restoreId },
+    },
+  );
+}
+
+/**
+ * Waits until kube-proxy and the pod network have left the former endpoint, and names the user's objects that have not.
+ *
+ * @param after all other steps, because add-ons may bring the new endpoint.
+ */
+export function leaveEndpoint(
+  cluster: Cluster,
+  members: Members,
+  after: After,
+): remote.Command | undefined {
+  const { spec, kubeadm, move, first } = cluster;
+  if (move === undefined) return undefined;
+  const kept = formerEndpointText(spec);
+  const former = kept ?? (move.from || kubeadm.endpoint);
+  return runStep(
+    `${cluster.name}-leave-endpoint`,
+    "leave-endpoint",
+    first.host.target,
+    {
+      ENDPOINT: kubeadm.endpoint,
+      FORMER_ENDPOINT: former,
+      FORMER_PATTERN: mentionPattern(former, kubeadm.endpoint),
+      FORMER_ADDRESSES: formerAddresses(spec).join(" "),
+    },
+    {
+      parent: cluster.afterJoins,
+      dependsOn: after,
+      publicOutput: true,
+      runsAgainFor: {
+        MOVE: String(move.count),
+        // The plan reads KEPT.
+        ...(kept !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
+      },
+    },
+  );
+}
+
+/** With `hostsEntries`, the hosts do not ask DNS, and follow the stack file. */
+function formerAddresses(spec: Spec): string[] {
+  if (spec.network.hostsEntries) return [];
+  const { virtualIp } = managedFormerOf(spec) ?? {};
+  const separate = specOfSeparateFormer(spec);
+  const isLeft = virtualIp !== undefined && virtualIp !== managedLoadBalancerOf(spec)?.virtualIp;
+  return [
+    ...(isLeft ? [virtualIp] : []),
+    ...(separate ? loadBalancerHostsOf(separate).map(({ address }) => address) : []),
+  ];
+}

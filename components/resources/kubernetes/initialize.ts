@@ -1,0 +1,86 @@
+import type { remote } from "@pulumi/command";
+
+import { adoptionDigestOf } from "../../../config/facts/topology";
+import { runStep, type StepInputs } from "../../engine/command";
+import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
+import { joinRbac } from "../../render/keys/accessRbac";
+import { fixedSettings } from "../../render/kubernetes/fixedSettings";
+import { initConfiguration } from "../../render/kubernetes/kubeadm";
+import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
+import { yesIf } from "../../steps/definition";
+import type { Cluster } from "./cluster";
+
+/** Runs `kubeadm init` on the first control plane, by a resource that never changes again. After a takeover it finds a member, and does nothing. */
+export function initializeCluster(cluster: Cluster): remote.Command {
+  const { name, spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
+  const { host, secretsInstalled } = cluster.first;
+  const takenOver = takeClusterOver(cluster);
+  const patches = firstPatches(spec, host);
+  return runStep(
+    `${name}-init`,
+    "init",
+    host.target,
+    {
+      ADDRESS: host.address,
+      CLUSTER_ID: pki.clusterId,
+      ENDPOINT: kubeadm.endpoint,
+      SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
+      KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
+      ...patchesParameter(patches),
+      JOIN_RBAC: joinRbac(pki.keys.credentials),
+      BALANCER: "hosts" in spec.loadBalancer ? "built" : "existing",
+      EXISTS: state.has("init") || takenOver ? "yes" : "",
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      ...existingEtcdParameters(spec),
+    },
+    {
+      parent: beforeJoins,
+      dependsOn: [secretsInstalled, takenOver, ...endpointReady, ...(etcd?.joined ?? [])],
+      // A cluster is initialized once, whatever changes later.
+      options: { ignoreChanges: ["*"] },
+    },
+  );
+}
+
+/** What a step needs to give a cluster the record and the roles that `init` would have. */
+export function recordParameters({
+  spec,
+  kubeadm,
+  pki,
+}: Cluster): Pick<StepInputs<"take-over">, "CLUSTER_ID" | "SETTINGS" | "JOIN_RBAC"> {
+  return {
+    CLUSTER_ID: pki.clusterId,
+    SETTINGS: fixedSettings(kubeadm, spec.etcd.topology),
+    JOIN_RBAC: joinRbac(pki.keys.credentials),
+  };
+}
+
+/** With the setting `adopt`, takes a backup of the running cluster and records it as this stack's. */
+function takeClusterOver(cluster: Cluster): remote.Command | undefined {
+  const { name, spec, state, etcd, endpointReady, beforeJoins } = cluster;
+  const { host, secretsInstalled } = cluster.first;
+  // The step stays, so that the removal of the section is no change.
+  if (spec.adopt === undefined && !state.has("take-over")) return undefined;
+  const wasOurs = adoptionDigestOf(spec, host.name) === undefined;
+  return runStep(
+    `${name}-take-over`,
+    "take-over",
+    host.target,
+    {
+      ADDRESS: host.address,
+      ...recordParameters(cluster),
+      CREDENTIALS: String(cluster.pki.keys.credentials),
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      ...(spec.backup.enabled && existingEtcdParameters(spec)),
+      RESTORE_FOLLOWS: yesIf(wasOurs && spec.restore !== undefined),
+    },
+    {
+      parent: beforeJoins,
+      dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
+      // It warns if such an etcd gives no snapshot.
+      publicOutput: spec.etcd.topology === "existing",
+      // A cluster is taken over once, whatever changes later.
+      options: { ignoreChanges: ["*"] },
+    },
+  );
+}

@@ -1,0 +1,78 @@
+// The steps with which Kubernetes follows a change of its keys, besides the updates of its nodes (docs/develop/design.md#replacing-keys). A
+// cluster that still has its first keys has none of them.
+import type { remote } from "@pulumi/command";
+
+import { runStep } from "../../engine/command";
+import { keysParameters, tokenParameters } from "../../render/keys/parameters";
+import { isUnderWay } from "../../state/keyState";
+import type { Cluster } from "./cluster";
+import type { JoinedNode } from "./join";
+
+/**
+ * Tells the cluster's objects which CAs are trusted now.
+ *
+ * @param updated the update of the last control plane.
+ * @returns the Command that joins must wait for.
+ */
+export function publishKeys(
+  { name, pki, restoreId, beforeJoins, first }: Cluster,
+  updated: remote.Command,
+): remote.Command {
+  if (pki.keys.stage === 0) return updated;
+  return runStep(
+    `${name}-publish-keys`,
+    "publish-keys",
+    first.host.target,
+    {},
+    {
+      parent: beforeJoins,
+      runsAgainFor: { ...keysParameters(pki.keys), RESTORED: restoreId },
+      dependsOn: [updated],
+    },
+  );
+}
+
+/**
+ * Lets the kubelets of the control planes follow, in turn, and ends the change of keys. A worker's kubelet follows in its update.
+ *
+ * @param controlPlanes after their joins.
+ * @param reconciled a Command that follows the joins and updates of all nodes.
+ * @returns the last Command.
+ */
+export function endKeyChange(
+  { name, pki: { keys }, restoreId, turns, first, afterJoins: parent }: Cluster,
+  controlPlanes: readonly JoinedNode[],
+  reconciled: remote.Command,
+): remote.Command {
+  if (keys.stage === 0) return reconciled;
+  const kubelets = controlPlanes.reduce(
+    (previous, { host, uid }) =>
+      turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
+        runStep(
+          `${host.resourceName}-kubelet-keys`,
+          "kubelet-keys",
+          host.target,
+          { ...tokenParameters(keys), ...keysParameters(keys) },
+          { parent, runsAgainFor: { JOINED_AS: uid }, dependsOn },
+        ),
+      ),
+    reconciled,
+  );
+  const { replacement } = keys;
+  const underWay = isUnderWay(replacement) ? replacement : undefined;
+  // Pods read the cluster's CA when they start, and some never read their token again.
+  const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
+  const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
+  return runStep(
+    `${name}-keys-changed`,
+    "end-key-change",
+    first.host.target,
+    {
+      KEYS_STAGE: String(keys.stage),
+      PHASE: replacement?.phase ?? "none",
+      REPLACED: replacement?.keys.join(" ") ?? "",
+      PODS_DEPEND_ON: underWay?.keys.includes(outdated) === true ? outdated : "",
+    },
+    { parent, runsAgainFor: { RESTORED: restoreId }, dependsOn: [kubelets], publicOutput: true },
+  );
+}

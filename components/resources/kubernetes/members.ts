@@ -1,0 +1,168 @@
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+
+import { workersIn } from "../../../config/facts/pools";
+import { nodesOf } from "../../../config/facts/topology";
+import { podSecurityExemptions } from "../../../config/profile/withProfile";
+import { runStep, type After } from "../../engine/command";
+import { existingEtcdParameters } from "../../render/etcd/existingEtcd";
+import { accessParameters } from "../../render/keys/parameters";
+import { fixedSettings } from "../../render/kubernetes/fixedSettings";
+import { imagesConfiguration } from "../../render/kubernetes/kubeadm";
+import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
+import { metadataParameter, schedulingParameter } from "../../render/kubernetes/nodeMetadata";
+import { rulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
+import { yesIf } from "../../steps/definition";
+import { memberLines, poolLines } from "../../text/records";
+import { Hosts } from "../hosts/hosts";
+import type { Cluster } from "./cluster";
+import { stackedIntermediate } from "./intermediateEtcd";
+import type { JoinedNode } from "./join";
+
+/** The nodes of the stack file, each with the identity of its machine. A worker that waits for a restore counts as one in maintenance. */
+export function wantedMembers({ spec, hosts }: Cluster): pulumi.Output<string> {
+  return hosts.results.apply((results) =>
+    memberLines(
+      nodesOf(spec).map(({ name, address, ipv6Address: ipv6 }) => {
+        if (hosts.waits({ name })) return { name, address, identity: "-", role: "worker", ipv6 };
+        const host = hosts.get({ name });
+        return { name, address, identity: host.identity(results), role: host.role, ipv6 };
+      }),
+    ),
+  );
+}
+
+/**
+ * Compares the stack file with the running cluster before any node changes. It refuses what would break the cluster, records the wanted
+ * members, and removes the entries of machines that were replaced.
+ *
+ * @param after the initialization, and a restore.
+ * @param what a restore repeats the check: for the workers that have waited, and at its end only for Pod Security.
+ */
+export function checkMembers(
+  cluster: Cluster,
+  after: After,
+  what: "members" | "workers" | "pod-security" = "members",
+): remote.Command {
+  const { host, secretsInstalled } = cluster.first;
+  const { kubernetes, etcd } = cluster.spec;
+  return runStep(
+    `${cluster.name}-check-${what}`,
+    "check-members",
+    host.target,
+    {
+      CLUSTER_ID: cluster.pki.clusterId,
+      SETTINGS: fixedSettings(cluster.kubeadm, etcd.topology),
+      MEMBERS: wantedMembers(cluster),
+      KUBERNETES_VERSION: kubernetes.version,
+      KUBEADM_CONFIG: imagesConfiguration(kubernetes.version, kubernetes.cluster),
+      IGNORED_CHECKS: kubernetes.ignorePreflightErrors.join(" "),
+      EXEMPT_NAMESPACES: podSecurityExemptions(cluster.config.spec)?.join(" "),
+      ONLY_POD_SECURITY: yesIf(what === "pod-security"),
+      ETCD_TOPOLOGY: etcd.topology,
+      ...existingEtcdParameters(cluster.spec),
+      ...accessParameters(cluster.pki.keys),
+      INTERMEDIATE_ETCD: stackedIntermediate(cluster)?.release,
+      ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),
+    },
+    {
+      parent: cluster.beforeJoins,
+      runsAgainFor: { RESTORED: cluster.restoreId },
+      dependsOn: [
+        ...after,
+        secretsInstalled,
+        ...cluster.endpointReady,
+        cluster.etcd?.membersChecked,
+      ],
+      publicOutput: true,
+    },
+  );
+}
+
+/**
+ * Warns of pods that the hardened profile refuses in a restored cluster, whose namespaces have the labels of the snapshot.
+ *
+ * @param after all other steps, because the pod network and add-ons may bring labels.
+ */
+export function checkRestoredPods(cluster: Cluster, { hosts }: Members, after: After): void {
+  if (cluster.restoreId === "" || podSecurityExemptions(cluster.config.spec) === undefined) return;
+  checkMembers({ ...cluster, hosts }, after, "pod-security");
+}
+
+/** The nodes of a cluster when all have joined. */
+export interface Members {
+  /** All hosts, with the workers that have waited for a restore. */
+  readonly hosts: Hosts;
+  /** The updates of the workers, and of the pod network. */
+  readonly updated: readonly remote.Command[];
+  readonly nodes: readonly JoinedNode[];
+  /** See {@link checkMembers}. */
+  readonly checked: remote.Command;
+}
+
+/**
+ * What makes the steps after the joins run again. Hosts that joined or were removed in a failed run change nothing else in these steps
+ * if the stack file is as it was before.
+ */
+export function membershipOf(
+  { restoreId }: Cluster,
+  { checked }: Members,
+): Record<"CHECKED" | "RESTORED", pulumi.Input<string>> {
+  return { CHECKED: checked.stdout, RESTORED: restoreId };
+}
+
+/**
+ * Makes the Nodes and a stacked etcd's members equal to the stack file: it drains and deletes those that have left it, and sets
+ * labels and taints.
+ */
+export function reconcileMembers(cluster: Cluster, members: Members): remote.Command {
+  const { name, spec, first } = cluster;
+  const { nodes, updated } = members;
+  const { rollout } = spec.kubernetes;
+  const { drainSeconds, workersAtOnce } = rollout;
+  const away = nodes.flatMap(({ host }) => (host.mode === "maintenance" ? [host.name] : []));
+  const pools = (spec.pools ?? []).map((pool) => ({
+    name: pool.name,
+    limit: String(pool.workersAtOnce ?? "-"),
+    workers: workersIn(spec, pool.name).join(" "),
+  }));
+  return runStep(
+    `${name}-reconcile-members`,
+    "reconcile-members",
+    first.host.target,
+    {
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      DRAIN_SECONDS: String(drainSeconds),
+      WORKERS_AT_ONCE: workersAtOnce > 1 ? String(workersAtOnce) : undefined,
+      POOLS: poolLines(pools),
+      NODES_IN_MAINTENANCE: away.join(" "),
+      LOST_HOSTS: lostNodes(cluster).join(" "),
+      ...rulesParameter(rulesOf(spec, true)),
+      ...userCommandsOf(rollout),
+      NODES: pulumi.all(nodes.map(({ uid }) => uid)).apply((uids) =>
+        metadataParameter(
+          nodes.map((node) => node.spec),
+          uids,
+        ),
+      ),
+      CONTROL_PLANES: schedulingParameter(spec),
+    },
+    {
+      parent: cluster.afterJoins,
+      dependsOn: [...nodes.map(({ joined }) => joined), ...updated],
+      runsAgainFor: membershipOf(cluster, members),
+      publicOutput: true,
+      showsProgress: true,
+    },
+  );
+}
+
+/** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */
+function lostNodes({ state, spec, config }: Cluster): string[] {
+  const former = state.registered("reconcile-members")?.LOST_HOSTS?.split(" ") ?? [];
+  const gone = config.lostHosts.flatMap(({ host, role }) =>
+    role === "worker" || role === "control-plane" ? host.name : [],
+  );
+  const wanted = new Set(nodesOf(spec).map((node) => node.name));
+  return [...new Set([...former, ...gone])].filter((one) => !wanted.has(one)).sort();
+}

@@ -1,0 +1,79 @@
+import type { remote } from "@pulumi/command";
+
+import { runStep } from "../../engine/command";
+import { accessParameters } from "../../render/keys/parameters";
+import { initConfiguration } from "../../render/kubernetes/kubeadm";
+import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
+import { prepareRestore } from "../etcd/restore";
+import { firstAvailable } from "../hosts/host";
+import type { Cluster } from "./cluster";
+import { recordParameters } from "./initialize";
+import { joinParameters } from "./join";
+import { wantedMembers } from "./members";
+
+/**
+ * Brings one control plane back on restored data, if the stack file asks for a restore. The others that have survived then return to it,
+ * with the settings that they had. Updates and new machines follow.
+ *
+ * @param initialized the initialization of the cluster, which a restore does not repeat.
+ * @returns the last Command.
+ */
+export function restoreCluster(
+  cluster: Cluster,
+  initialized: remote.Command,
+): remote.Command | undefined {
+  const { name, spec, kubeadm, etcd, state, controlPlanes, beforeJoins: parent } = cluster;
+  if (spec.restore === undefined) return undefined;
+  const after = [initialized, ...cluster.hosts.prepared, ...cluster.endpointReady];
+  // An external etcd has been restored on its own hosts.
+  const stacked =
+    spec.etcd.topology === "stacked"
+      ? prepareRestore(name, spec.restore, controlPlanes, { parent, after, state })
+      : undefined;
+  const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);
+  const patches = firstPatches(spec, host);
+  const restored = runStep(
+    `${name}-restore`,
+    "restore-control-plane",
+    host.target,
+    {
+      ADDRESS: host.address,
+      ENDPOINT: kubeadm.endpoint,
+      KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
+      ...patchesParameter(patches),
+      ETCD_TOPOLOGY: spec.etcd.topology,
+      MEMBERS: wantedMembers(cluster),
+      FROM: spec.restore.from,
+      RESTORE: cluster.restoreId,
+      ...accessParameters(cluster.pki.keys),
+      ...(stacked && cluster.pki.restoredKeys()),
+      ...(cluster.pki.isAdopted && recordParameters(cluster)),
+    },
+    {
+      parent,
+      dependsOn: [
+        initialized,
+        secretsInstalled,
+        ...cluster.endpointReady,
+        ...(stacked?.prepared ?? []),
+        ...(etcd?.joined ?? []),
+      ],
+    },
+  );
+  // They take turns, because etcd accepts one new member at a time.
+  return controlPlanes.reduce(
+    (previous, node) =>
+      runStep(
+        `${node.host.resourceName}-return`,
+        "join",
+        node.host.target,
+        { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
+        {
+          parent,
+          runsAgainFor: { RESTORED: cluster.restoreId },
+          dependsOn: [previous, node.secretsInstalled],
+        },
+      ),
+    restored,
+  );
+}

@@ -1,0 +1,261 @@
+import * as pulumi from "@pulumi/pulumi";
+import * as random from "@pulumi/random";
+
+import type { GivenEncryptionKey } from "../../../config/clusterConfig";
+import type { EtcdAccess } from "../../../config/sources/etcdAccess";
+import { ownKeyNames } from "../../../config/sources/ownKeys";
+import type { StepInputs } from "../../engine/command";
+import { RecordKeeper } from "../../engine/recordKeeper";
+import { adminGroup, joinGroup } from "../../render/keys/accessRbac";
+import { kubeconfig } from "../../render/keys/kubeconfig";
+import { hasOwnCa, type KeyState } from "../../state/keyState";
+import type { ClientAccess } from "../../state/outputs";
+import type { StackState } from "../../state/state";
+import { droppedKeys } from "../../steps/common";
+import { yesIf } from "../../steps/definition";
+import type { CertificatesStep, ValuesOf } from "../../steps/steps";
+import { caValidityHours, Certificates, type Leaf, type LeafArgs } from "./certificates";
+import { identityDigests } from "./identity";
+import { keyRecordOf } from "./keyRecord";
+import { secretKeysOf } from "./secretKeys";
+import { foreignTrust, trustOf, type Signer, type Trust } from "./signers";
+
+/** The keys and certificates that a step installs on a host (secret). */
+export type HostCertificates<S extends CertificatesStep> = Omit<
+  StepInputs<S>,
+  "BACKUP_SETTINGS" | "FILES"
+>;
+
+/** What a {@link ClusterPki} needs. */
+export interface ClusterPkiArgs {
+  /** The cluster's name in kubeconfigs. */
+  readonly clusterName: string;
+  /** The control-plane endpoint, `host:port`: where kubeconfigs point. */
+  readonly endpoint: string;
+  /** The stack file has `monitoring`. */
+  readonly isMonitored: boolean;
+  /** The API servers need a key for Secrets. */
+  readonly encryptsSecrets: boolean;
+  /** The keys that the cluster is to have. */
+  readonly keys: KeyState;
+  /** The key for Secrets, if it is given instead of generated. */
+  readonly encryptionKey?: GivenEncryptionKey | undefined;
+  /** The files for an existing etcd (secret). The cluster then has no CA for etcd. */
+  readonly etcdAccess?: pulumi.Output<EtcdAccess> | undefined;
+  /** See `adoptedId`. */
+  readonly adoptedId?: string | undefined;
+  readonly state: StackState;
+}
+
+/** Client certificates are valid as long as a generated CA: a new one would change the input of every join. */
+const clientValidityHours = caValidityHours;
+
+const administratorName = "kubernetes-admin";
+const joinerName = "kubeadm-ha-joiner";
+
+/**
+ * The cluster's identity and trust: its id, its CAs (Kubernetes, front proxy, etcd), the service-account key, and the
+ * client certificates of the administrator and of joining hosts. All of it is encrypted in the stack's state or its secret `pki`, so no
+ * node holds the only copy, and nothing has to be uploaded or fetched for a join.
+ *
+ * CAs and keys ignore every change of their inputs: nothing may ever replace them by accident. New keys are new resources.
+ */
+export class ClusterPki extends RecordKeeper {
+  /** Random, hexadecimal; hosts and the cluster's record carry it. */
+  readonly clusterId: pulumi.Output<string>;
+  /** Whether the stack has taken the cluster over, or is about to. */
+  readonly isAdopted: boolean;
+  readonly keys: KeyState;
+  /** With these, a host refuses a later run from an older state. */
+  readonly droppedKeys: ValuesOf<typeof droppedKeys>;
+  /** The certificate of the Kubernetes CA, or those of both during a replacement (PEM, not secret). */
+  readonly caCertificate: pulumi.Output<string>;
+  /** The certificate of the front proxy's CA, or those of both during a replacement (PEM, not secret). */
+  readonly frontProxyCertificate: pulumi.Output<string>;
+  /** Such a CA was given, so it may be an intermediate one. */
+  readonly hasOwnCa: boolean;
+  /** The stack's kubeconfig, for an administrator (secret). */
+  readonly kubeconfig: pulumi.Output<string>;
+  /**
+   * A client certificate that can read metrics and health checks, and nothing else: Kubernetes has a role for its group. There is none for
+   * etcd, whose client certificates give full access.
+   */
+  readonly monitoringAccess: pulumi.Output<ClientAccess> | undefined;
+  /** Issues etcd's certificates: kubeadm does on stacked control planes, the stack itself with external etcd. That of an existing etcd has no key. */
+  readonly etcdTrust: Trust;
+  readonly workerCertificates: HostCertificates<"certificates-worker">;
+  readonly encryptsSecrets: boolean;
+  /** The configuration with the keys for Secrets (secret). A stack that has had one keeps it, because its backups need it. */
+  readonly encryptionConfiguration: pulumi.Output<string> | undefined;
+
+  private readonly ca: Trust;
+  private readonly frontProxyCa: Trust;
+  private readonly serviceAccount: Trust;
+  private readonly existingEtcdClient: Leaf | undefined;
+  private readonly certificates: Certificates;
+  /** The kubeconfig of the steps on control planes (secret). */
+  private readonly stepsKubeconfig: pulumi.Output<string>;
+
+  /** @param name what the logical names of all resources begin with. */
+  constructor(name: string, args: ClusterPkiArgs, opts: pulumi.ComponentResourceOptions) {
+    const { clusterName, endpoint, isMonitored, encryptsSecrets, keys, adoptedId, etcdAccess } =
+      args;
+    super("kubeadm-ha:index:ClusterPki", `${name}-pki`, opts);
+    const certificates = new Certificates({ parent: this, prefix: name });
+    const permanent = certificates.permanent();
+
+    this.keys = keys;
+    this.droppedKeys = keys.dropped.length > 0 ? { DROPPED_KEYS: keys.dropped.join("\n") } : {};
+    this.ca = trustOf(certificates, keys, "ca");
+    this.hasOwnCa = hasOwnCa(keys);
+    this.frontProxyCa = trustOf(certificates, keys, "front-proxy-ca");
+    this.etcdTrust = etcdAccess
+      ? foreignTrust(etcdAccess.authorities)
+      : trustOf(certificates, keys, "etcd/ca");
+    this.existingEtcdClient = etcdAccess && {
+      key: etcdAccess.key,
+      certificate: etcdAccess.certificate,
+    };
+    this.serviceAccount = trustOf(certificates, keys, "sa");
+    const secretKeys = secretKeysOf(name, args, permanent);
+    this.encryptsSecrets = encryptsSecrets;
+    this.encryptionConfiguration = secretKeys?.configuration;
+
+    // `pulumi destroy --continue-on-error` keeps the id while a host has not been cleaned. With its CA, that host can join again.
+    const identity = [this.ca, this.frontProxyCa, this.etcdTrust, this.serviceAccount].flatMap(
+      ({ signer }) => signer.resource ?? [],
+    );
+    const own = new Map(
+      ownKeyNames.flatMap((key) => {
+        const { given } = keys.versions[key];
+        return given ? [[key, given] as const] : [];
+      }),
+    );
+    const keepers = {
+      ...identityDigests(own, args.encryptionKey),
+      ...(adoptedId !== undefined && { clusterId: adoptedId }),
+      ...(etcdAccess && { etcd: "existing" }),
+    };
+    const id = new random.RandomId(
+      `${name}-id`,
+      { byteLength: 8, ...((own.size > 0 || (args.encryptionKey ?? etcdAccess)) && { keepers }) },
+      { ...permanent, dependsOn: [...identity, ...(secretKeys?.resources ?? [])] },
+    );
+    this.isAdopted = adoptedId !== undefined;
+    this.clusterId = adoptedId === undefined ? id.hex : id.hex.apply(() => adoptedId);
+    // Until the id has recorded them, given keys may still change, and certificates that they had signed would be kept.
+    const after = own.size > 0 ? [id] : [];
+    this.certificates = new Certificates({ parent: this, prefix: name, after });
+
+    this.caCertificate = this.ca.bundle;
+    this.frontProxyCertificate = this.frontProxyCa.bundle;
+    const { signer, newest } = this.ca;
+    const { credentials } = keys;
+    const kubeconfigOf = (
+      resource: string,
+      ca: Signer,
+      userName: string,
+      organization: string,
+    ): pulumi.Output<string> =>
+      this.accessWith(this.client(resource, ca, { commonName: userName, organization })).apply(
+        (access) => kubeconfig({ clusterName, userName, endpoint, ...access }),
+      );
+    // kubeadm binds this group to cluster-admin, so the steps have their rights in every cluster and in every snapshot.
+    const steps = "kubeadm:cluster-admins";
+    this.stepsKubeconfig = kubeconfigOf("administrator", signer, administratorName, steps);
+    this.kubeconfig = keys.sharesKubeconfig
+      ? this.stepsKubeconfig
+      : kubeconfigOf(
+          `kubeconfig-${credentials}`,
+          newest,
+          administratorName,
+          adminGroup(credentials),
+        );
+    const joiner = credentials === 1 ? "joiner" : `joiner-credential-${credentials}`;
+    this.workerCertificates = {
+      CA_CERTIFICATE: this.caCertificate,
+      JOIN_KUBECONFIG: kubeconfigOf(joiner, signer, joinerName, joinGroup(credentials)),
+    };
+    const reader = { commonName: "kubeadm-ha-monitoring", organization: "system:monitoring" };
+    const monitoring = isMonitored
+      ? this.accessWith(this.client("monitoring", newest, reader))
+      : undefined;
+    this.monitoringAccess = monitoring;
+    // The commands read them here: a program need not export them, and a first run that fails has no stack outputs.
+    this.registerOutputs({
+      kubeconfig: this.kubeconfig,
+      ...(monitoring && { monitoring }),
+      keys: keyRecordOf(keys),
+    });
+  }
+
+  /**
+   * @param externalEtcdClient the API servers' certificate for an external etcd. With stacked etcd, control planes get
+   *   the key of its CA, with which kubeadm issues what the members need.
+   */
+  controlPlaneCertificates(
+    externalEtcdClient: Leaf | undefined,
+  ): HostCertificates<"certificates-control-plane"> {
+    const { ca, frontProxyCa, etcdTrust, serviceAccount } = this;
+    const etcdClient =
+      externalEtcdClient ??
+      this.existingEtcdClient ??
+      this.client("etcd-client", etcdTrust.signer, { commonName: "kubeadm-ha-etcd-client" });
+    return {
+      ...this.workerCertificates,
+      CA_KEY: ca.signer.key,
+      FRONT_PROXY_CA_CERTIFICATE: frontProxyCa.bundle,
+      FRONT_PROXY_CA_KEY: frontProxyCa.signer.key,
+      ETCD_CA_CERTIFICATE: etcdTrust.bundle,
+      ETCD_CA_KEY: externalEtcdClient === undefined ? etcdTrust.signer.key : "",
+      ETCD_CLIENT_CERTIFICATE: etcdClient.certificate,
+      ETCD_CLIENT_KEY: etcdClient.key,
+      SERVICE_ACCOUNT_KEY: serviceAccount.signer.key,
+      SERVICE_ACCOUNT_PUBLIC_KEY: serviceAccount.bundle,
+      ADMIN_KUBECONFIG: this.stepsKubeconfig,
+      ...(ca.newest !== ca.signer && {
+        NEXT_CA_CERTIFICATE: ca.newest.certificate,
+        NEXT_CA_KEY: ca.newest.key,
+      }),
+      ...this.droppedKeys,
+    };
+  }
+
+  /** What a restore of etcd needs to know of the keys. */
+  restoredKeys(): Pick<
+    StepInputs<"restore-etcd">,
+    "CURRENT_CAS" | "CURRENT_PROXY_CAS" | "HAS_REVOKED"
+  > {
+    const hasChanged = this.keys.stage > 0;
+    return {
+      CURRENT_CAS: hasChanged ? this.caCertificate : undefined,
+      CURRENT_PROXY_CAS: hasChanged ? this.frontProxyCertificate : undefined,
+      HAS_REVOKED: yesIf(this.keys.credentials > 1),
+    };
+  }
+
+  private accessWith({ certificate, key }: Leaf): pulumi.Output<ClientAccess> {
+    return pulumi.secret(
+      pulumi
+        .all([this.caCertificate, certificate, key])
+        .apply(([caCertificate, clientCertificate, clientKey]) => ({
+          caCertificate,
+          clientCertificate,
+          clientKey,
+        })),
+    );
+  }
+
+  private client(
+    name: string,
+    ca: Signer,
+    subject: Pick<LeafArgs, "commonName" | "organization">,
+  ): Leaf {
+    const validityHours = clientValidityHours;
+    return this.certificates.leaf(name + ca.suffix, ca, {
+      ...subject,
+      use: "client",
+      validityHours,
+    });
+  }
+}

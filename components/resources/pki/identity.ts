@@ -1,0 +1,110 @@
+// The keys that a cluster was created with, which the resource of its id records.
+import * as pulumi from "@pulumi/pulumi";
+
+import type { Problem } from "../../../config/checks/problem";
+import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
+import type { Objection } from "../../../config/failure";
+import type { EtcdTopology } from "../../../config/schema/spec";
+import { encryptionKeyFile } from "../../../config/sources/encryptionKey";
+import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
+import { problemsText } from "../../../config/sources/stackSettings";
+import { keyMistakes, toReplace, whereToFind } from "../../plan/keys/inputs";
+import { certificateDigest, publicKeyDigest } from "../../plan/keys/keyDigests";
+import { generatedNames } from "../../state/keyState";
+import type { StackState } from "../../state/state";
+
+/** Digests of public keys and of certificates, by the name of the file in the secret `pki`. */
+export type Digests = Readonly<Record<string, string>>;
+
+const renewed: Objection = {
+  problem: "is another certificate for the cluster's key",
+  fix: `set the former one again (${whereToFind})`,
+};
+
+/**
+ * Compares the secret `pki` with the keys that the cluster was created with, for a stack that has no record of its keys yet. A key that
+ * the stack has generated may be given, too, and then stays a generated one.
+ *
+ * @returns the keys that the stack does not generate.
+ * @throws RunError if one differs. Pulumi deletes nothing after a program has failed.
+ */
+export function ownIdentity(state: StackState, given: GivenKeys = new Map()): GivenKeys {
+  const recorded = state.identity;
+  const problems = ownKeyNames.flatMap((name): Problem[] => {
+    const wasGiven = recorded !== undefined && `${name}.key` in recorded;
+    const key = given.get(name);
+    if (key === undefined) return wasGiven ? [problem(name, "key", keyMistakes.removed)] : [];
+    if (recorded === undefined && !state.has(generatedNames[name])) return [];
+    if (typeof key.publicPart !== "string") return [problem(name, "key", keyMistakes.unknown)];
+    const former = wasGiven ? recorded : generatedDigests(state, name);
+    const now = digestsOf(name, key.publicPart);
+    const differs = (file: string): boolean => former[file] !== now[file];
+    if (differs(`${name}.key`)) {
+      return [problem(name, "key", wasGiven ? keyMistakes.changed : keyMistakes.added)];
+    }
+    return filesOf(name).some(differs) ? [problem(name, "crt", renewed)] : [];
+  });
+  if (problems.length > 0) {
+    throw new pulumi.RunError(
+      `${problemsText("The secret pki", problems)}\nBefore a key or a certificate can change, this version of kubeadm-ha must run once with the present ones.`,
+    );
+  }
+  return new Map([...given].filter(([name]) => !state.has(generatedNames[name])));
+}
+
+/** What the id of a new cluster keeps of the keys that are given instead of generated. */
+export function identityDigests(own: GivenKeys, encryption?: GivenEncryptionKey): Digests {
+  const digests = [...own].flatMap(([name, { publicPart }]) =>
+    typeof publicPart === "string" ? Object.entries(digestsOf(name, publicPart)) : [],
+  );
+  if (encryption?.digest !== undefined) digests.push([encryptionKeyFile, encryption.digest]);
+  return Object.fromEntries(digests);
+}
+
+/**
+ * Keeps the given key for Secrets the same. With another key, no API server could read the Secrets, nor those in a backup.
+ *
+ * @throws RunError if it differs from the one that the stack began with.
+ */
+export function refuseOtherEncryptionKey(state: StackState, given?: GivenEncryptionKey): void {
+  const recorded = state.identity;
+  if (recorded === undefined || (given !== undefined && given.digest === undefined)) return;
+  const former = recorded[encryptionKeyFile];
+  if (given?.digest === former) return;
+  const message =
+    former === undefined
+      ? "can only be given to a stack that has no cluster yet; remove it from pki"
+      : `must stay the key with which the cluster encrypts its Secrets; set it again (the value of \`secret\` in /etc/kubernetes/files/kubeadm-ha-encryption.yaml on a control plane); ${toReplace}`;
+  const problems = [{ path: pathOf(encryptionKeyFile), message }];
+  throw new pulumi.RunError(problemsText("The secret pki", problems));
+}
+
+function problem(name: OwnKeyName, ending: "key" | "crt", mistake: Objection): Problem {
+  return { path: pathOf(`${name}.${ending}`), message: `${mistake.problem}; ${mistake.fix}` };
+}
+
+function generatedDigests(state: StackState, name: OwnKeyName): Digests {
+  const text = state.publicPart(generatedNames[name]);
+  return text === undefined ? {} : digestsOf(name, text);
+}
+
+function digestsOf(name: OwnKeyName, publicPart: string): Digests {
+  return {
+    [`${name}.key`]: publicKeyDigest(publicPart),
+    ...(name !== "sa" && { [`${name}.crt`]: certificateDigest(publicPart) }),
+  };
+}
+
+/**
+ * Refuses a change to or from an existing etcd. `check-members` would be too late: by then the API servers have the other etcd's files.
+ * The cluster's id keeps whose etcd it is.
+ *
+ * @throws RunError
+ */
+export function refuseOtherEtcdOwner({ identity }: StackState, topology: EtcdTopology): void {
+  if (identity === undefined) return;
+  const wasExisting = identity["etcd"] === "existing";
+  if (wasExisting === (topology === "existing")) return;
+  const message = `cannot change ${wasExisting ? "from" : "to"} existing; set it back, or run \`kubeadm-ha release\` and adopt the cluster in a new stack`;
+  throw new pulumi.RunError(problemsText("The cluster", [{ path: "etcd.topology", message }]));
+}

@@ -1,0 +1,101 @@
+// Keeps a cluster's KeyState in Pulumi's state, as an output of the component `pki`.
+import * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import type { OwnKeyName } from "../../../config/sources/ownKeys";
+import type { FormerKeys } from "../../plan/keys/inputs";
+import { keyChangeOf, type KeyChange } from "../../plan/keys/keyChange";
+import {
+  certificateSuffix,
+  generatedNames,
+  type KeyState,
+  type KeyVersion,
+} from "../../state/keyState";
+import type { StackState } from "../../state/state";
+import { ownIdentity } from "./identity";
+
+/** The output that keeps this state. It is secret, because it has the keys of the secret `pki`. */
+export function keyRecordOf(state: KeyState): pulumi.Output<string> {
+  return pulumi.secret(pulumi.output(state as object).apply((known) => JSON.stringify(known)));
+}
+
+/**
+ * What this run does to the cluster's keys.
+ *
+ * @param encryptsSecrets see the function of that name.
+ * @throws RunError if the record of changed keys is lost, or if a stack without a record has other keys than those that its cluster was
+ *   created with.
+ */
+export function keyChangeIn(
+  stack: StackState,
+  config: Pick<ClusterConfig, "spec" | "pki">,
+  encryptsSecrets: boolean,
+): KeyChange {
+  const { spec, pki: given = new Map<OwnKeyName, never>() } = config;
+  const exists = stack.identity !== undefined;
+  const recorded = exists ? recordedState(stack) : undefined;
+  refuseLostRecord(stack, recorded);
+  const state = recorded ?? firstState(stack, config, exists);
+  const ended = Number(stack.registered("keys-changed")?.KEYS_STAGE ?? 0);
+  const generated: FormerKeys["generated"] = (name, version) =>
+    stack.publicPart(generatedNames[name] + certificateSuffix(version));
+  const former = { state, hasEnded: ended === state.stage, generated };
+  const hasCluster = stack.has("verify");
+  if (spec.keys?.replace !== undefined && !hasCluster) {
+    const problem = "keys.replace is for a running cluster, and this stack has none yet";
+    const refusals = [{ problem, fix: "remove keys.replace until `pulumi up` has succeeded" }];
+    return { former: state, next: state, hasEnded: true, refusals };
+  }
+  if (!exists) return { former: state, next: state, hasEnded: true, refusals: [] };
+  return keyChangeOf(former, { spec, given, encryptsSecrets });
+}
+
+function recordedState({ keyRecord: text }: StackState): KeyState | undefined {
+  if (text === undefined) return undefined;
+  const withSecrets = (key: string, value: unknown): unknown =>
+    key === "privateKey" ? pulumi.secret(value) : value;
+  return JSON.parse(text, withSecrets) as KeyState;
+}
+
+/**
+ * A run of version 0.7.0 or earlier drops the record, and versions 0.8.0 and 0.9.0 then write that of the first keys. The steps that
+ * have followed a change of keys outlast such runs if they fail. Going on would generate the first keys anew, and delete the present ones.
+ */
+function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): void {
+  const stages = (["publish-keys", "keys-changed"] as const).map((step) =>
+    Number(stack.applied(step)?.KEYS_STAGE ?? 0),
+  );
+  if (Math.max(...stages) <= (recorded?.stage ?? 0)) return;
+  throw new pulumi.RunError(
+    `The keys of the cluster ${stack.cluster} were replaced or extended, but the state has lost its record of that, probably in a run of an older kubeadm-ha; nothing was changed\n` +
+      "  fix: import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/operate/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
+  );
+}
+
+/** The keys' state of a new cluster, or of one that has its first keys and no record of them. */
+function firstState(
+  stack: StackState,
+  { spec, pki }: Pick<ClusterConfig, "spec" | "pki">,
+  exists: boolean,
+): KeyState {
+  const own = ownIdentity(stack, pki);
+  const first = (name: OwnKeyName): KeyVersion => {
+    const given = own.get(name);
+    return { generation: 1, ...(given && { given }) };
+  };
+  const settings = exists ? undefined : spec.keys;
+  return {
+    stage: 0,
+    versions: {
+      ca: first("ca"),
+      "front-proxy-ca": first("front-proxy-ca"),
+      "etcd/ca": first("etcd/ca"),
+      sa: first("sa"),
+    },
+    secretKeys: { added: 0, writer: 0 },
+    credentials: settings?.credentials ?? stack.credentials ?? 1,
+    extensions: settings?.extensions ?? 0,
+    sharesKubeconfig: stack.has("init") && stack.credentials === undefined,
+    dropped: [],
+  };
+}

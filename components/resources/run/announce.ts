@@ -1,0 +1,122 @@
+// Gives the plan what it needs from Pulumi, shows it, and ends a run that it refuses.
+import { appendFileSync } from "node:fs";
+
+import * as pulumi from "@pulumi/pulumi";
+
+import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
+import { recordOf } from "../../../config/sources/settingsRecord";
+import { untilItAnswers } from "../../engine/firstContact";
+import { isMocked } from "../../engine/isMocked";
+import { settle } from "../../engine/settle";
+import { digestOf, hasPlaceholder, withPlaceholdersNamed } from "../../engine/placeholders";
+import type { Downloaders } from "../../plan/downloads";
+import type { KeyChange } from "../../plan/keys/keyChange";
+import { planFileVariable, type Plan } from "../../plan/plan";
+import { planOf } from "../../plan/planOf";
+import type { Rollout, WrittenPlan } from "../../plan/rollout";
+import { objectionText, planText, refusalText } from "../../plan/text";
+import { askedOf, unfinishedOf, type Unfinished } from "../../plan/unfinished";
+import { wantedOf } from "../../plan/wanted";
+import { hasOwnCa } from "../../state/keyState";
+import type { StackState } from "../../state/state";
+import { addonsPart, clusterPart } from "../../steps/repeats";
+import { registryFilesOf } from "../hosts/registries";
+
+/** What a run records of itself, the turns of its nodes, and whether its plan has any action. */
+export type AnnouncedPlan = Unfinished["next"] & {
+  readonly rollout: Rollout;
+  readonly hasWork: boolean;
+};
+
+/**
+ * Prints the plan of a run. No resource of the cluster may be registered before.
+ *
+ * @param name that of the cluster's component.
+ * @param encryptsSecrets see the function of that name.
+ * @throws RunError if the plan refuses the run.
+ */
+export async function announcePlan(
+  name: string,
+  state: StackState,
+  config: ClusterConfig,
+  encryptsSecrets: boolean,
+  keys: KeyChange,
+): Promise<AnnouncedPlan> {
+  const wanted = wantedOf({
+    ...config,
+    secretFiles: (await settle(config.secretFiles)).known?.value,
+    etcdCas:
+      config.etcdAccess &&
+      (await settle(config.etcdAccess.authorities.apply((text) => digestOf(text)))).known?.value,
+    registryFiles: (await settle(registryFilesOf(config))).known?.value,
+    encryptsSecrets,
+    keys,
+    hasOwnCa: hasOwnCa(keys.next),
+    hasChecksums: (release) => Object.keys(etcdChecksumsOf(config.spec, release)).length > 0,
+    isUnknown: hasPlaceholder,
+    now: new Date(),
+  });
+  const { runs } = state;
+  const asked = askedOf(wanted);
+  const unfinished = unfinishedOf(runs, asked);
+  const { plan: planned, rollout, downloaders } = planOf(state, wanted, unfinished);
+  const plan = JSON.parse(withPlaceholdersNamed(JSON.stringify(planned))) as Plan;
+
+  const file = process.env[planFileVariable];
+  const written: WrittenPlan = {
+    ...plan,
+    run: {
+      component: name,
+      rollout,
+      ...(downloaders && { downloads: withAccess(downloaders, config) }),
+    },
+  };
+  if (file) appendFileSync(file, `${JSON.stringify(written)}\n`);
+  if (plan.refusals.length > 0) throw new pulumi.RunError(refusalText(plan));
+  if (!isMocked()) await pulumi.log.info(planText(plan, config.args !== undefined));
+  for (const warning of plan.warnings) void pulumi.log.warn(objectionText(warning));
+  const { next } = unfinishedOf(runs, asked, await unreachable(config, unfinished));
+  return { ...next, rollout, hasWork: plan.actions.length > 0 };
+}
+
+/** Adds what `kubeadm-ha plan --live` needs to reach these hosts. No placeholder may be taken for an address. */
+function withAccess(
+  downloaders: Downloaders,
+  config: ClusterConfig,
+): NonNullable<WrittenPlan["run"]["downloads"]> {
+  const { spec, logins, bastion, args } = config;
+  const isUnknown = (name: string): boolean =>
+    hasPlaceholder(JSON.stringify([logins.get(name), bastion, spec.mirror, spec.registries]));
+  const hosts = new Set([...downloaders.prepared, ...downloaders.withNewPods]);
+  const unknown = [...hosts].filter(isUnknown);
+  return { ...downloaders, unknown, ...(args && { settings: recordOf(config) }) };
+}
+
+/**
+ * The parts that would only run once more, on a host that does not answer. That may be why the last run has failed, and the former file
+ * must not fail for the same reason. A preview contacts no host, and a host behind a jump host cannot be asked.
+ */
+async function unreachable(config: ClusterConfig, { repeated }: Unfinished): Promise<string[]> {
+  if (pulumi.runtime.isDryRun() || config.bastion !== undefined) return [];
+  const { name: first } = firstControlPlaneOf(config.spec);
+  const hostOf = (part: string): string =>
+    [clusterPart, addonsPart].includes(part) ? first : part;
+  const silent = new Set<string>();
+  const ask = async (host: string): Promise<void> => {
+    const login = config.logins.get(host);
+    const patience = { attempts: 2, pause: 1_000, answer: 5_000 };
+    if (login) await untilItAnswers(login, patience).catch(() => silent.add(host));
+  };
+  const away = hostsOf(config.spec).filter(({ maintenance }) => maintenance);
+  const hosts = new Set([...repeated].map(hostOf));
+  await Promise.all([...hosts].filter((host) => !away.some(({ name }) => name === host)).map(ask));
+  for (const host of silent) {
+    void pulumi.log.warn(
+      `${host} does not answer, and may have a part of the changes of the last run, which did not finish\n` +
+        `  fix: when ${host} is back, run \`pulumi up\` again; if it stays down for a while, set \`maintenance: true\` in its entry`,
+    );
+  }
+  return [...repeated].filter((part) => silent.has(hostOf(part)));
+}

@@ -1,0 +1,136 @@
+// The first phases of a run: what refuses it, its plan and its lock, the cluster's keys, and the hosts.
+import type * as pulumi from "@pulumi/pulumi";
+
+import type { ClusterConfig } from "../../../config/clusterConfig";
+import { endpointText } from "../../../config/facts/topology";
+import { Part } from "../../engine/part";
+import { hasPlaceholder } from "../../engine/placeholders";
+import { lockForRun } from "../../lock/runLock";
+import type { KeyChange } from "../../plan/keys/keyChange";
+import { backupSettings } from "../../render/etcd/backup";
+import { clusterSettings } from "../../render/kubernetes/clusterSettings";
+import { endpointMoveOf, type EndpointMove } from "../../state/endpointMove";
+import { lastRestoreId, workersWait } from "../../state/restoreProgress";
+import type { StackState } from "../../state/state";
+import { requireSshForAddons } from "../addons/send";
+import { withFormerKeys, withTrustedKeys } from "../hosts/hostKeys";
+import { Hosts } from "../hosts/hosts";
+import { Settings } from "../hosts/settings";
+import type { Foundation } from "../kubernetes/cluster";
+import { encryptsSecrets } from "../kubernetes/encryption";
+import { adoptedId } from "../pki/adoptedId";
+import { ClusterPki } from "../pki/clusterPki";
+import { refuseOtherEncryptionKey, refuseOtherEtcdOwner } from "../pki/identity";
+import { passKeyGate } from "../pki/keyGate";
+import { keyChangeIn } from "../pki/keyRecord";
+import { announcePlan, type AnnouncedPlan } from "./announce";
+import { refuseRenamedCluster } from "./renamed";
+import { FormatMark, markBeginning } from "./runRecords";
+
+/** A run that the plan has accepted. */
+export interface Run {
+  /** That of the cluster's component. */
+  readonly name: string;
+  readonly parent: pulumi.Resource;
+  /** The stack file, with the host keys that the stack trusts. */
+  readonly config: ClusterConfig;
+  readonly state: StackState;
+  readonly plan: AnnouncedPlan;
+  readonly lock: Awaited<ReturnType<typeof lockForRun>>;
+  readonly keys: KeyChange;
+  /** See the function of this name. */
+  readonly adoptedId: string | undefined;
+  /** See the function of this name. */
+  readonly encryptsSecrets: boolean;
+  /** `undefined` for a cluster whose endpoint has never moved. */
+  readonly move: EndpointMove | undefined;
+  /** What the hosts with etcd know about backups (secret). */
+  readonly backupSettings: pulumi.Output<string>;
+}
+
+/**
+ * Prints the plan, records the settings, and takes the cluster's lock. No host is changed yet.
+ *
+ * @throws RunError if the run must not begin.
+ */
+export async function beginRun(
+  name: string,
+  given: ClusterConfig,
+  state: StackState,
+  parent: pulumi.Resource,
+): Promise<Run> {
+  refuseRenamedCluster(state, given);
+  const adopted = adoptedId(state, given.spec, given.pki);
+  refuseOtherEtcdOwner(state, given.spec.etcd.topology);
+  refuseOtherEncryptionKey(state, given.encryptionKey);
+  const encrypts = encryptsSecrets(state, given.spec, given.encryptionKey !== undefined);
+  const keys = keyChangeIn(state, given, encrypts);
+  const known = withFormerKeys(state, given);
+  const plan = await announcePlan(name, state, known, encrypts, keys);
+  requireSshForAddons(state, given);
+
+  const pinned = { ...known, repeats: plan.begun.repeats, shortensKey: !state.hasOpenSshKey };
+  new FormatMark(name, { parent });
+  new Settings(name, "settings", pinned, { parent });
+  const config = await withTrustedKeys(state, pinned, parent);
+  const lock = await lockForRun(parent, state, config, plan.hasWork);
+  await passKeyGate(state, keys, parent);
+  return {
+    ...{ name, parent, config, state, plan, lock, keys },
+    adoptedId: adopted,
+    encryptsSecrets: encrypts,
+    move: endpointMoveOf(state, config.spec, hasPlaceholder),
+    backupSettings: config.backupCredentials.apply((credentials) =>
+      backupSettings(config.spec.backup, credentials),
+    ),
+  };
+}
+
+/** Registers the cluster's id, its CAs and its credentials. */
+export function createKeys(run: Run): ClusterPki {
+  const { spec, encryptionKey, etcdAccess } = run.config;
+  const args = {
+    clusterName: spec.name,
+    endpoint: endpointText(spec),
+    isMonitored: spec.monitoring !== undefined,
+    encryptsSecrets: run.encryptsSecrets,
+    keys: run.keys.next,
+    encryptionKey,
+    etcdAccess,
+    adoptedId: run.adoptedId,
+    state: run.state,
+  };
+  return new ClusterPki(run.name, args, { parent: run.parent });
+}
+
+/** Checks all hosts, records that the run may change them, and prepares them. */
+export async function prepareHosts(
+  { name, parent, config, state, plan, move }: Run,
+  { clusterId, isAdopted }: ClusterPki,
+): Promise<Hosts> {
+  const hosts = await Hosts.create(name, {
+    config: { ...config, movesEndpoint: move !== undefined },
+    state,
+    clusterId,
+    isAdopted,
+    workersWait: workersWait(state, config.spec, isAdopted),
+    parent,
+  });
+  markBeginning(name, plan.begun, { parent, dependsOn: [hosts.ready] });
+  return hosts;
+}
+
+/** Gathers what all steps of Kubernetes share. Nothing runs on a host for it. */
+export function foundationOf(
+  { name, parent, config, state, move }: Run,
+  parts: Pick<Foundation, "pki" | "hosts" | "etcd" | "endpointReady">,
+): Foundation {
+  const settings = clusterSettings(config.spec, parts.pki.encryptsSecrets);
+  const { effective: spec, kubeadm } = settings;
+  return {
+    ...{ ...parts, name, parent, config, state, move, settings, spec, kubeadm },
+    restoreId: lastRestoreId(state, "check-members", spec.restore),
+    beforeJoins: new Part("ClusterInitialization", name, {}, { parent }),
+    afterJoins: new Part("ClusterVerification", name, {}, { parent }),
+  };
+}

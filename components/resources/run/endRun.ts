@@ -1,0 +1,76 @@
+// The last phases of a run: the backups, the record of its end, and the cluster's outputs.
+import type { remote } from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import { z } from "zod";
+
+import type { After } from "../../engine/command";
+import { ledgerOf } from "../../engine/hooks";
+import { throwPlainly } from "../../engine/plainError";
+import { outputOf } from "../../engine/printed";
+import type { ClientAccess, Health } from "../../state/outputs";
+import { EtcdBackups, type EtcdMember } from "../etcd/etcdBackups";
+import { ClusterPki } from "../pki/clusterPki";
+import type { Run } from "./beginRun";
+import { markEnd } from "./runRecords";
+
+/** What is known of a cluster when all its resources have been registered. */
+export interface Created {
+  readonly kubeconfig: pulumi.Output<string>;
+  readonly health: pulumi.Output<Health>;
+  readonly monitoring: pulumi.Output<ClientAccess> | undefined;
+}
+
+/** Lets etcd's members take snapshots. An existing etcd gets none. @returns all its Commands. */
+export function scheduleBackups(
+  { name, parent, config: { spec } }: Run,
+  members: readonly EtcdMember[],
+  verified: remote.Command,
+): readonly remote.Command[] {
+  const args = { spec, members: spec.etcd.topology === "existing" ? [] : members, verified };
+  return new EtcdBackups(`${name}-backups`, args, { parent }).steps;
+}
+
+/**
+ * Records that the run has ended, and gives the cluster's lock back.
+ *
+ * @param after the last Commands.
+ */
+export function endRun(
+  { parent, config, state, plan, lock }: Run,
+  pki: ClusterPki,
+  verified: remote.Command,
+  after: After,
+): Created {
+  // Pulumi deletes what has left the stack file once the program has ended without an error, also after `--continue-on-error` or `--target`.
+  const isWhole = ledgerOf(parent).close().catch(throwPlainly);
+  const hasEnded = isWhole.catch(() => false);
+  const end = markEnd(state, plan.ended, { parent, after, hasEnded, protect: config.spec.protect });
+  void hasEnded.then((whole) => whole && lock?.endsWith(end));
+  return {
+    // Whatever uses the kubeconfig needs a cluster that works.
+    kubeconfig: pulumi.all([pki.kubeconfig, verified.id]).apply(([text]) => text),
+    health: pulumi.output(isWhole).apply(() => outputOf(verified).apply(parseHealth)),
+    monitoring: pki.monitoringAccess,
+  };
+}
+
+const healthSchema = z.strictObject({
+  nodes: z.int(),
+  controlPlanes: z.int(),
+  etcdMembers: z.int(),
+  podNetwork: z.boolean(),
+  verifiedAt: z.iso.datetime(),
+  unavailable: z.array(z.string()),
+  notChecked: z.array(z.string()).exactOptional(),
+});
+
+/**
+ * Reads what the step `verify` has printed: a line of JSON, and then warnings.
+ *
+ * @throws Error where it is anything else: it becomes a public output.
+ */
+export function parseHealth(printed: string): Health {
+  const parsed = healthSchema.safeParse(JSON.parse(/^\{.*/.exec(printed)?.[0] ?? "null"));
+  if (!parsed.success) throw new Error("the verify step printed something else than its summary");
+  return parsed.data;
+}

@@ -1,0 +1,201 @@
+# Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
+# is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (render/delivery.ts).
+# MAY_DELETE has a line for each object with data that may be pruned.
+: "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}"
+
+# No add-on can have this name.
+METRICS_MARK=metrics.server
+
+# shellcheck disable=SC2016 # These variables are jq's.
+STUB='def stub: . as [$apiVersion, $kind, $namespace, $name] | {$apiVersion, $kind, metadata: {$name, $namespace}};'
+
+main() {
+  local metrics='' metrics_mark name all wanted='' owned='' handed='' UNINSTALLS former_metrics
+  local -a names=() ordinary=() due=() takeovers=()
+  local -A addons=() digests=() packed=() stubs=() asked=() objects=() marks=()
+  read_delivery
+  read_marks
+  metrics_mark=$(printf %s "$METRICS_SERVER" | sha256sum | cut -d ' ' -f 1)
+  [[ -z $METRICS_SERVER ]] || ! is_due "$METRICS_MARK" "$metrics_mark" || metrics=$(objects_in metrics-server "$METRICS_SERVER") || exit
+  for name in "${names[@]}"; do sort_addon "$name"; done
+  all=$(for name in "${due[@]}"; do printf '%s\n' "${objects[$name]}"; done)
+  [[ -z $metrics ]] || refuse_other_metrics_server "$metrics"
+
+  mark_as_stale
+  hand_over_objects "$handed" "$owned"
+  # The webhook of an add-on that was removed because it is broken could refuse all that follows.
+  prune_objects addons "$wanted" '^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicyBinding) '
+  [[ -z $metrics && -n $METRICS_SERVER ]] || install_metrics_server "$metrics"
+  record_objects addons "$owned"
+  HAS_SECRETS=$(has_secrets "$ADDONS") create_namespaces "$all"
+  for name in "${due[@]}"; do
+    ! is_bootstrap "$name" || mark "$name" installing || true
+    AFTER_TAKEOVER=postpone_takeover install_with addons "the add-on $name" "${addons[$name]}" "${objects[$name]}" \
+      apply_manifest addons "the add-on $name" "${objects[$name]}"
+    ! is_bootstrap "$name" || mark "$name" stale || true
+  done
+  prune_objects addons "$wanted"
+  HAS_SECRETS=$(has_secrets "$ADDONS") warn_of_refused_pods "$all"
+  # An add-on may have brought the pod network.
+  [[ -z $metrics ]] || prove_metrics
+  end_takeovers
+  complete_record "$metrics_mark"
+}
+
+# read_delivery: fills the caller's `names`, and for each name `addons`, `digests`, `packed`, `stubs` and `asked`.
+read_delivery() {
+  local lines=() line fields name
+  [[ ! -f $DELIVERY_FILE ]] || mapfile -t lines <"$DELIVERY_FILE"
+  rm -f "$DELIVERY_FILE"
+  for line in "${lines[@]:1}"; do
+    mapfile -t fields < <(jq -rc '.addon.name, .addon, .digest, .isDue' <<<"$line")
+    name=${fields[0]}
+    names+=("$name")
+    addons[$name]=${fields[1]} digests[$name]=${fields[2]} asked[$name]=${fields[3]}
+    packed[$name]=$(jq -r .packed <<<"$line")
+    stubs[$name]=$(jq -c --arg name "$name" "$STUB"' .[] | select(.name == $name).objects[] | stub' <<<"$ADDONS")
+    handed+=$(jq -c "$STUB"' .formerObjects[] | stub' <<<"$line")$'\n'
+  done
+  [[ -n ${lines[0]:-} && $(for name in "${names[@]}"; do echo "${digests[$name]}"; done) == "$(jq -r '.[].digest' <<<"$ADDONS")" ]] ||
+    die "the manifests of this run have not arrived on the host; no add-on was changed" "$RUN_AGAIN"
+  asked[$METRICS_MARK]=$(jq .isMetricsDue <<<"${lines[0]}")
+  # shellcheck disable=SC2034 # uninstall.sh reads it
+  UNINSTALLS=$(jq -r '.uninstalls[]' <<<"${lines[0]}")
+  former_metrics=$(jq -r .formerMetricsMark <<<"${lines[0]}")
+}
+
+read_marks() {
+  local lines name value may_be_renamed=no
+  lines=$(addon_marks) || die "the record of the add-ons cannot be read" "$RUN_AGAIN when the API answers"
+  while read -r name value; do
+    [[ -z $name ]] || marks[$name]=$value
+    [[ $value != stale || " $METRICS_MARK ${names[*]} " == *" $name "* ]] || may_be_renamed=yes
+  done <<<"$lines"
+  # An add-on without a mark may be one that a failed run has touched under another name.
+  [[ $may_be_renamed == no ]] || for name in "${names[@]}"; do : "${marks[$name]:=stale}"; done
+  : "${marks[$METRICS_MARK]:=$former_metrics}"
+}
+
+# is_due NAME MARK: succeeds if the run asks for it, or if a run that has failed has left something else in the cluster.
+is_due() {
+  [[ ${asked[$1]} == true || ${marks[$1]:-$2} != "$2" ]]
+}
+
+# sort_addon NAME: adds its objects to those that are `wanted`, and to those that are `owned` or `handed` to another owner. If it has to be
+# applied, its name goes to `due`, and its whole objects to `objects`.
+sort_addon() {
+  local what="the add-on $1" own only=cat
+  own=${stubs[$1]}$'\n'$(release_objects "$what" "${addons[$1]}")$'\n' || exit
+  wanted+=$own
+  if is_bootstrap "$1"; then
+    handed+=$own
+    [[ ${marks[$1]:-} == installing ]] || is_missing "$what" "${stubs[$1]}" || return 0
+  else
+    owned+=$own
+    ordinary+=("$1")
+    if ! is_due "$1" "${digests[$1]}"; then
+      # Applying metrics-server undoes what an add-on has set in its objects.
+      [[ -n $(of_metrics_server <<<"${stubs[$1]}") ]] || return 0
+      only=of_metrics_server
+    fi
+  fi
+  due+=("$1")
+  own=$(objects_in "$what" "$(unpacked <<<"${packed[$1]}")") || exit
+  objects[$1]=$(placed_objects "${addons[$1]}" <<<"$own" | "$only")
+}
+
+is_bootstrap() {
+  [[ $(jq .bootstrap <<<"${addons[$1]}") == true ]]
+}
+
+# is_missing WHAT OBJECTS: a bootstrap is missing if the cluster has none of its workloads. Its other objects may be left over, or may have
+# been created for it. Without workloads, its objects count but for Namespaces and CRDs, which other add-ons may share.
+is_missing() {
+  local telling found
+  telling=$(jq -cs '[map(select(.kind | IN("Deployment", "StatefulSet", "DaemonSet"))),
+    map(select(.kind | IN("Namespace", "CustomResourceDefinition") | not)), .] | map(select(. != []))[0][]?' <<<"$2")
+  [[ -n $telling ]] || return 1
+  found=$(installed_objects "$telling") || die "cannot find out whether the cluster has $1" "$RUN_AGAIN when the API answers"
+  [[ -z $found ]]
+}
+
+# of_metrics_server < OBJECTS: prints those that this run also applies for metrics-server.
+of_metrics_server() {
+  jq -c --slurpfile own <(printf %s "$metrics") 'select([.kind, .metadata.name] | IN($own[] | [.kind, .metadata.name]))'
+}
+
+# mark_as_stale: after a failure, the next run then applies all that this run may have changed or pruned, also for the former stack file.
+# A webhook that refuses the marks may need one of the add-ons, so only the last write of a run must succeed.
+mark_as_stale() {
+  local name
+  for name in "${!marks[@]}"; do [[ " $METRICS_MARK ${names[*]} " == *" $name "* ]] || marks[$name]=stale; done
+  for name in "${due[@]}"; do is_bootstrap "$name" || marks[$name]=stale; done
+  if [[ -z $metrics && -n $METRICS_SERVER ]]; then mark "$METRICS_MARK" "$metrics_mark"; else mark "$METRICS_MARK" stale; fi || true
+}
+
+# postpone_takeover takes the arguments of end_takeover. Helm keeps its release until all add-ons have succeeded, so that setting the stack
+# file back after a failure deletes none of its objects.
+postpone_takeover() {
+  takeovers+=("$@")
+}
+
+end_takeovers() {
+  local at
+  ((${#takeovers[@]} > 0)) || return 0
+  for ((at = 0; at < ${#takeovers[@]}; at += 5)); do end_takeover "${takeovers[@]:at:5}"; done
+  hand_over_objects "$handed" "$owned"
+  prune_objects addons "$wanted"
+}
+
+# hand_over_objects OBJECTS OWNED: takes the objects of the bootstraps out of the record, so that no run prunes them.
+hand_over_objects() {
+  local leaving recorded rest
+  leaving=$(object_lines "$1" | without_lines "$(object_lines "$2")")
+  [[ -n $leaving ]] || return 0
+  recorded=$(recorded_objects addons)
+  rest=$(without_lines "$leaving" <<<"$recorded")
+  [[ $rest == "$recorded" ]] || write_cluster_record objects.addons "$rest"
+}
+
+# mark NAME MARK: writes the caller's other `marks`, too.
+mark() {
+  local name
+  marks[$1]=$2
+  for name in "${!marks[@]}"; do [[ -z ${marks[$name]} ]] || echo "$name ${marks[$name]}"; done | write_marks
+}
+
+# complete_record METRICS-MARK: forgets the bootstraps and the add-ons that have left, and stores the manifests that the cluster lacks.
+# These include that of an unchanged add-on that was renamed, or that an earlier release has applied.
+complete_record() {
+  local name
+  for name in "${!marks[@]}"; do [[ " ${ordinary[*]} " == *" $name "* ]] || marks[$name]=''; done
+  for name in "${ordinary[@]}"; do
+    [[ ${marks[$name]:-} == "${digests[$name]}" ]] || until_written store_manifest "$name" "${packed[$name]}"
+    marks[$name]=${digests[$name]}
+  done
+  until_written mark "$METRICS_MARK" "$1"
+  forget_manifests "${ordinary[@]}"
+}
+
+# create_namespaces OBJECTS: creates the missing Namespaces of the due add-ons, because an earlier add-on may need that of a later one. An
+# add-on's `namespace` that no manifest has is not recorded, and so is never pruned. A failure is left to the add-on that needs the
+# Namespace: an earlier one may repair the webhook that refuses it.
+create_namespaces() {
+  local existing missing name
+  existing=$(kube get namespaces -o 'jsonpath={range .items[*]}{.metadata.name}{"\n"}{end}')
+  missing=$(jq -c --rawfile existing <(printf %s "$existing") \
+    'select(.kind == "Namespace" and (.metadata.name | IN($existing | split("\n")[]) | not))' <<<"$1")
+  if [[ $HAS_SECRETS == no ]]; then attempt apply_part addons first "$missing"; else apply_part addons first "$missing" &>/dev/null || true; fi
+  existing+=$'\n'$(jq -r .metadata.name <<<"$missing")
+  for name in $(jq -r '[.[] | select(.name | IN($ARGS.positional[])).namespace | values] | unique[]' --args "${due[@]}" <<<"$ADDONS" |
+    without_lines "$existing"); do
+    attempt kube create namespace "$name"
+  done
+}
+
+# install_metrics_server OBJECTS: without objects it removes it.
+install_metrics_server() {
+  record_objects metrics-server "$1"
+  apply_manifest metrics-server metrics-server "$1"
+  prune_objects metrics-server "$1"
+}

@@ -1,0 +1,89 @@
+# Asks the API server what applying the manifests again would change, for `kubeadm-ha drift`. In a dry run it stores nothing. The step
+# brings its own program, so it also works with the scripts of an earlier release. APPLIED_MANIFESTS is a list in JSON, with the field `manager`
+# of each, its `manifest` or the `addon` whose manifest the cluster keeps, and perhaps its `namespace`. It prints `unknown`, a tab and the
+# position of each manifest that the cluster has lost. For each object it prints `object`, a tab, and a line of JSON
+# (cli/commands/drift/objectAnswer.ts). That line may have the values of a Secret, so it must never be shown or logged.
+: "${HOST_NAME:?}" "${APPLIED_MANIFESTS:?}"
+
+export WITHOUT_LOCK=yes FINAL_ERRORS='is invalid|denied'
+
+# shellcheck disable=SC2016 # These variables are jq's.
+ANSWER_FUNCTIONS=$OBJECT_FUNCTIONS'
+  def among($index): $index[entry] // $index[entry("-")];
+  def answer($more): "object\t\({$source, apiVersion, kind, name: .metadata.name, namespace: .metadata.namespace} + $more)";'
+
+main() {
+  local SOURCE MANAGER source manifest objects
+  require_answer
+  for SOURCE in $(jq 'keys[]' <<<"$APPLIED_MANIFESTS"); do
+    source=$(jq -c ".[$SOURCE]" <<<"$APPLIED_MANIFESTS")
+    MANAGER=$(jq -r .manager <<<"$source")
+    manifest=$(jq -r '.manifest // ""' <<<"$source")
+    if [[ -z $manifest ]] && ! manifest=$(stored_manifest "$(jq -r .addon <<<"$source")"); then
+      require_answer
+      printf 'unknown\t%s\n' "$SOURCE"
+      continue
+    fi
+    objects=$(lasting_objects "$source" "$manifest") || exit
+    [[ -z $objects ]] || compare_objects "$objects"
+  done
+}
+
+require_answer() {
+  local said
+  said=$(kube get --raw /api/v1/namespaces/kube-system 2>&1 >/dev/null) ||
+    die "the Kubernetes API does not answer: ${said##*$'\n'}" "repair what \`kubeadm-ha status\` reports, then try again"
+}
+
+# lasting_objects SOURCE MANIFEST: prints its objects without those that may be gone for a good reason: Helm's hooks, and Jobs that expire.
+lasting_objects() {
+  local objects
+  objects=$(objects_in "the last run" "$2") || return 1
+  jq -c --arg namespace "$(jq -r '.namespace // "default"' <<<"$1")" '
+    select(.metadata.annotations["helm.sh/hook"] or (.kind == "Job" and .spec.ttlSecondsAfterFinished) | not)
+    | if (.metadata.namespace // "") == "" then .metadata.namespace = $namespace else . end' <<<"$objects"
+}
+
+# compare_objects OBJECTS: kubectl prints no object if the API refuses one of them, so the list is halved until that object is found. The
+# API's words may quote the object, and are not printed.
+compare_objects() {
+  local said half reason=failed
+  if { said=$(dry_run_answers "$1" 2>&1 >&3); } 3>&1; then return; fi
+  require_answer
+  half=$(($(wc -l <<<"$1") / 2))
+  if ((half > 0)); then
+    compare_objects "$(sed -n "1,${half}p" <<<"$1")"
+    compare_objects "$(sed "1,${half}d" <<<"$1")"
+    return
+  fi
+  # The run has then applied it on the client (fields.sh).
+  if [[ $said =~ $REFUSED_ON_SERVER ]] && { said=$(dry_run_answers "$1" on-client 2>&1 >&3); } 3>&1; then return; fi
+  case $said in
+    *"failed calling webhook"* | *"conversion webhook"*) reason=webhook ;;
+    *"denied the request"* | *"denied request"*) reason=denied ;;
+    *"is invalid"*) reason=invalid ;;
+  esac
+  jq -r --argjson source "$SOURCE" --arg result "$reason" "$ANSWER_FUNCTIONS"' answer({$result})' <<<"$1"
+}
+
+# dry_run_answers OBJECTS [on-client]: prints the answers for all of them, or fails without any. An object that is being deleted counts as
+# missing. The annotation of the owner stays as it is, because users may remove or set it.
+dry_run_answers() {
+  local live existing applied='' side=(--server-side --force-conflicts)
+  [[ -z ${2:-} ]] || side=()
+  live=$(installed_objects "$1" 'select(.metadata.deletionTimestamp | not)') || return 1
+  existing=$(jq -cn --argjson source "$SOURCE" --arg key "$OWNER_ANNOTATION" --slurpfile live <(printf %s "$live") "$ANSWER_FUNCTIONS"'
+    INDEX($live[]; installed_entry) as $index | inputs | (among($index) | values | owner) as $owner
+    | if $owner then .metadata.annotations[$key] = $owner else del(.metadata.annotations[$key]) end' <<<"$1") || return 1
+  if [[ -n $existing ]]; then
+    applied=$(kube apply "${side[@]}" "--field-manager=$MANAGER" --dry-run=server --validate=false \
+      --show-managed-fields -o json -f - <<<"$existing" | jq -c '.items[]? // .') || return 1
+  fi
+  jq -rn --argjson source "$SOURCE" --slurpfile live <(printf %s "$live") --slurpfile applied <(printf %s "$applied") "$ANSWER_FUNCTIONS"'
+    INDEX($live[]; installed_entry) as $before | INDEX($applied[]; installed_entry) as $after
+    | def without_copy: del(.metadata.annotations["'"$LAST_APPLIED"'"]) | del(.metadata.annotations | select(. == {}));
+    inputs | (among($before) | without_copy) as $live | (among($after) | without_copy) as $applied
+    | answer(if $live == null then {result: "missing"}
+      elif [$live, $applied | del(.metadata.managedFields)] | .[0] == .[1] then {result: "same"}
+      else {result: "different", $live, $applied} end)' <<<"$1"
+}

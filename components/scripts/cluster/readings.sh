@@ -1,0 +1,156 @@
+# What `kubeadm-ha status` and the metrics read from the API server on this host. Each function prints a line of JSON (cli/commands/status/facts.ts):
+# the reading, or that it is slow if there is no answer within READ_SECONDS. After an error it prints nothing. They use curl, which starts
+# much faster than kubectl. Times are ages in seconds, by this host's clock.
+
+# read_lists READING FILTER PATH...: gives the items of all these lists to jq's FILTER.
+read_lists() {
+  local input
+  [[ -v READINGS ]] || {
+    read_together read_lists "$@"
+    return
+  }
+  exec {input}< <(fetch_lists "${@:3}")
+  READ_INPUTS+=(--slurpfile "$1" "/dev/fd/$input")
+  READINGS+=", (\$$1 | reading(\"$1\"; $2))"
+}
+
+# read_together COMMAND...: the command's calls of read_lists ask at the same time, and share one jq, whose start takes longer than a request.
+read_together() {
+  local READINGS=empty READ_INPUTS=() READ_CERTIFICATE READ_KEY
+  [[ -f $ADMIN_CONF ]] || return 0
+  READ_CERTIFICATE=$(admin_credential certificate) READ_KEY=$(admin_credential key)
+  "$@"
+  TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
+    def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
+    '"$READINGS" 2>>"$LOG" || true
+}
+
+# fetch_lists PATH...: prints all these lists, or "slow", or nothing. The key comes through a pipe and can only be read once, so all requests
+# share one connection.
+fetch_lists() {
+  local found status=0
+  found=$(timeout "${READ_SECONDS:-2}" curl -gsf --fail-early --compressed --cacert "$PKI/ca.crt" --cert <(echo "$READ_CERTIFICATE") \
+    --key <(echo "$READ_KEY") "${@/#/${SERVER:-https://$ADDRESS:6443}}" || exit) || status=$?
+  case $status in
+    # Anything but JSON would end the jq that all readings share.
+    0) [[ $found != '{'* ]] || printf '%s\n' "$found" ;;
+    124) echo '"slow"' ;;
+  esac
+}
+
+admin_credential() {
+  sed -n "s/^ *client-$1-data: //p" "$ADMIN_CONF" | base64 -d
+}
+
+# Unlike the others, this one goes through the load balancer: an answer shows that the API is available to its clients. With flannel,
+# the same list has the addresses for reach_pods: a node's end of the tunnel has the first address of its pod subnet,
+# in each family.
+read_nodes() {
+  local server found nodes
+  server=$(sed -n 's/^ *server: //p' "$ADMIN_CONF" 2>>"$LOG") || true
+  found=$(SERVER=$server read_lists nodes '{nodes: map({
+    name: .metadata.name,
+    version: .status.nodeInfo.kubeletVersion,
+    ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")}
+    + if any(.status.conditions[]?; .type == "NetworkUnavailable" and .status == "True") then {networkUnavailable: true} else {} end
+    + ([.status.conditions[]? | select(.status == "True").type | select(IN("DiskPressure", "MemoryPressure", "PIDPressure"))]
+      | if length > 0 then {pressure: .} else {} end)
+    + ([(select(.spec.unschedulable) | "cordoned"), (.spec.taints[]? | select(.effect != "PreferNoSchedule") | "taint \(.key)")]
+      | if length > 0 then {closedBy: .[0]} else {} end))},
+    (.[] | select(.metadata.annotations["flannel.alpha.coreos.com/backend-type"] == "vxlan" and .spec.podCIDR)
+      | "\(.metadata.name) \(.spec.podCIDR, (select(.metadata.annotations["flannel.alpha.coreos.com/backend-v6-data"]).spec.podCIDRs[1] | values)
+        | split("/")[0])")' /api/v1/nodes)
+  nodes=${found%%$'\n'*} server=${server#https://}
+  # An endpoint that accepts no connection is not slow, but away.
+  if [[ $nodes == '{"slow"'* ]] && ! tcp_open "${server%:*}" "${server##*:}"; then return 0; fi
+  printf '%s\n' "$nodes"
+  if [[ $nodes == '{"nodes"'* ]] && runs_flannel; then reach_pods "${found#"$nodes"}"; fi
+}
+
+# read_system_pods [NAMESPACE/pods?labelSelector=SELECTOR...]: prints the pods of the control plane, CoreDNS, kube-proxy, the known pod
+# networks, and these lists. The restarts are those of the container that has the most. Version 0 is read from the API server's memory, not
+# from etcd.
+read_system_pods() {
+  local lists=('kube-system/pods?labelSelector='{'tier%3Dcontrol-plane','k8s-app+in+(kube-dns,kube-proxy)'}
+    "${NETWORK_POD_LISTS[@]}" "$@")
+  lists=("${lists[@]/#//api/v1/namespaces/}")
+  # shellcheck disable=SC2016 # These variables are jq's.
+  read_lists pods '{pods: map(select(.metadata.deletionTimestamp == null and .status.phase != "Failed" and .status.phase != "Succeeded")
+    | [(.status.initContainerStatuses[]? | select(.state.terminated.exitCode != 0)), .status.containerStatuses[]?] as $all
+    | ($all | max_by(.restartCount)) as $one | .metadata as $m | {
+      name: "\($m.namespace)/\($m.name)",
+      app: (($m.labels["k8s-app"] | select(. == "kube-dns")) // ($m.ownerReferences[0] | select(.kind == "DaemonSet").name)
+        // $m.labels.component),
+      node: .spec.nodeName,
+      ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"),
+      waitsFor: [$all[].state.waiting.reason | values][0],
+      restarts: ($one.restartCount // 0),
+      runsFor: ($one.state.running.startedAt | age),
+      ranFor: ($one.lastState.terminated | if .startedAt and .finishedAt then (.startedAt | age) - (.finishedAt | age) else null end)
+    }) | unique_by(.name)}' "${lists[@]/%/"&resourceVersion=0"}"
+}
+
+# read_waiting_pods: prints the pods that the scheduler has not looked at: it gives a condition even to one that it cannot place. Pods that
+# wait for a gate, a device or their group are left out, because it skips those on purpose. It also prints the ordinary pods that the
+# scheduler cannot place: those that tolerate no other taints than the ones that Kubernetes itself sets on a node in trouble.
+read_waiting_pods() {
+  read_lists waitingPods '{waitingPods: map(select(.metadata.deletionTimestamp == null and all(.status.conditions[]?; .type != "PodScheduled")
+    and (.spec | .schedulerName == "default-scheduler" and ((.schedulingGates // .resourceClaims // .schedulingGroup // .workloadRef) | not)))
+    | {name: "\(.metadata.namespace)/\(.metadata.name)", age: (.metadata.creationTimestamp | age)}),
+    unplacedPods: map(select(.metadata.deletionTimestamp == null and .metadata.ownerReferences[0].kind != "DaemonSet"
+      and any(.status.conditions[]?; .type == "PodScheduled" and .reason == "Unschedulable")
+      and all(.spec.tolerations[]?; .key // "" | startswith("node.kubernetes.io/"))) | "\(.metadata.namespace)/\(.metadata.name)")}' \
+    '/api/v1/pods?fieldSelector=spec.nodeName%3D,status.phase%3DPending&resourceVersion=0'
+}
+
+read_leases() {
+  read_lists leases '{leases: map({name: .metadata.name, age: (.spec.renewTime | age), seconds: .spec.leaseDurationSeconds}
+    + if .metadata.name == "kubeadm-ha" then {holder: .spec.holderIdentity, since: .spec.acquireTime} else {} end)}' \
+    /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
+}
+
+# read_unavailable_apis: prints the APIServices that are not available, since when, and why.
+read_unavailable_apis() {
+  # shellcheck disable=SC2016 # This variable is jq's.
+  read_lists unavailableApis '{unavailableApis: map(.metadata.name as $name | .status.conditions[]? | select(.type == "Available" and .status != "True")
+    | {name: $name, age: (.lastTransitionTime | age // 0), why: (.message // .reason // "" | gsub("[^ -~]"; " ")[:300])})}' \
+    '/apis/apiregistration.k8s.io/v1/apiservices?resourceVersion=0'
+}
+
+# Each kubelet writes an event when it starts.
+read_kubelet_starts() {
+  read_lists kubeletStarts '{kubeletStarts: group_by(.involvedObject.name)
+    | map({key: .[0].involvedObject.name, value: map(.metadata.creationTimestamp | age) | sort[:4]}) | from_entries}' \
+    '/api/v1/namespaces/default/events?fieldSelector=reason%3DStarting,source%3Dkubelet'
+}
+
+# read_unapproved: prints the nodes whose kubelets have been asking for a serving certificate in vain. A kubelet asks weeks before the old one
+# expires, and again every 15 minutes.
+read_unapproved() {
+  approves_kubelets || return 0
+  read_lists unapprovedKubelets '{unapprovedKubelets: (map({user: .spec.username, age: (.metadata.creationTimestamp | age), issued: (.status.certificate != null)}
+    | select(.age < 1200)) | group_by(.user) | map(select((min_by(.age).issued | not) and any(.[]; .age > 120 and (.issued | not)))[0].user
+    | ltrimstr("system:node:")))}' "$SERVING_REQUESTS"
+}
+
+# read_kubelets NAMES: prints the HTTP status with which each kubelet answers this API server, or 0 without an answer. Parallel connections
+# need a key in a file, so it uses the API server's own for kubelets, which may use the proxy. curl writes to standard error, which is not
+# buffered, so the answers so far survive the time limit.
+read_kubelets() {
+  local client=/etc/kubernetes/pki/apiserver-kubelet-client seconds=${READ_SECONDS:-2}
+  { timeout $((seconds + 1)) curl -s --no-progress-meter -m "$seconds" --parallel --parallel-max 32 --cacert "$PKI/ca.crt" --cert "$client.crt" --key "$client.key" \
+    -w '%{stderr}%{url_effective}/%{http_code}\n' "https://$ADDRESS:6443/api/v1/nodes/{$(xargs <<<"$1" | tr ' ' ,)}/proxy/healthz" >/dev/null || true; } 2>&1 |
+    awk -F / 'NF == 10 { all = all comma "\"" $7 "\":" $10 + 0; comma = "," } END { if (all) print "{\"kubelets\":{" all "}}" }'
+}
+
+# read_key_replacement: prints what end-key-change has recorded, and the pods with a container that may depend on an old key: one that
+# started before the recorded time, in a pod with a token. The ConfigMap is the only item that has data.
+read_key_replacement() {
+  # shellcheck disable=SC2016 # This variable is jq's.
+  read_lists keyReplacement "$TOKEN_SINCE"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {
+    phase: ($record.phase // "none"), keys: ($record.keys // []),
+    pods: map(select($record.podsBefore and .metadata.deletionTimestamp == null and (token_since | . != null and . < $record.podsBefore))
+      | "\(.metadata.namespace)/\(.metadata.name)")}}' \
+    '/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dkubeadm-ha' \
+    '/api/v1/pods?fieldSelector=status.phase%3DRunning&resourceVersion=0'
+}

@@ -1,0 +1,94 @@
+# What pod networks and kube-proxy have in the cluster and on a node. The arrays NETWORK_* describe all pod networks that kubeadm-ha knows.
+# They are appended to this file when it is installed (components/programs/networkVariables.ts).
+
+# Whether the spec of a pod belongs to a pod network, whoever has installed it. Calico, Cilium, Multus and their like all put their plugin or
+# its configuration on the host.
+# shellcheck disable=SC2034 # steps use it
+INSTALLS_CNI='def installs_cni: any(.volumes[]?.hostPath.path | values; test("^/(etc|opt)/cni(/|$)"));'
+
+# network_daemons: prints the installed DaemonSets that Services and the pod network need on each node, as NAMESPACE/NAME.
+network_daemons() {
+  local daemon found
+  found=$(kube get daemonsets -A -o 'jsonpath={range .items[*]} {.metadata.namespace}/{.metadata.name}{end}') || return 1
+  for daemon in kube-system/kube-proxy "${NETWORK_DAEMONS[@]}"; do
+    [[ " $found " != *" $daemon "* ]] || is_left_to_user "$daemon" || printf '%s\n' "$daemon"
+  done
+}
+
+# is_left_to_user NAMESPACE/NAME: succeeds for a DaemonSet that the user has installed, of a network that kubeadm-ha then leaves alone.
+is_left_to_user() {
+  local annotations
+  [[ " ${NETWORK_DAEMONS_LEFT_TO_USER[*]} " == *" $1 "* ]] || return 1
+  annotations=$(kube -n "${1%/*}" get daemonset "${1#*/}" --ignore-not-found -o 'jsonpath={.spec.template.metadata.annotations}') ||
+    die "the API does not answer for the DaemonSet $1" "$RUN_AGAIN"
+  [[ $annotations != *kubeadm-ha/configuration* ]]
+}
+
+# reset_network: removes what holds or leads to the addresses of pods. No pod may run any more.
+reset_network() {
+  local folder
+  remove_programs
+  remove_routes
+  remove_links
+  # These go last, because they tell remove_routes which network has run here.
+  for folder in "${NETWORK_ADDRESS_FOLDERS[@]}"; do
+    # Cilium and Calico mount the host's tree of cgroups in theirs.
+    unmount_below "$folder/"
+    attempt rm -rf --one-file-system "$folder"
+  done
+}
+
+# remove_network: also removes the firewall rules.
+remove_network() {
+  reset_network
+  remove_chains
+  remove_sets
+  remove_tables
+}
+
+# any_of TEXT...: prints a regular expression that matches each of these.
+any_of() {
+  local IFS='|'
+  printf '(%s)' "$*"
+}
+
+link_names() {
+  ip -brief link show | sed 's/[@ ].*//'
+}
+
+remove_links() {
+  local link
+  for link in $(link_names | grep -xE "$(any_of "${NETWORK_LINKS[@]}" kube-ipvs0)" || true); do
+    # One end of a pair goes with the other.
+    ip link delete "$link" 2>>"$LOG" || true
+  done
+}
+
+# remove_programs: detaches BPF programs from interfaces and cgroups, which for most of them means deleting a pin. A program without its
+# maps drops all packets, so the pins stay if a filter does.
+remove_programs() {
+  local link pattern
+  for link in $(link_names | grep -vxE "$(any_of "${NETWORK_LINKS[@]}")" || true); do
+    remove_filters "$link" 2>>"$LOG" || {
+      note "a filter of $link cannot be removed: the pod network's BPF programs stay until the next boot"
+      return 0
+    }
+  done
+  for pattern in "${NETWORK_PINS[@]}"; do
+    { compgen -G "$pattern" || true; } | attempt xargs -r rm -rf
+  done
+  rmdir /sys/fs/bpf/tc{/globals,} 2>/dev/null || true
+}
+
+# remove_filters INTERFACE: the filters of other programs stay.
+remove_filters() {
+  local side filter removed=no
+  for side in ingress egress; do
+    while read -ra filter; do
+      tc filter delete dev "$1" "$side" "${filter[@]}" bpf || return 1
+      removed=yes
+    done < <(tc filter show dev "$1" "$side" |
+      sed -nE "s/^filter (protocol \S+ pref \S+) bpf (chain \S+ handle \S+) $(any_of "${NETWORK_FILTER_PREFIXES[@]}").*/\1 \2/p" || true)
+  done
+  [[ $removed == no || -n $(tc filter show dev "$1" ingress)$(tc filter show dev "$1" egress) ]] || attempt tc qdisc delete dev "$1" clsact
+}

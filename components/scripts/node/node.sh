@@ -1,0 +1,108 @@
+# What the steps of every node share: access to the API, kubeadm.
+
+# The join credential; its path is also in kubeadm's configuration (components/render/kubernetes/kubeadm.ts).
+JOIN_CONF=$STATE/join.conf
+# This file has the cluster's id once this host is a member.
+JOINED_FILE=$STATE/joined
+# This file says that etcd is the user's. A member may run on this very node, so /var/lib/etcd is not ours.
+USERS_ETCD=$STATE/existing-etcd
+# What prepare-node has downloaded for the upgrade of a member's kubelet.
+KUBELET_PACKAGES=$STATE/kubelet-packages
+# Its name sorts after 99-sysctl.conf, which is Debian 12's /etc/sysctl.conf.
+SYSCTLS=/etc/sysctl.d/99-zz-kubeadm-ha.conf
+TMPFILES=/etc/tmpfiles.d/kubeadm-ha.conf
+RESOLV_CONF=/run/systemd/resolve/resolv.conf
+KUBELET_MOUNTS=/etc/systemd/system/kubelet.service.d/kubeadm-ha.conf
+# kubectl would otherwise leave its discovery cache in root's home.
+export KUBECACHEDIR=/run/kubeadm-ha/kubectl
+# ctr 2 would repeat these warnings at every call, where they hide its errors.
+export CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true
+
+# The kubelet renews it while it runs.
+KUBELET_CERTIFICATE=/var/lib/kubelet/pki/kubelet-client-current.pem
+
+kubelet_certificate_expired() {
+  [[ -f $KUBELET_CERTIFICATE ]] && ! openssl x509 -noout -checkend 0 -in "$KUBELET_CERTIFICATE" >>"$LOG" 2>&1
+}
+
+# mode_of_copy PATH: prints the mode of a key or a certificate in kubeadm's folder. The user's etcd may run on this host, and read its CA there.
+mode_of_copy() {
+  if [[ $1 == */pki/etcd/ca.crt && -f $USERS_ETCD ]]; then echo 644; else echo 600; fi
+}
+
+# is_set_up: succeeds if kubeadm has configured the kubelet. It looks at both files, because the disk with the kubelet's folder may have
+# been replaced.
+is_set_up() {
+  [[ -e /etc/kubernetes/kubelet.conf && -e /var/lib/kubelet/config.yaml ]]
+}
+
+# joined_before: is this host a member?
+joined_before() {
+  contains "$JOINED_FILE" "$CLUSTER_ID"
+}
+
+# Errors of API servers that are starting or stopping, and of load balancers in front of them. nginx has no health check that would
+# keep requests away from these.
+UNREADY='orbidden|authorized|credentials|unable to handle|was refused|reset by|EOF|GOAWAY|handshake'
+
+# retry_api COMMAND...: repeats the command while it fails because an API server is not ready, for up to 20 s from its first failure.
+retry_api() {
+  local begin='' input='' said
+  [[ ${!#} != - ]] || input=$(cat)
+  until { said=$("$@" 2>&1 >&3 <<<"$input"); } 3>&1; do
+    begin=${begin:-$SECONDS}
+    # A caller may name more errors that are final in FINAL_ERRORS.
+    if [[ ! $said =~ $UNREADY || $said =~ ${FINAL_ERRORS:-^$} ]] || ((SECONDS - begin >= 20)); then
+      printf '%s\n' "$said" >&2
+      return 1
+    fi
+    sleep 0.3
+  done
+  waited "${begin:-$SECONDS}" "an API server"
+  [[ -z $said ]] || printf '%s\n' "$said" >&2
+}
+
+# kube ARGUMENTS...: runs kubectl with this host's credential. On a control plane that is the administrator's (cluster.sh). On a worker it
+# is the kubelet's, with the further rights of components/render/kubernetes/addonParameters.ts.
+kube() {
+  retry_api kubectl --kubeconfig "${ADMIN_CONF:-/etc/kubernetes/kubelet.conf}" --request-timeout=20s "$@"
+}
+
+# api_answers HOST:PORT PATH: does an API server of this cluster (by its CA) answer 200 within API_SECONDS?
+api_answers() {
+  [[ $(curl -s -o /dev/null -m "${API_SECONDS:-3}" -w '%{http_code}' --cacert "$PKI/ca.crt" "https://$1$2") == 200 ]]
+}
+
+# kubeadm_images: prints the images of the wanted version.
+kubeadm_images() {
+  if [[ -n ${LISTED_IMAGES:-} ]]; then
+    printf '%s\n' "$LISTED_IMAGES"
+  else
+    kubeadm config images list --config /dev/stdin <<<"$KUBEADM_CONFIG" 2>>"$LOG"
+  fi
+}
+
+# remember_images: lets kubeadm_images answer without kubeadm, in a step that changes neither kubeadm nor KUBEADM_CONFIG from then on.
+remember_images() {
+  LISTED_IMAGES=$(kubeadm_images) || LISTED_IMAGES=''
+}
+
+# reset_kubeadm: undoes a kubeadm run on this host without contacting the cluster. Without the administrator's kubeconfig
+# `kubeadm reset` removes no etcd member and does not wait for one.
+reset_kubeadm() {
+  systemctl stop kubelet 2>>"$LOG" || true
+  rm -f /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf
+  reset_with run_logged
+  if [[ -d /var/lib/etcd && ! -f $USERS_ETCD ]]; then find -H /var/lib/etcd -mindepth 1 -delete; fi
+  # The next Node may get other pod addresses, and a bridge keeps its old one: no pod would start.
+  reset_network
+  forget_work_after_reset
+  rm -rf "$BASELINES/update"
+}
+
+# reset_with RUNNER: runs `kubeadm reset`. Where it finds no cluster's settings, one of its phases empties /var/lib/etcd.
+reset_with() {
+  local skipped=()
+  [[ ! -f $USERS_ETCD ]] || skipped=(--skip-phases=remove-etcd-member)
+  "$1" kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock "${skipped[@]}"
+}

@@ -1,0 +1,61 @@
+// Finds the members of etcd that must run a later patch release before they get the next minor version
+// (docs/develop/design.md#etcd-between-minor-versions).
+import { intermediateBefore, intermediateBetween } from "../../config/facts/etcdReleases";
+import { stackedEtcdRelease } from "../../config/facts/kubeadmImages";
+import { etcdMembersOf, etcdVersionOf } from "../../config/facts/topology";
+import type { Spec } from "../../config/schema/spec";
+import { isTree } from "../../config/tree";
+import { loadYamlDocuments } from "../../config/yaml";
+import type { StackState } from "./state";
+
+/** An intermediate release, and the members that have a step for it. */
+export interface IntermediateEtcd {
+  readonly release: string;
+  /** The members that still need the release. */
+  readonly waiting: readonly string[];
+  /** Also those whose step has run. They keep it, so that the run after an upgrade has no changes. */
+  readonly hosts: readonly string[];
+}
+
+/** The release of etcd that a stack file asks for; `undefined` for an existing etcd, and for an image whose tag is no version. */
+export function wantedEtcdRelease(spec: Spec): string | undefined {
+  const { etcd, kubernetes } = spec;
+  if (etcd.topology === "existing") return undefined;
+  return etcd.topology === "external"
+    ? etcdVersionOf(spec, etcd)
+    : stackedEtcdRelease(kubernetes.version, kubernetes.cluster);
+}
+
+/** @returns `undefined` if no member has such a step. */
+export function intermediateEtcd(state: StackState, spec: Spec): IntermediateEtcd | undefined {
+  const wanted = wantedEtcdRelease(spec);
+  const release = wanted === undefined ? undefined : intermediateBefore(wanted);
+  if (wanted === undefined || release === undefined) return undefined;
+  const hasRun = (host: string): boolean =>
+    state.applied(`${host}-intermediate-etcd`)?.INTERMEDIATE_ETCD === release;
+  const isBehind = (host: string): boolean => {
+    const applied = appliedRelease(state, spec, host);
+    return applied !== undefined && intermediateBetween(applied, wanted) !== undefined;
+  };
+  const members = etcdMembersOf(spec).map(({ name }) => name);
+  const hosts = members.filter((host) => hasRun(host) || isBehind(host));
+  if (hosts.length === 0) return undefined;
+  return { release, hosts, waiting: hosts.filter((host) => !hasRun(host)) };
+}
+
+/** The intermediate release of etcd that the next run with these settings installs; `undefined` if there is none. */
+export function pendingIntermediate(state: StackState, spec: Spec): string | undefined {
+  const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
+  return waiting.length > 0 ? release : undefined;
+}
+
+/** The release that a member's last update or join has given it. */
+function appliedRelease(state: StackState, { etcd }: Spec, host: string): string | undefined {
+  if (etcd.topology === "external") return state.applied(`${host}-join`)?.ETCD_VERSION;
+  const { KUBERNETES_VERSION: version, KUBEADM_CONFIG = "" } =
+    state.applied(`${host}-update`) ?? {};
+  if (version === undefined) return undefined;
+  const documents = loadYamlDocuments(KUBEADM_CONFIG).filter(isTree);
+  const cluster = documents.find(({ kind }) => kind === "ClusterConfiguration");
+  return stackedEtcdRelease(version, cluster ?? {});
+}

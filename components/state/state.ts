@@ -1,0 +1,233 @@
+// What a stack has. A Command's outputs repeat the input of its last run that succeeded, so the state tells what was applied, step by
+// step, and not what was only asked for. That also holds for the state of an earlier release.
+// The commands read states too, so this file must not load Pulumi's library.
+import type { SshLogin } from "../../config/facts/logins";
+import type { Role } from "../../config/facts/topology";
+import {
+  pinsIn,
+  recordIn,
+  type RecordedMachine,
+  type SettingsRecord,
+} from "../../config/sources/settingsRecord";
+import type { CommandName, ParameterName, Step, StepNamed } from "../steps/steps";
+import { readAssignments } from "../text/assignments";
+import type { Surroundings } from "./surroundings";
+
+/** The parameters of these steps in a state. Any may be missing, because an earlier release may have run the step. */
+export type Applied<S extends Step> = Readonly<Partial<Record<ParameterName<S>, string>>>;
+
+/** The parameters of a control plane's or a worker's update. */
+export type NodeUpdate = Applied<"update-control-plane" | "update-worker">;
+
+/** Reads the parameters of a Command. Its name decides which parameters the result can have. */
+type Read = <Name extends CommandName>(command: Name) => Applied<StepNamed<Name>> | undefined;
+
+/** The outputs of a resource. */
+export type Outputs = Readonly<Record<string, unknown>>;
+
+/** The outputs of a stack's resources, by their logical names. */
+export type Resources = ReadonlyMap<string, Outputs>;
+
+/** What a run has asked of each part: of each host by its name, of the cluster as a whole, and of the add-ons. */
+export interface RunRecord {
+  /** A digest of the settings that concern the part. */
+  readonly asked: Readonly<Record<string, string>>;
+  /** The steps of these parts have this number as a parameter. A new number makes them run again. */
+  readonly repeats: Readonly<Record<string, number>>;
+  /** The highest number so far. */
+  readonly count: number;
+}
+
+/** The records of the last run that has begun to change hosts, and of the last run that has ended. Earlier releases have neither. */
+export interface Runs {
+  readonly begun: RunRecord | undefined;
+  readonly ended: RunRecord | undefined;
+}
+
+/** A host that the stack cleans when its entry leaves the stack file. */
+export interface StackHost {
+  readonly name: string;
+  readonly role: Role;
+  /** Whether it has joined Kubernetes or etcd, or serves as a load balancer. */
+  readonly isMember: boolean;
+  /** The machine that has joined under this name; `undefined` if none has. */
+  readonly machine: KnownMachine | undefined;
+}
+
+/** What tells a machine from another one under the same name. */
+export interface KnownMachine {
+  readonly address: string | undefined;
+  readonly generation: number;
+  readonly machineId: string | undefined;
+  readonly hostKey: string | undefined;
+}
+
+/** What the resource of a cluster's id keeps: the digests of given keys by their files' names, `clusterId` and `etcd`. */
+export type Identity = Readonly<Record<string, string>>;
+
+/**
+ * What the runs so far have done to one cluster. Resources and steps go by their logical names without the cluster's, such as
+ * `cp1-update`.
+ */
+export interface StackState {
+  /** The name of the cluster's component. */
+  readonly cluster: string;
+  readonly hosts: readonly StackHost[];
+  /** `undefined` for a stack that has no cluster yet. */
+  readonly identity: Identity | undefined;
+  /** The machines and settings of the last run. If that record is missing, the machines are those that the steps have. */
+  readonly settings: SettingsRecord | undefined;
+  /** The record that pins the host keys. */
+  readonly pins: SettingsRecord | undefined;
+  /** The `KeyState` in JSON, with the private keys of the secret `pki`. */
+  readonly keyRecord: string | undefined;
+  /** The highest `keys.credentials` for which the stack has a kubeconfig; `undefined` if it has none that can be revoked. */
+  readonly credentials: number | undefined;
+  /** Whether a step has the SSH key in OpenSSH's long format. Such a cluster keeps that format, because another would run all steps again. */
+  readonly hasOpenSshKey: boolean;
+  readonly runs: Runs;
+  readonly surroundings: Surroundings;
+  /** Whether the state has this resource, of a type that {@link isRemembered}. */
+  has(resource: string): boolean;
+  /** The parameters with which a step last succeeded; `undefined` if it never has. */
+  readonly applied: Read;
+  /** The parameters that the state has of a step, also if it waits for the end of its host's maintenance. */
+  readonly registered: Read;
+  /** What a step with a public output printed at its last success; empty if it never has succeeded. */
+  printed(step: CommandName): string;
+  /** How a step logged in. */
+  login(step: CommandName): SshLogin | undefined;
+  /** The certificate of a generated CA, or the public half of a generated key of the service accounts (PEM). */
+  publicPart(resource: string): string | undefined;
+  /** What the state has of the stack's other clusters. */
+  otherClusters(): StackState[];
+}
+
+const rememberedTypes =
+  /^(command:remote:\w+|kubeadm-ha:index:(Settings|Manifests|Run|ClusterPki))$|:(RandomId|RandomPassword|SelfSignedCert)$/;
+
+/** Whether later runs read such a resource of a cluster. Others, such as a CA's key, may have the same logical name as one of these. */
+export function isRemembered({ type, name }: { type: string; name: string }): boolean {
+  return (
+    rememberedTypes.test(type) ||
+    (type.endsWith(":PrivateKey") && /-(service-account(-\d+)?|kubeconfig-\d+)$/.test(name))
+  );
+}
+
+/**
+ * Reads a cluster's part of a state.
+ *
+ * @param cluster the name of the cluster's component.
+ * @param resources those that {@link isRemembered}. They may include those of other clusters.
+ */
+export function stackState(cluster: string, resources: Resources): StackState {
+  const outputs = (resource: string): Outputs | undefined =>
+    resources.get(`${cluster}-${resource}`);
+  const text = (resource: string, output: string): string | undefined => {
+    const value = outputs(resource)?.[output];
+    return typeof value === "string" ? value : undefined;
+  };
+  const read = new Map<string, Applied<Step>>();
+  const registered = (step: string): Applied<Step> | undefined => {
+    const stdin = text(step, "stdin");
+    if (stdin !== undefined && !read.has(step)) read.set(step, parametersIn(stdin));
+    return read.get(step);
+  };
+  const run = (point: keyof Runs): RunRecord | undefined => {
+    const record = text(`run-${point}`, "record");
+    return record === undefined ? undefined : (JSON.parse(record) as RunRecord);
+  };
+  const connection = (step: string): Connection | undefined =>
+    outputs(step)?.["connection"] as Connection | undefined;
+  const id = outputs("id");
+  const steps: Steps = {
+    has: (resource) => outputs(resource) !== undefined,
+    registered,
+    // The Commands of a host in maintenance are registered without `create`, and have not run.
+    applied: (step) => (outputs(step)?.["create"] === undefined ? undefined : registered(step)),
+    login: (step) => loginIn(connection(step)),
+  };
+  const names = [...resources.keys()];
+  const own = names.flatMap((name) =>
+    name.startsWith(`${cluster}-`) ? name.slice(`${cluster}-`.length) : [],
+  );
+  const hosts = found(own, /^(.+)-teardown$/).flatMap((name) => hostIn(steps, name) ?? []);
+  const credentials = found(own, /^kubeconfig-(\d+)$/).map(Number);
+  const bastion = hosts[0] && loginIn(connection(`${hosts[0].name}-preflight`)?.proxy);
+  const settings =
+    recordIn(outputs) ??
+    (hosts[0] && { name: cluster, machines: machinesIn(steps, hosts), bastion });
+  return {
+    ...steps,
+    cluster,
+    hosts,
+    identity: id && ((id["keepers"] ?? {}) as Identity),
+    settings,
+    pins: pinsIn(outputs) ?? settings,
+    keyRecord: text("pki", "keys"),
+    credentials: credentials.length > 0 ? Math.max(...credentials) : undefined,
+    hasOpenSshKey: hosts.some(({ name }) =>
+      /BEGIN OPENSSH/.test(connection(`${name}-preflight`)?.privateKey ?? ""),
+    ),
+    runs: { begun: run("begun"), ended: run("ended") },
+    surroundings: { kubernetesProviders: [] },
+    printed: (step) => text(step, "stdout") ?? "",
+    publicPart: (resource) => text(resource, "certPem") ?? text(resource, "publicKeyPem"),
+    otherClusters: () =>
+      found(names, /^(.+)-pki$/)
+        .filter((name) => name !== cluster)
+        .map((name) => stackState(name, resources)),
+  };
+}
+
+type Steps = Pick<StackState, "has" | "registered" | "applied" | "login">;
+
+/** A Command's connection, which also has the private key. */
+type Connection = SshLogin & { readonly proxy?: SshLogin; readonly privateKey?: string };
+
+function loginIn(connection: SshLogin | undefined): SshLogin | undefined {
+  if (connection === undefined) return undefined;
+  const { host, port, user, hostKey } = connection;
+  return { host, port, user, hostKey };
+}
+
+/** The pattern's first group in each name that matches. */
+function found(names: readonly string[], pattern: RegExp): string[] {
+  return names.flatMap((name) => pattern.exec(name)?.[1] ?? []);
+}
+
+/** A preflight's parameters follow the lines that call sudo. */
+function parametersIn(stdin: string): Applied<Step> {
+  return readAssignments(stdin.slice(Math.max(0, stdin.search(/^[A-Z0-9_]+='/m))));
+}
+
+function hostIn(steps: Steps, name: string): StackHost | undefined {
+  const { HOST_NAME, ROLE } = steps.registered(`${name}-teardown`) ?? {};
+  // The name of another cluster in the same stack may begin with this one's.
+  if (HOST_NAME !== name) return undefined;
+  // A host that was given up as lost has kept only its teardown, which never runs.
+  if (!steps.has(`${name}-preflight`)) return undefined;
+  const join = `${name}-${ROLE === "load-balancer" ? "configure" : "join"}` as const;
+  const joined = steps.applied(join);
+  const machine = joined && {
+    address: joined.ADDRESS,
+    generation: Number(joined.GENERATION),
+    machineId: joined.MACHINE,
+    hostKey: steps.login(join)?.hostKey,
+  };
+  return { name, role: ROLE as Role, isMember: joined !== undefined, machine };
+}
+
+/** The machines as their last preflights have found them. */
+function machinesIn(steps: Steps, hosts: readonly StackHost[]): RecordedMachine[] {
+  const isExisting = steps.registered("init")?.ETCD_TOPOLOGY === "existing";
+  const isStacked = !isExisting && !hosts.some(({ role }) => role === "etcd");
+  return hosts.flatMap(({ name, role }) => {
+    const { ADDRESS: address, GENERATION, MACHINE } = steps.registered(`${name}-preflight`) ?? {};
+    const login = steps.login(`${name}-preflight`);
+    if (address === undefined || login === undefined) return [];
+    const hasEtcd = role === "etcd" || (role === "control-plane" && isStacked);
+    const generation = Number(GENERATION ?? 1);
+    return [{ name, address, machineId: MACHINE, generation, hasEtcd, login }];
+  });
+}

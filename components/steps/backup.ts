@@ -1,0 +1,102 @@
+import type { EtcdTopology } from "../../config/schema/spec";
+import {
+  access,
+  afterRestore,
+  controlPlanes,
+  etcdHosts,
+  etcdMember,
+  etcdMembers,
+  patches,
+} from "./common";
+import { defineSteps, ifGiven, optional, required } from "./definition";
+
+/** The hosts with an etcd member, by `hostLines`. */
+const members = { MEMBERS: required() };
+
+/** `FROM` is a snapshot, as in `restore.from`. `RESTORE` identifies the restore. */
+const source = { FROM: required(), RESTORE: required() };
+
+/** What a restore needs to keep a snapshot from making former credentials and CAs valid again. */
+const restoredKeys = {
+  /** The Kubernetes CAs that the hosts trust. Only given once the cluster's keys have changed. */
+  CURRENT_CAS: optional(),
+  /** The front proxy's CAs that the hosts trust. Only given once the cluster's keys have changed. */
+  CURRENT_PROXY_CAS: optional(),
+  HAS_REVOKED: optional<"yes">(),
+};
+
+/** Backups of etcd, and restores. */
+export const backupSteps = defineSteps({
+  "schedule-backups": {
+    roles: etcdMembers,
+    hasBaseline: true,
+    /** `CALENDAR` is `OnCalendar=` of a systemd timer; empty if backups are disabled. */
+    parameters: { ADDRESS: required(), CALENDAR: required() },
+    runsAgainFor: { REPOSITORY: required(), ...afterRestore },
+  },
+  backup: { roles: etcdMembers, isLong: true, parameters: { ADDRESS: required() } },
+  "check-backups": {
+    roles: etcdMembers,
+    resources: ["check"],
+    parameters: { ...members, INTERVAL_HOURS: required() },
+    runsAgainFor: { VERIFIED: required() },
+  },
+  "list-backups": { roles: etcdMembers, parameters: {} },
+  "keep-stack": {
+    roles: etcdMembers,
+    /** `STACK` is the stack's name. `STATE_EXPORT` is what `pulumi stack export` prints: its secrets are encrypted. */
+    parameters: { STACK: required(), STATE_EXPORT: required(), STACK_FILE: required() },
+  },
+  "rehearse-restore": { roles: etcdMembers, isLong: true, parameters: { FROM: source.FROM } },
+  "inspect-etcd-data": {
+    roles: etcdMembers,
+    isLong: true,
+    parameters: { ADDRESS: required() },
+    runsAgainFor: { ATTEMPT: required() },
+  },
+  "fetch-snapshot": {
+    roles: etcdMembers,
+    isLong: true,
+    parameters: {
+      ...members,
+      ...source,
+      EVEN_IF_HEALTHY: required<"yes" | "no">(),
+      /** What `inspect-etcd-data` has printed on the other members. */
+      INSPECTED: ifGiven(),
+    },
+  },
+  "stop-etcd": {
+    roles: etcdMembers,
+    isLong: true,
+    parameters: { RESTORE: required(), ...members },
+  },
+  "restore-etcd": {
+    roles: etcdHosts,
+    isLong: true,
+    resources: ["etcd-restore"],
+    /** `MEMBERS` is by `etcdMemberLines` here. `ADOPTED` is only given for a cluster that was taken over. */
+    parameters: { ...etcdMember, ...source, ...restoredKeys, ADOPTED: optional<"yes">() },
+  },
+  "restore-control-plane": {
+    roles: controlPlanes,
+    isLong: true,
+    resources: ["restore"],
+    parameters: {
+      ADDRESS: required(),
+      ENDPOINT: required(),
+      /** kubeadm's InitConfiguration of this host and the cluster's configuration: for a machine that has never joined. */
+      KUBEADM_CONFIG: required(),
+      ...patches,
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      /** As in `check-members`. */
+      MEMBERS: required(),
+      ...source,
+      ...access,
+      ...restoredKeys,
+      /** These three are as in `take-over`, and only given for a cluster that was taken over. */
+      CLUSTER_ID: optional(),
+      SETTINGS: optional(),
+      JOIN_RBAC: optional(),
+    },
+  },
+});

@@ -1,0 +1,183 @@
+import type { CniSpec, EtcdTopology } from "../../config/schema/spec";
+import {
+  access,
+  afterRestore,
+  controlPlanes,
+  existingEtcd,
+  keysStage,
+  turnRules,
+  userCommands,
+} from "./common";
+import {
+  defineSteps,
+  harmless,
+  optional,
+  readByPlan,
+  required,
+  restarts,
+  type WithEffects,
+} from "./definition";
+
+/** What the smoke test needs to know of a cluster: `components/scripts/smoke-test/cluster-proof.sh`. */
+const smokeTest = {
+  /** `host:port`. */
+  ENDPOINT: required(),
+  /** Where kubeadm puts the DNS. If the cluster has its DNS elsewhere, the smoke test finds that Service. */
+  DNS_ADDRESS: required(),
+  DNS_DOMAIN: required(),
+  /** `none` if the stack file has no pod network: then pods are not started. `enforcing` if it enforces NetworkPolicy. */
+  POD_NETWORK: required<"verify" | "enforcing" | "none">(),
+  /** What to check if pods do not reach each other. */
+  POD_NETWORK_HELP: required(),
+  /** Given if pods and Services have IPv6, too. */
+  DUAL_STACK: optional<"yes">(),
+};
+
+/** The steps for the whole cluster, which run on one control plane: its members, its lock, its network, add-ons, and the smoke test. */
+export const clusterSteps = defineSteps({
+  "take-over": {
+    roles: controlPlanes,
+    isLong: true,
+    parameters: {
+      ADDRESS: required(),
+      CLUSTER_ID: required(),
+      /** As for `init`. */
+      SETTINGS: required(),
+      JOIN_RBAC: required(),
+      /** The setting `keys.credentials`. */
+      CREDENTIALS: optional(),
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      // The step only gets these if backups are enabled.
+      ...existingEtcd,
+      /** Only given for a host that was ours before the state was lost. */
+      RESTORE_FOLLOWS: optional<"yes">(),
+    },
+  },
+  /** The steps that follow this one run again whenever it has. */
+  "check-members": {
+    roles: controlPlanes,
+    resources: ["check-members", "check-workers", "check-pod-security"],
+    isRepeatedWith: "the cluster",
+    parameters: {
+      CLUSTER_ID: required(),
+      SETTINGS: required(),
+      /** The wanted nodes, by `memberLines`. */
+      MEMBERS: required(),
+      KUBERNETES_VERSION: required(),
+      /** kubeadm's ClusterConfiguration, as far as it names images. */
+      KUBEADM_CONFIG: required(),
+      /** Names of checks that do not refuse an upgrade, separated by spaces. */
+      IGNORED_CHECKS: required(),
+      /** The namespaces to which Pod Security does not apply, separated by spaces; only if the profile sets its defaults. */
+      EXEMPT_NAMESPACES: optional(),
+      /** Given at the end of a restore: the step only warns of pods that could not be created again. */
+      ONLY_POD_SECURITY: optional<"yes">(),
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      ...existingEtcd,
+      ...access,
+      /** Given if `intermediate-etcd` follows with this release. */
+      INTERMEDIATE_ETCD: optional(),
+      NETWORK_PLUGIN: required<CniSpec["plugin"]>(),
+      /** See `otherNetworks`. */
+      OTHER_NETWORKS: required(),
+      /** Cilium's version, `routing`, `replaceKubeProxy` and `encryption`, separated by spaces; empty with another pod network. */
+      CILIUM_SETTINGS: required(),
+    },
+    runsAgainFor: afterRestore,
+  },
+  "reconcile-members": {
+    roles: controlPlanes,
+    isLong: true,
+    parameters: {
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      /** How long draining a node may take. */
+      DRAIN_SECONDS: required(),
+      /** How many removed workers are drained at a time. Default: 1. */
+      WORKERS_AT_ONCE: optional(),
+      /** By `poolLines`. */
+      POOLS: optional(),
+      /** The names of the nodes in maintenance, separated by spaces. */
+      NODES_IN_MAINTENANCE: optional(),
+      /** The names of the nodes that were given up with `gone: true`, separated by spaces. */
+      LOST_HOSTS: optional(),
+      ...turnRules,
+      ...userCommands,
+      /** By `nodeMetadataLines`. */
+      NODES: required(),
+      /** By `schedulingLines`. */
+      CONTROL_PLANES: required(),
+    },
+    runsAgainFor: { CHECKED: required(), ...afterRestore },
+  },
+  "lock-cluster": {
+    program: "lock",
+    needs: ["lib", "words", "lock", "maintenance", "turn-record", "cluster-lock"],
+    parameters: {
+      ACTION: required<"take" | "end" | "leave" | "look">(),
+      /** See `newHolder`. */
+      HOLDER: required(),
+      LEASE_SECONDS: required(),
+    },
+  },
+  /** Installs kube-proxy, CoreDNS and the pod network. */
+  addons: {
+    roles: controlPlanes,
+    isRepeatedWith: "the cluster",
+    parameters: {
+      /** Empty if the user installs a pod network. */
+      CNI_MANIFEST: restarts("pod-network", "its manifest", required()),
+      /** Only if that is a chart: its `Addon` of config/sources/addons.ts in JSON, without the `manifest`. */
+      CNI_CHART: readByPlan(optional()),
+      /** kubeadm's complete configuration. */
+      KUBEADM_CONFIG: readByPlan(required()),
+      /** The part of it that is for kube-proxy. */
+      KUBE_PROXY_CONFIG: readByPlan(required()),
+      DRAIN_RBAC: harmless(required()),
+      DNS_ADDRESS: harmless(required()),
+      DNS_DOMAIN: harmless(required()),
+      POD_NETWORK_HELP: harmless(required()),
+      DUAL_STACK: harmless(optional<"yes">()),
+    } satisfies WithEffects<"pod-network">,
+    runsAgainFor: afterRestore,
+  },
+  /** Installs metrics-server and the user's add-ons. */
+  "apply-manifests": {
+    roles: controlPlanes,
+    isLong: true,
+    isRepeatedWith: "the add-ons",
+    parameters: {
+      /** Its manifest; empty if the stack file does not want it. */
+      METRICS_SERVER: readByPlan(required()),
+      /** A list in JSON, of `AddonSummary`. */
+      ADDONS: readByPlan(required()),
+      /** The setting `addonsMayDelete`, an entry a line. */
+      MAY_DELETE: readByPlan(required()),
+    } satisfies WithEffects,
+    runsAgainFor: { ...afterRestore, KUBERNETES_VERSION: harmless(required()) },
+  },
+  /** What it prints may have secrets. */
+  "compare-objects": {
+    program: "role",
+    parameters: {
+      /** A list in JSON, with the `manager` of each, its `manifest` or its `addon`, and perhaps its `namespace`. It may have secrets. */
+      APPLIED_MANIFESTS: required(),
+    },
+  },
+  verify: {
+    roles: controlPlanes,
+    parameters: {
+      KUBERNETES_VERSION: required(),
+      ...smokeTest,
+      /** By `joinedNodeLines`. */
+      NODES: required(),
+      /** The workers that are held at another version, by `nodeVersionLines`. */
+      HELD_KUBELETS: optional(),
+      /** What `reconcile-etcd-members` printed; empty unless etcd is external. */
+      ETCD_MEMBERS: required(),
+      EXISTING_ETCD: optional<"yes">(),
+    },
+    runsAgainFor: { CHECKED: required(), ...afterRestore, ...keysStage, CONFIGURATION: required() },
+  },
+  /** `NODE_NAMES` has a line for each node that is not in maintenance. */
+  probe: { roles: controlPlanes, parameters: { ...smokeTest, NODE_NAMES: required() } },
+});

@@ -1,0 +1,73 @@
+// The groups of roles and of parameters that the definitions of several subjects share.
+import type { Role } from "../../config/facts/topology";
+import { harmless, optional, readByPlan, required, restarts } from "./definition";
+
+export const everyHost: readonly Role[] = ["load-balancer", "etcd", "control-plane", "worker"];
+export const allButWorkers: readonly Role[] = ["load-balancer", "etcd", "control-plane"];
+export const nodes: readonly Role[] = ["control-plane", "worker"];
+export const controlPlanes: readonly Role[] = ["control-plane"];
+export const workers: readonly Role[] = ["worker"];
+export const loadBalancers: readonly Role[] = ["load-balancer"];
+export const etcdHosts: readonly Role[] = ["etcd"];
+/** Hosts that may have an etcd member, stacked or external. */
+export const etcdMembers: readonly Role[] = ["etcd", "control-plane"];
+
+/** The id of the last restore; empty for none. */
+export const afterRestore = { RESTORED: required() };
+
+/** The host's digest in `adopt.hosts`, if it has one. Steps recognize a host that the stack takes over by that digest. */
+export const adoptee = { ADOPT: harmless(optional()) };
+
+/** The versions of Kubernetes on a node. */
+export const nodeVersions = {
+  /** The version of the node's kubelet. */
+  KUBERNETES_VERSION: readByPlan(required()),
+  /** The version of the control planes, which the node's kubeadm and kubectl have too. Only given to a worker that is held back. */
+  CLUSTER_VERSION: readByPlan(optional()),
+};
+
+/** Only given with an existing etcd. */
+export const existingEtcd = {
+  /** Its client URLs, separated by spaces. */
+  ETCD_ENDPOINTS: optional(),
+  /** What the API servers' keys begin with. */
+  ETCD_PREFIX: optional(),
+};
+
+/** What makes a host a member of an external etcd. */
+export const etcdMember = {
+  ADDRESS: harmless(required()),
+  CLUSTER_ID: harmless(required()),
+  ETCD_VERSION: readByPlan(required()),
+  /** The member's settings: /etc/etcd/etcd.env. */
+  ETCD_ENVIRONMENT: readByPlan(required()),
+  ETCD_UNIT: restarts("etcd", "etcd.service", required()),
+  /** The wanted members, by `hostLines`. */
+  MEMBERS: harmless(required()),
+};
+
+/** See `KeyState.stage`. Only given once the cluster's keys have changed. */
+export const keysStage = { KEYS_STAGE: readByPlan(optional()) };
+
+/** Given if another key has begun to sign the tokens of service accounts. It only changes with `KEYS_STAGE`. */
+export const newTokens = { NEW_TOKENS: harmless(optional<"yes">()) };
+
+/** See `KeyState.dropped`; a line each. Only given once a replacement has dropped a key. */
+export const droppedKeys = { DROPPED_KEYS: harmless(optional()) };
+
+/** Only given if the stack's kubeconfig can be revoked. */
+export const access = {
+  /** The setting `keys.credentials`. */
+  CREDENTIALS: optional(),
+  /** See `accessRbac`. */
+  ACCESS_RBAC: optional(),
+};
+
+/** See `patchesParameter`. */
+export const patches = { PATCHES: readByPlan(optional()) };
+
+/** `TurnRules` in JSON. Only given if a rule does not have its default. */
+export const turnRules = { RULES: optional() };
+
+/** The user's commands for the beginning and the end of a turn, a line of JSON each. */
+export const userCommands = { BEFORE_NODE: optional(), AFTER_NODE: optional() };

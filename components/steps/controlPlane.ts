@@ -1,0 +1,117 @@
+import type { ReplacementPhase } from "../../config/facts/keys";
+import type { EtcdTopology } from "../../config/schema/spec";
+import { afterRestore, controlPlanes, existingEtcd, keysStage, newTokens, patches } from "./common";
+import {
+  defineSteps,
+  harmless,
+  optional,
+  readByPlan,
+  required,
+  type WithEffects,
+} from "./definition";
+
+/** What only control planes do, besides the steps of all nodes. */
+export const controlPlaneSteps = defineSteps({
+  init: {
+    roles: controlPlanes,
+    parameters: {
+      ADDRESS: required(),
+      CLUSTER_ID: required(),
+      ENDPOINT: required(),
+      /** What cannot change after the initialization, `key=value` a line. */
+      SETTINGS: required(),
+      KUBEADM_CONFIG: required(),
+      ...patches,
+      JOIN_RBAC: required(),
+      /** Whether this stack sets up the load balancer. */
+      BALANCER: required<"built" | "existing">(),
+      /** Not empty if it is given again (`pulumi up --replace`): then the cluster must answer. */
+      EXISTS: required(),
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      ...existingEtcd,
+    },
+  },
+  "intermediate-etcd": {
+    roles: controlPlanes,
+    isLong: true,
+    turns: ["intermediate-etcd"],
+    isRepeatedWith: "its host",
+    parameters: {
+      ADDRESS: required(),
+      ETCD_TOPOLOGY: required<"stacked">(),
+      /** The release, and its image. */
+      INTERMEDIATE_ETCD: required(),
+      IMAGE: required(),
+      /** These two are as in `prepare-node`. */
+      REGISTRY_MIRROR: required(),
+      PROXY_EXCEPTIONS: required(),
+    },
+  },
+  "update-static-pods": {
+    roles: controlPlanes,
+    resources: ["static-pods"],
+    turns: ["static-pods"],
+    hasBaseline: true,
+    parameters: {
+      CLUSTER_ID: harmless(required()),
+      ENDPOINT: harmless(required()),
+      /** By `podLines`; empty for none. */
+      PODS: readByPlan(required()),
+    } satisfies WithEffects,
+  },
+  leave: {
+    roles: controlPlanes,
+    parameters: { ENDPOINT: required() },
+    runsAgainFor: { ATTEMPT: required() },
+  },
+  encrypt: {
+    roles: controlPlanes,
+    turns: ["encrypt"],
+    parameters: { ADDRESS: required(), ETCD_TOPOLOGY: required<EtcdTopology>() },
+  },
+  "encrypt-secrets": {
+    roles: controlPlanes,
+    isLong: true,
+    parameters: {},
+    runsAgainFor: { ...afterRestore, WAITING: required(), KEY: optional() },
+  },
+  "renew-certificates": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
+  "approve-kubelets": { roles: controlPlanes, isStartedOnHost: true, parameters: {} },
+  "issue-kubeconfig": {
+    roles: controlPlanes,
+    parameters: {
+      /** The user's name in the cluster. */
+      PERSON: required(),
+      /** Separated by commas; may be empty. */
+      PERSON_GROUPS: required(),
+      VALID_SECONDS: required(),
+      /** kubeadm's configuration with the cluster's name and endpoint. */
+      KUBEADM_CONFIG: required(),
+    },
+  },
+  "publish-keys": {
+    roles: controlPlanes,
+    parameters: {},
+    runsAgainFor: { ...keysStage, ...afterRestore },
+  },
+  "kubelet-keys": {
+    roles: controlPlanes,
+    turns: ["kubelet-keys"],
+    parameters: { ...newTokens, ...keysStage },
+    runsAgainFor: { JOINED_AS: required() },
+  },
+  "end-key-change": {
+    roles: controlPlanes,
+    resources: ["keys-changed"],
+    parameters: {
+      KEYS_STAGE: required(),
+      /** The phase of the last replacement. */
+      PHASE: required<ReplacementPhase | "none">(),
+      /** Its keys, separated by spaces. */
+      REPLACED: required(),
+      /** The key whose old version running pods may depend on; empty for none. */
+      PODS_DEPEND_ON: required<"ca" | "sa" | "">(),
+    },
+    runsAgainFor: afterRestore,
+  },
+});

@@ -1,0 +1,61 @@
+import type { Role } from "../../config/facts/topology";
+import { turnRules } from "./common";
+import { defineSteps, required } from "./definition";
+
+/** The cluster's `certificatesDir`; empty if that is kubeadm's usual folder. */
+const keysFolder = { KEYS_FOLDER: required() };
+
+/** What the two steps of a node's turn get. They run on a control plane. */
+const turn = {
+  NODE: required(),
+  KIND: required<"drain" | "restart">(),
+  /** The addresses of the control planes that must serve, separated by spaces. */
+  API_SERVERS: required(),
+  ...turnRules,
+};
+
+const program = "conversion";
+
+/** The steps of `kubeadm-ha convert`, for nodes that no stack has yet. */
+export const conversionSteps = defineSteps({
+  "read-layout": { program, parameters: keysFolder },
+  "stage-conversion": {
+    program,
+    isLong: true,
+    parameters: {
+      ...keysFolder,
+      CONTAINERD_PACKAGE: required(),
+      /** The version of the node's kubelet. */
+      KUBERNETES_VERSION: required(),
+      KUBERNETES_REPOSITORY: required(),
+    },
+  },
+  "begin-conversion-turn": {
+    program,
+    isLong: true,
+    parameters: { ...turn, DRAIN_SECONDS: required() },
+  },
+  "convert-node": { program, isLong: true, parameters: {} },
+  "end-conversion-turn": { program, isLong: true, parameters: turn },
+  "convert-endpoint": {
+    program,
+    parameters: {
+      ROLE: required<Role>(),
+      ADDRESS: required(),
+      /** `host:port`. */
+      ENDPOINT: required(),
+      STAGE: required<"check" | "certify" | "use">(),
+    },
+  },
+  "convert-records": {
+    program,
+    isLong: true,
+    parameters: {
+      ...keysFolder,
+      /** `host:port`; empty if the endpoint stays. */
+      ENDPOINT: required(),
+      /** Whether Calico's ConfigMap gets the endpoint. */
+      MOVES_CALICO: required<"yes" | "no">(),
+    },
+  },
+});

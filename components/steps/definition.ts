@@ -1,0 +1,128 @@
+// What the definition of a step consists of. The other files of this folder have the definitions, by subject.
+import type { Role } from "../../config/facts/topology";
+
+/** What can restart on a host. */
+export type Service =
+  | "kube-apiserver"
+  | "kube-controller-manager"
+  | "kube-scheduler"
+  | "etcd"
+  | "kubelet"
+  | "containerd"
+  | "load-balancer"
+  | "kube-proxy"
+  | "static-pod"
+  | "pod-network";
+
+/**
+ * What the change of a parameter does to a member of the cluster. tests/components/plan/changedSteps.test.ts holds the plan to it.
+ *
+ * - `harmless`: nothing restarts, or the value only changes with a machine, an edit or a parameter that has a line in the plan.
+ * - `read`: the plan's actions read the value, and say what its change does.
+ * - a service: any change restarts or reloads that service, and the plan names `why`.
+ */
+export type Effect<S extends Service = Service> =
+  "harmless" | "read" | { readonly service: S; readonly why: string };
+
+/** A variable of a step's script. */
+export interface Parameter<Value extends string = string, IsOptional extends boolean = boolean> {
+  readonly isOptional: IsOptional;
+  /** An empty value is left out, as a missing one always is. */
+  readonly omitsEmpty?: true;
+  readonly effect?: Effect;
+  /** Never set: it only carries the type. */
+  readonly value?: Value;
+}
+
+/** A parameter that a step always gets, also if it is empty. Adding such a parameter runs the step again on existing clusters. */
+export function required<Value extends string = string>(): Parameter<NoInfer<Value>, false> {
+  return { isOptional: false };
+}
+
+/** A parameter that is left out if it is `undefined` or empty. Adding such a parameter runs nothing until it gets a value. */
+export function optional<Value extends string = string>(): Parameter<NoInfer<Value>, true> {
+  return { isOptional: true, omitsEmpty: true };
+}
+
+/** An optional parameter that released versions have also written when it was empty. New parameters are {@link optional}. */
+export function ifGiven(): Parameter<string, true> {
+  return { isOptional: true };
+}
+
+/** Says that the change of this parameter is `harmless`: see {@link Effect}. */
+export const harmless = <P extends Parameter>(parameter: P): P & { effect: "harmless" } => ({
+  ...parameter,
+  effect: "harmless",
+});
+
+/** Says that the plan's actions `read` this parameter: see {@link Effect}. */
+export const readByPlan = <P extends Parameter>(parameter: P): P & { effect: "read" } => ({
+  ...parameter,
+  effect: "read",
+});
+
+/** Says that any change of this parameter restarts or reloads a service. The plan prints `why`. */
+export const restarts = <S extends Service, P extends Parameter>(
+  service: S,
+  why: string,
+  parameter: P,
+): P & { effect: Effect<S> } => ({ ...parameter, effect: { service, why } });
+
+/** Parameters by name, in the order of the step's standard input. That order is stored state: another order runs the step again. */
+export type ParameterTable = Readonly<Record<string, Parameter>>;
+
+/** The parameters of a step that can restart these services. A new parameter does not compile until it states its effect. */
+export type WithEffects<S extends Service = never> = Readonly<
+  Record<string, Parameter & { readonly effect: Effect<S> }>
+>;
+
+/** All that kubeadm-ha knows of a step. Its script is `components/scripts/<subject>/steps/<step>.sh`, which also chooses its lock. */
+export interface StepDefinition {
+  /** The hosts on which the preparation installs the script. Default: none, because the step brings its {@link program}. */
+  readonly roles?: readonly Role[];
+  /**
+   * What the step brings on standard input, so that it works with any installed scripts, or without them. A run prefers the installed script.
+   *
+   * - `role`: the shared scripts of the host's role.
+   * - `inspection`: a few helpers for reading.
+   * - `conversion`: the shared scripts of a control plane, and those of `kubeadm-ha convert`.
+   * - `short`: only the scripts in {@link needs}, without comments, because Pulumi's state keeps the program.
+   * - `lock`: only the scripts in {@link needs}. Such a step runs every few seconds, and writes nothing to the journal.
+   */
+  readonly program?: "role" | "inspection" | "conversion" | "short" | "lock";
+  /** Further scripts of that program, in the order in which they are loaded. */
+  readonly needs?: readonly string[];
+  /** systemd or another program on the host starts the installed script, so the sudo rule does not name it. */
+  readonly isStartedOnHost?: true;
+  /** The step may take an hour instead of 15 minutes: it downloads, drains, handles a database, or waits for the user's objects. */
+  readonly isLong?: true;
+  /** With this step a command begins to disturb a host, so the command first confirms that it holds the cluster's lock. */
+  readonly disturbs?: true;
+  /** What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. Default: the step's name. */
+  readonly resources?: readonly string[];
+  /** Those of its Commands that can restart a member's kubelet, and therefore run in the node's turn. */
+  readonly turns?: readonly string[];
+  /**
+   * The step puts something on its host, and can put it there again. It records that in a baseline (`scripts/lib/baseline.sh`) with the
+   * name of its first resource, which `kubeadm-ha drift` prints as the repair. Such a step is also repeated with its host.
+   */
+  readonly hasBaseline?: true;
+  /** After a run that did not finish, the step runs once more if that run has concerned this part. */
+  readonly isRepeatedWith?: "its host" | "the cluster" | "the add-ons";
+  /** What the script reads. `HOST_NAME` comes first, unless the table gives it another place. */
+  readonly parameters: ParameterTable;
+  /** No script reads these values: when one changes, the step runs again, and `pulumi preview --diff` shows why. A Command may leave any out. */
+  readonly runsAgainFor?: ParameterTable;
+}
+
+/** Checks the definitions of a subject, and keeps their exact types. */
+export function defineSteps<const Steps extends Readonly<Record<string, StepDefinition>>>(
+  steps: Steps,
+): Steps {
+  return steps;
+}
+
+/** The value of an optional parameter that is either `yes` or left out. */
+export function yesIf(condition: boolean): "yes" | undefined {
+  return condition ? "yes" : undefined;
+}

@@ -1,0 +1,131 @@
+import {
+  afterRestore,
+  controlPlanes,
+  droppedKeys,
+  etcdHosts,
+  etcdMember,
+  etcdMembers,
+  keysStage,
+} from "./common";
+import {
+  defineSteps,
+  harmless,
+  ifGiven,
+  optional,
+  readByPlan,
+  required,
+  type WithEffects,
+} from "./definition";
+
+type EtcdUser = "etcd" | "control-plane";
+
+/** The hosts with an etcd member, by `hostLines`. */
+const members = { MEMBERS: required() };
+
+/** etcd: the certificates and the members of an external etcd, and what commands ask of any etcd. */
+export const etcdSteps = defineSteps({
+  "certificates-etcd": {
+    roles: etcdHosts,
+    resources: ["certificates"],
+    hasBaseline: true,
+    parameters: {
+      ETCD_CA_CERTIFICATE: required(),
+      SERVER_CERTIFICATE: required(),
+      SERVER_KEY: required(),
+      PEER_CERTIFICATE: required(),
+      PEER_KEY: required(),
+      CLIENT_CERTIFICATE: required(),
+      CLIENT_KEY: required(),
+      ...droppedKeys,
+      BACKUP_SETTINGS: required(),
+    },
+    runsAgainFor: { RESTORED: optional() },
+  },
+  "init-etcd": { roles: etcdHosts, resources: ["etcd-init"], parameters: etcdMember },
+  "trust-etcd-ca": {
+    roles: etcdMembers,
+    resources: ["trust-etcd-ca", "drop-etcd-ca"],
+    parameters: {
+      ROLE: required<EtcdUser>(),
+      ETCD_CA_CERTIFICATE: required(),
+      ADDRESS: required(),
+      /** What becomes of the CAs that the host has trusted so far. */
+      FORMER: required<"keep" | "drop">(),
+      /** The addresses of the lost hosts, separated by spaces; may be empty. */
+      GONE: required(),
+    },
+  },
+  "certificates-reissued": {
+    roles: etcdMembers,
+    resources: ["reissued-certificates"],
+    parameters: {
+      ETCD_CA_CERTIFICATE: required(),
+      /** Only a member gets these four. */
+      SERVER_CERTIFICATE: optional(),
+      SERVER_KEY: optional(),
+      PEER_CERTIFICATE: optional(),
+      PEER_KEY: optional(),
+      CLIENT_CERTIFICATE: required(),
+      CLIENT_KEY: required(),
+      ROLE: required<EtcdUser>(),
+    },
+  },
+  "take-over-etcd": {
+    roles: etcdHosts,
+    isLong: true,
+    resources: ["etcd-init"],
+    parameters: { ADDRESS: required(), CLUSTER_ID: required(), ...members },
+  },
+  "check-etcd-members": {
+    roles: etcdHosts,
+    resources: ["etcd-check-members"],
+    isRepeatedWith: "the cluster",
+    parameters: {
+      CLUSTER_ID: required(),
+      ETCD_VERSION: required(),
+      /** A new version makes a snapshot. */
+      KUBERNETES_VERSION: required(),
+      /** The wanted members, by `etcdMemberLines`. */
+      MEMBERS: required(),
+      /** Given if the members get this release first. */
+      INTERMEDIATE_ETCD: optional(),
+    },
+    runsAgainFor: afterRestore,
+  },
+  "join-etcd": {
+    roles: etcdHosts,
+    resources: ["join", "intermediate-etcd"],
+    hasBaseline: true,
+    parameters: {
+      ...etcdMember,
+      /** If it is given, the step only brings a member to this release. The others are for its download, as in `prepare-etcd`. */
+      INTERMEDIATE_ETCD: readByPlan(optional()),
+      ETCD_SOURCE: harmless(optional()),
+      SHA256_AMD64: harmless(ifGiven()),
+      SHA256_ARM64: harmless(ifGiven()),
+      PROXY_EXCEPTIONS: harmless(optional()),
+    } satisfies WithEffects<"etcd">,
+    runsAgainFor: { CERTIFICATES: harmless(required()), ...afterRestore, ...keysStage },
+  },
+  "reconcile-etcd-members": {
+    roles: etcdHosts,
+    resources: ["etcd-reconcile-members"],
+    /** `MEMBERS` has the wanted members, by `joinedEtcdLines`. */
+    parameters: { CLUSTER_ID: required(), MEMBERS: required() },
+    runsAgainFor: { CHECKED: required(), ...afterRestore },
+  },
+  "list-etcd-members": { roles: etcdMembers, parameters: members },
+  "defragment-etcd": { roles: etcdMembers, isLong: true, disturbs: true, parameters: members },
+  "guard-existing-etcd": {
+    roles: controlPlanes,
+    parameters: {
+      ACTION: required<"restart" | "fault" | "return">(),
+      /** The host that leaves service or returns. */
+      GUARDED_NAME: required(),
+      GUARDED_ADDRESS: required(),
+      /** See `existingEtcd`. */
+      ETCD_ENDPOINTS: required(),
+      ETCD_PREFIX: required(),
+    },
+  },
+});

@@ -1,0 +1,59 @@
+import type { ManagedLoadBalancerSpec } from "../../config/schema/spec";
+import { droppedKeys, loadBalancers } from "./common";
+import {
+  defineSteps,
+  harmless,
+  readByPlan,
+  required,
+  restarts,
+  type WithEffects,
+} from "./definition";
+
+type Kind = ManagedLoadBalancerSpec["kind"];
+
+/** How the load balancers share a virtual IP. All three are empty without one, and keepalived's configuration changes with them. */
+const virtualIp = {
+  VIRTUAL_IP: harmless(required()),
+  /** `name address`, a line for each load balancer, this one included. */
+  VRRP_HOSTS: harmless(required()),
+  /** How long keepalived waits for advertisements before it takes the virtual IP, in whole seconds. */
+  TAKEOVER_SECONDS: harmless(required()),
+};
+
+/** The load balancer in front of the API servers. */
+export const loadBalancerSteps = defineSteps({
+  "configure-load-balancer": {
+    roles: loadBalancers,
+    resources: ["configure"],
+    hasBaseline: true,
+    parameters: {
+      ADDRESS: harmless(required()),
+      KIND: readByPlan(required<Kind>()),
+      /** `BALANCER_CONFIG` changes with it. */
+      PORT: harmless(required()),
+      /** It follows a change of keys, which has its own line in the plan. */
+      CA_CERTIFICATE: harmless(required()),
+      ...droppedKeys,
+      BALANCER_CONFIG: restarts("load-balancer", "its settings", required()),
+      /** A program whose exit status says whether the load balancer on its host answers. */
+      BALANCER_CHECK: harmless(required()),
+      ...virtualIp,
+      /** Empty without a virtual IP; `@INTERFACE@` stands for the interface with the host's address. */
+      KEEPALIVED_CONFIG: restarts("load-balancer", "the virtual IP", required()),
+    } satisfies WithEffects<"load-balancer">,
+  },
+  "verify-load-balancer": {
+    roles: loadBalancers,
+    resources: ["verify"],
+    parameters: {
+      KIND: required<Kind>(),
+      PORT: required(),
+      /** Name of the section with the API servers in HAProxy's statistics. */
+      BACKEND: required(),
+      /** `name address`, a line for each API server that must answer; those in maintenance are left out. */
+      SERVERS: required(),
+      ...virtualIp,
+    },
+    runsAgainFor: { JOINED: required() },
+  },
+});

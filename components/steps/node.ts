@@ -1,0 +1,165 @@
+import type { Role } from "../../config/facts/topology";
+import type { EtcdTopology } from "../../config/schema/spec";
+import {
+  afterRestore,
+  controlPlanes,
+  droppedKeys,
+  existingEtcd,
+  keysStage,
+  newTokens,
+  nodes,
+  nodeVersions,
+  patches,
+  workers,
+} from "./common";
+import {
+  defineSteps,
+  harmless,
+  optional,
+  readByPlan,
+  required,
+  restarts,
+  type Service,
+  type WithEffects,
+} from "./definition";
+
+/** The services that a node's update restarts. */
+export type NodeService = Exclude<
+  Service,
+  "load-balancer" | "static-pod" | "kube-proxy" | "pod-network"
+>;
+
+/** What the updates of control planes and workers share. `nodeUpdateParameters` builds the values. */
+export const nodeUpdate = {
+  /** The user's arguments of the kubelet, separated by spaces. */
+  KUBELET_ARGUMENTS: readByPlan(required()),
+  /** How long draining the node may take. */
+  DRAIN_SECONDS: harmless(required()),
+  CONTAINERD_PACKAGE: readByPlan(required()),
+  /** How many files a process in a pod may open. */
+  OPEN_FILES: readByPlan(required()),
+  PROFILE: readByPlan(optional<"hardened">()),
+};
+
+/** The steps with which control planes and workers get their secrets, join, and follow the stack file. */
+export const nodeSteps = defineSteps({
+  "certificates-control-plane": {
+    roles: controlPlanes,
+    resources: ["certificates"],
+    hasBaseline: true,
+    parameters: {
+      CA_CERTIFICATE: required(),
+      /** With the join credential. */
+      JOIN_KUBECONFIG: required(),
+      CA_KEY: required(),
+      FRONT_PROXY_CA_CERTIFICATE: required(),
+      FRONT_PROXY_CA_KEY: required(),
+      ETCD_CA_CERTIFICATE: required(),
+      /** Only with stacked etcd: otherwise no control plane may issue its certificates. */
+      ETCD_CA_KEY: required(),
+      /** For etcdctl; with external or existing etcd also for the API server, whose certificate kubeadm issues with stacked etcd. */
+      ETCD_CLIENT_CERTIFICATE: required(),
+      ETCD_CLIENT_KEY: required(),
+      SERVICE_ACCOUNT_KEY: required(),
+      SERVICE_ACCOUNT_PUBLIC_KEY: required(),
+      ADMIN_KUBECONFIG: required(),
+      /** The CA for people's kubeconfigs. Only given while it differs from the one that signs for the hosts. */
+      NEXT_CA_CERTIFICATE: optional(),
+      NEXT_CA_KEY: optional(),
+      ...droppedKeys,
+      /** See `backupSettings`; empty unless etcd is stacked, and if backups are disabled. */
+      BACKUP_SETTINGS: required(),
+      ...existingEtcd,
+      /** The control planes' files, secret ones too: an object in JSON with the text of each. */
+      FILES: required(),
+    },
+    runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
+  },
+  "certificates-worker": {
+    roles: workers,
+    resources: ["certificates"],
+    hasBaseline: true,
+    parameters: { CA_CERTIFICATE: required(), JOIN_KUBECONFIG: required() },
+    runsAgainFor: { ...afterRestore, AFTER_MAINTENANCE: optional() },
+  },
+  join: {
+    roles: nodes,
+    resources: ["join", "return"],
+    isRepeatedWith: "its host",
+    parameters: {
+      ROLE: required<Role>(),
+      ADDRESS: required(),
+      CLUSTER_ID: required(),
+      ENDPOINT: required(),
+      /** Whose ~/.kube/config is written; empty for nobody's. */
+      KUBECONFIG_USER: required(),
+      KUBEADM_CONFIG: required(),
+      ...patches,
+      ETCD_TOPOLOGY: required<EtcdTopology>(),
+      /** Given in a restore: a control plane that was a member returns to the restored cluster, and any other host is left alone. */
+      ONLY_RETURN: optional<"yes">(),
+    },
+    runsAgainFor: {
+      ...afterRestore,
+      CREDENTIAL: required(),
+      CREDENTIALS: optional(),
+      AFTER_MAINTENANCE: optional(),
+    },
+  },
+  "update-control-plane": {
+    roles: controlPlanes,
+    isLong: true,
+    resources: ["update", "own-settings", "verify-kubelets"],
+    turns: ["update", "verify-kubelets"],
+    hasBaseline: true,
+    parameters: {
+      ADDRESS: harmless(required()),
+      CLUSTER_ID: harmless(required()),
+      KUBERNETES_VERSION: readByPlan(required()),
+      /** kubeadm's complete configuration for this host. */
+      KUBEADM_CONFIG: readByPlan(required()),
+      /** What the API server's certificate must name, separated by spaces. An API server reads a new certificate without a restart. */
+      CERTIFICATE_NAMES: harmless(required()),
+      /** kubeadm's certificates that expire before this time are renewed. */
+      CERTIFICATES_UNTIL: readByPlan(required()),
+      /** Whose ~/.kube/config is written; empty for nobody's. */
+      KUBECONFIG_USER: harmless(required()),
+      ETCD_TOPOLOGY: harmless(required<EtcdTopology>()),
+      ...nodeUpdate,
+      ...keysStage,
+      /** The configuration for the manifests, if it is not the shared one: with own settings or patches. */
+      OWN_CONFIG: readByPlan(optional()),
+      ...patches,
+      /** When an API server begins to verify kubelets. Only given if they request serving certificates, which `KUBEADM_CONFIG` says. */
+      VERIFY_KUBELETS: harmless(optional<"later" | "now">()),
+    } satisfies WithEffects<NodeService>,
+    runsAgainFor: {
+      FILES: readByPlan(required()),
+      CONTAINERD_CONFIG: readByPlan(required()),
+      REMOVED: harmless(required()),
+      RESTORED: harmless(optional()),
+      ETCD_CAS: restarts("kube-apiserver", "etcd's CAs", optional()),
+      JOINED_AS: harmless(required()),
+      POSTPONED: harmless(required()),
+    } satisfies WithEffects<NodeService>,
+  },
+  "update-worker": {
+    roles: workers,
+    isLong: true,
+    resources: ["update"],
+    turns: ["update"],
+    hasBaseline: true,
+    parameters: {
+      ...nodeVersions,
+      ...nodeUpdate,
+      ...patches,
+      ...keysStage,
+      ...newTokens,
+    } satisfies WithEffects<NodeService>,
+    runsAgainFor: {
+      KUBELET_CONFIG: readByPlan(required()),
+      CONTAINERD_CONFIG: readByPlan(required()),
+      IMAGES: readByPlan(required()),
+    } satisfies WithEffects<NodeService>,
+  },
+});
