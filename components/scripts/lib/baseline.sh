@@ -1,5 +1,5 @@
 # The baseline: what the steps have put on this host, with which `kubeadm-ha drift` compares it. A step whose parameter BASELINE has a name
-# (components/steps/baselines.ts) collects a draft while it works, which replaces the baseline of that name when the step has succeeded.
+# (`hasBaseline` in its definition) collects a draft while it works, which replaces the baseline of that name when the step has succeeded.
 # So a baseline is as old as the step's inputs in Pulumi's state, and what a step no longer writes is no longer expected.
 
 # Each baseline is a folder. Its file `list` has the columns kind, name and value, separated by tabs, and `texts/` has copies of files.

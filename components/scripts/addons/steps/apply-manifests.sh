@@ -1,5 +1,5 @@
 # Applies and prunes metrics-server and the user's add-ons. It is the last step of a run, so that a broken add-on holds up no other. ADDONS
-# is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (render/delivery.ts).
+# is a list in JSON, of `AddonSummary` in components/state/addonSummaries.ts; DELIVERY_FILE has their manifests (`deliveryOf`).
 # MAY_DELETE has a line for each object with data that may be pruned.
 : "${HOST_NAME:?}" "${METRICS_SERVER?}" "${ADDONS:?}" "${MAY_DELETE?}"
 
