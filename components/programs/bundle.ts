@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import type { Role } from "../../config/facts/topology";
 import { storedFormat } from "../state/format";
 import { steps, type PrepareStep, type Step } from "../steps/steps";
+import { assignments } from "../text/assignments";
 import { compact } from "./compact";
 import { networkVariables } from "./networkVariables";
 import { preflightText } from "./preflightText";
@@ -19,15 +20,21 @@ const folder = join(__dirname, "..", "scripts");
 /** Each script's file by its name. Hosts have no folders by subject, so no two scripts may have the same name. */
 const files = new Map(
   readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".sh"))
+    .filter((path) => path.endsWith(".sh") || path.endsWith(".jq"))
     .map((path) => [basename(path, ".sh"), join(folder, path)]),
 );
 
-/** A script of `components/scripts`, by its name without `.sh`. Those about pod networks end with what is known of these. */
+/**
+ * A script of `components/scripts`, by its name without `.sh`. Those about pod networks end with what is known of these.
+ * `NAME.jq` becomes a script that sets `JQ_NAME` to the file's text, because a program on standard input has no files on the host.
+ */
 function script(name: string): string {
   const file = files.get(basename(name));
-  if (file === undefined) throw new Error(`${folder} has no ${basename(name)}.sh`);
-  return readFileSync(file, "utf8") + networkVariables(name);
+  if (file === undefined) throw new Error(`${folder} has no script ${basename(name)}`);
+  const text = readFileSync(file, "utf8");
+  if (!name.endsWith(".jq")) return text + networkVariables(name);
+  const variable = `JQ_${basename(name, ".jq").toUpperCase().replaceAll("-", "_")}`;
+  return assignments({ [variable]: text });
 }
 
 /**

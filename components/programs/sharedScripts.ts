@@ -151,12 +151,13 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "teardown-control-plane": controlPlanes,
 
   // turns/
-  selectors: nodes,
+  "selectors.jq": nodes,
   "turn-record": nodes,
   drain: nodes,
   survey: controlPlanes,
-  placement: controlPlanes,
-  judgement: controlPlanes,
+  "survey.jq": controlPlanes,
+  "placement.jq": controlPlanes,
+  "judgement.jq": controlPlanes,
   "user-commands": controlPlanes,
   turn: controlPlanes,
   "leaving-volumes": controlPlanes,
@@ -181,7 +182,7 @@ const sharedScripts: Readonly<Record<string, readonly Role[]>> = {
   "etcd-data": etcdMembers,
 };
 
-/** Scripts of `components/scripts`, by their names without folder and `.sh`. */
+/** Scripts of `components/scripts`, by their names without folder and `.sh`. A file of jq keeps its `.jq`. */
 export interface RoleScripts {
   /** In the order in which they are loaded. */
   readonly shared: readonly string[];

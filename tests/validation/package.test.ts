@@ -98,7 +98,7 @@ describe("the tarball", () => {
     const wanted = [
       /^(package\.json|LICENSE|(README|CHANGELOG|SECURITY)\.md)$/,
       /^(docs|examples)\//,
-      /^dist\/(cli|components|config|library)\/.*\.(js|d\.ts|json|sh)$/,
+      /^dist\/(cli|components|config|library)\/.*\.(js|d\.ts|json|sh|jq)$/,
     ];
     const files = filesIn(installed);
     expect(files.filter((file) => !wanted.some((pattern) => pattern.test(file)))).toEqual([]);
@@ -109,7 +109,7 @@ describe("the tarball", () => {
   it("has every script as it is in the clone", () => {
     const scriptsIn = (folder: string) =>
       filesIn(folder)
-        .filter((file) => file.endsWith(".sh"))
+        .filter((file) => file.endsWith(".sh") || file.endsWith(".jq"))
         .map((file) => [file, readFileSync(path.join(folder, file), "utf8")]);
     const scripts = scriptsIn(path.join(checkout, "components", "scripts"));
     expect(scripts.length).toBeGreaterThan(100);

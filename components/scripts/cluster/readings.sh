@@ -147,7 +147,7 @@ read_kubelets() {
 # started before the recorded time, in a pod with a token. The ConfigMap is the only item that has data.
 read_key_replacement() {
   # shellcheck disable=SC2016 # This variable is jq's.
-  read_lists keyReplacement "$TOKEN_SINCE"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {
+  read_lists keyReplacement "$JQ_SURVEY"'(first(.[].data.keys | values) // "{}" | fromjson) as $record | {keyReplacement: {
     phase: ($record.phase // "none"), keys: ($record.keys // []),
     pods: map(select($record.podsBefore and .metadata.deletionTimestamp == null and (token_since | . != null and . < $record.podsBefore))
       | "\(.metadata.namespace)/\(.metadata.name)")}}' \

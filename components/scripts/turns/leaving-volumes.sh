@@ -10,7 +10,7 @@ check_volumes() {
     not_checked "which volumes the lost machines had" "\`kubectl describe pv\` shows each volume's node affinity"
     return
   fi
-  found=$(ask_survey "$JUDGEMENT"' volumes_only_on($leaving)[] | "\(if .givenUp or .nodes - $lost == [] then "lost" else "kept" end) \(.claim) \(
+  found=$(ask_survey 'volumes_only_on($leaving)[] | "\(if is_written_off($lost) then "lost" else "kept" end) \(.claim) \(
     "(the volume \(.volume) on \(.nodes | join(", ")))")"' --argjson leaving "$(json_list "$1")" --argjson lost "$(json_list "$2")")
   kept=$(sed -n 's/^kept //p' <<<"$found")
   lost=$(sed -n 's/^lost //p' <<<"$found")

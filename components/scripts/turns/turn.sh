@@ -28,7 +28,7 @@ way_on() {
   fi
 }
 
-# describe_turn KIND NODE...: prints a turn for judgement.sh. KUBELET is its field `kubelet`.
+# describe_turn KIND NODE...: prints a turn for judgement.jq. KUBELET is its field `kubelet`.
 describe_turn() {
   local before=''
   [[ $1 != pods ]] || before=$(pods_before)
@@ -112,16 +112,16 @@ judge_turn() {
   [[ $1 != *'"kind":"pods"'* ]] || budgets=(budgets)
   wait_until 60 "the API" survey nodes pods volumes owners "${budgets[@]}" ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
-  VERDICT=$(ask_survey "$JUDGEMENT"' judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
+  VERDICT=$(ask_survey 'judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
     | (($turn.dead | not) and any($all[]; .evict != [] or .holds or .awaits != [])) as $moves
     | if $blocked == [] then "clear" elif all($blocked[]; .mayClear) then "wait" else "stop" end,
       ($blocked | map(.application) | join(" ")),
       (busy_nodes($turn) | map("\(.name) (\(.turn.by))") | join(", ")),
       {$moves, unguarded: [$all[] | select(.excused).id],
         pauses: [$all[] | select(.effect == "pauses" or .effect == "ends") | "the \(.kind) \(.application) \(.effect) (\(.why))"],
-        cordons: (($turn.kind | is_whole) or ($moves and all($all[]; .cordons))),
+        cordons: (($turn | is_drain) or ($moves and all($all[]; .cordons))),
         record: ({kind: $turn.kind, ready: ready_counts($turn.nodes[0])}
-          + if $turn.kind | is_whole then {} else {disturbs: [pods_of($turn)[] | select(.disturbed).uid]} end
+          + if $turn | is_drain then {} else {disturbs: [pods_of($turn)[] | select(.disturbed).uid]} end
           + if $turn.kind != "restart" then {} else
             {undrainable: [judge($turn + {kind: "drain", unplanned: true})[] | select(.holds or .effect == "blocks").application]} end)},
       ($blocked[] | "    the \(.kind) \(.application): \(.why)")' --argjson turn "$1")
@@ -166,7 +166,7 @@ choose_pods() {
   local answer
   [[ -v 'SURVEY[budgets]' ]] || survey budgets || return 1
   survey nodes pods || return 1
-  answer=$(ask_survey "$JUDGEMENT"' judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
+  answer=$(ask_survey 'judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
     | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
     | ($turn + {$first, evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
       ([$all[] | select(.awaits != [] or .holds).id | split("/")[0]] | unique | join(" ")),
@@ -210,7 +210,7 @@ find_behind() {
   # Only a pod that does not start needs the volumes.
   [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
   survey nodes pods || return 1
-  found=$(ask_survey "$JUDGEMENT"' behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
+  found=$(ask_survey 'behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
   while read -r id before ready stuck; do
     [[ -n $id ]] || continue
     wanted=$(wanted_replicas "$id") && [[ $wanted =~ ^[0-9]+$ ]] || wanted=$before

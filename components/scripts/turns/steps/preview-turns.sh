@@ -14,10 +14,10 @@ main() {
   # shellcheck disable=SC2034 # ask_survey reads it.
   SURVEY['question']=$(jq -c '{question: .}, (.joining[]? | {node: (. + {ready: true, cordoned: false})})' <<<"$QUESTION")
   # shellcheck disable=SC2016 # These variables are jq's.
-  ask_survey "$JUDGEMENT"' $cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
+  ask_survey '$cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
     turns: [$question.turns[] | . as $turn | {nodes, kind, applications: [
       judge(. + {podsBefore: $before})[] | select(.effect != "none")
         | {application, kind, effect: (if .effect == "blocks" and .mayClear then "waits" else .effect end), why, pods, budgets} | del(.why | nulls)]}],
-    volumes: [volumes_only_on($leaving + $lost)[] | {claim, volume, nodes, effect: (if .givenUp or .nodes - $lost == [] then "lost" else "blocks" end)}],
+    volumes: [volumes_only_on($leaving + $lost)[] | {claim, volume, nodes, effect: (if is_written_off($lost) then "lost" else "blocks" end)}],
     unfinished: [$cluster.nodes[] | select(.turn) | {node: .name, by: .turn.by}]}' --arg before "$before"
 }

@@ -1,0 +1,48 @@
+# What the judgement of a turn keeps of the API's objects. survey.sh reads the objects, and stores an entry for each.
+
+def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels // {}), taints: (.spec.taints // []), cordoned: (.spec.unschedulable == true),
+  ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
+  minor: (.status.nodeInfo.kubeletVersion // "" | split(".")[1] // "0" | tonumber), $turn}};
+
+def controller: first(.metadata.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: .metadata.name};
+
+# An application is named NAMESPACE/KIND.GROUP/NAME after the owner of its pods, and a Deployment after itself. The API accepts any text as an
+# owner's kind and name, so both are percent-encoded: an application is one word in lines, messages and options.
+def application_id($owner): "-\(.metadata.labels["pod-template-hash"])" as $hash | "\(.metadata.namespace)/\(
+  if $owner.kind == "ReplicaSet" and ($owner.name | endswith($hash)) then "Deployment.apps/\($owner.name | rtrimstr($hash) | @uri)"
+  else "\([$owner.kind] + ($owner.apiVersion | split("/")[:-1]) | join(".") | @uri)/\($owner.name | @uri)" end)";
+
+# A pod is `static`, a `daemon`, `bare` without an owner, a `task` if it runs only once, and otherwise a `replica`.
+def role($owner): {Node: "static", DaemonSet: "daemon", Pod: "bare"}[$owner.kind] // if (.spec.restartPolicy // "Always") == "Always" then "replica" else "task" end;
+
+# Since when a pod's oldest container runs, if the pod has a token for the API.
+def token_since: if any(.spec.volumes[]?.projected.sources[]?; .serviceAccountToken)
+  then [.status.containerStatuses[]?.state.running.startedAt | values] | min else null end;
+
+# The pods of the smoke test, whose name is $probe, are left out.
+def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
+  | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
+  | {pod: {namespace: $meta.namespace, name: $meta.name, uid: $meta.uid, labels: $meta.labels, node: $spec.nodeName,
+    application: application_id($owner), role: role($owner),
+    ending: ($meta.deletionTimestamp != null), grace: $spec.terminationGracePeriodSeconds, created: $meta.creationTimestamp,
+    ready: ($ready.status == "True"), changed: ($ready.lastTransitionTime // $meta.creationTimestamp),
+    unschedulable: ($spec.nodeName == null and any(.status.conditions[]?; .reason == "Unschedulable")),
+    probed: ([$spec.containers[] | .readinessProbe // .startupProbe // empty] != []), tokenSince: token_since,
+    requests: [($spec.containers[], ($spec.initContainers[]? | select(.restartPolicy == "Always"))).resources.requests, $spec.overhead | values],
+    initRequests: [$spec.initContainers[]? | .resources.requests | values], sysctls: [$spec.securityContext.sysctls[]?.name],
+    claims: [$spec.volumes[]?.persistentVolumeClaim.claimName | values], scratch: [$spec.volumes[]? | select(.ephemeral).name],
+    wants: {selector: $spec.nodeSelector, terms: $spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms,
+      tolerations: ($spec.tolerations // [])}}};
+
+def volume_entry: select(.status.phase == "Bound" and .spec.nodeAffinity.required)
+  | {volume: {name: .metadata.name, claim: "\(.spec.claimRef.namespace)/\(.spec.claimRef.name)", terms: .spec.nodeAffinity.required.nodeSelectorTerms}};
+def owner_entry($kind): {owner: {key: "\(.metadata.namespace)/\($kind).apps/\(.metadata.name)", value: .spec.replicas}};
+def budget_entry: select(.status.disruptionsAllowed == 0) | {budget: {namespace: .metadata.namespace, name: .metadata.name, selector: .spec.selector}};
+
+# Makes $cluster of an array of all entries.
+def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entries;
+def indexed_cluster: ([.[].volume | values] | INDEX(.claim)) as $volumes
+  | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods
+  | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, records: [.[].node.turn | values],
+    replicas: ([.[].owner | values] | from_entries), budgets: ([.[].budget | values] | grouped(.namespace)),
+    onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application)), question: ([.[].question | values][0])};
