@@ -3,11 +3,10 @@ import { execFile, spawnSync } from "node:child_process";
 
 import { loginOf } from "../../config/facts/logins";
 import { etcdMembersOf, loadBalancerHostsOf } from "../../config/facts/topology";
-import { programOf } from "../programs/bundle";
-import { asRoot } from "../programs/stepCommand";
+import { ownOutput } from "../programs/ownOutput";
+import { stepCall } from "../programs/stepCommand";
 import { StackAccess, type AccessSettings } from "../ssh/stackAccess";
 import type { Values } from "../steps/steps";
-import { assignments } from "../text/assignments";
 
 type Request = Values<"lock-cluster">;
 
@@ -34,26 +33,26 @@ export function lockHost(
   user: string,
   login: Login,
 ): LockHost {
-  const command = `${asRoot("lock-cluster", user)} bash -s`;
-  // The line break ends what the login shell has printed.
-  const inputOf = (request: Request): string =>
-    `echo\n${assignments({ HOST_NAME: name, ...request })}${programOf("lock-cluster")}`;
+  const callOf = (request: Request) => stepCall({ name, user }, "lock-cluster", request);
   return {
     name,
     isControlPlane,
     ask: (request) =>
       new Promise((resolve, reject) => {
         const { args, remove } = login();
+        const { command, input } = callOf(request);
         const child = execFile("ssh", [...args, command], { timeout }, (error, stdout, stderr) => {
           remove?.();
-          if (error === null) return resolve(stdout.split("\n").map((line) => line.split("\t")));
+          const lines = ownOutput(stdout).split("\n");
+          if (error === null) return resolve(lines.map((line) => line.split("\t")));
           reject(new Error(stderr.trim().split("\n").at(-1) || "no answer"));
         });
-        child.stdin?.on("error", () => undefined).end(inputOf(request));
+        child.stdin?.on("error", () => undefined).end(input);
       }),
     askAtOnce: (request) => {
       const { args, remove } = login();
-      const { status } = spawnSync("ssh", [...args, command], { input: inputOf(request), timeout });
+      const { command, input } = callOf(request);
+      const { status } = spawnSync("ssh", [...args, command], { input, timeout });
       remove?.();
       return status === 0;
     },

@@ -4,8 +4,16 @@
  */
 const beginning = /(?: \t \t\t \t|kubeadm-ha:begin)(?:\n|$)/;
 
+/** A line of bash that prints the same beginning, for a step that brings its program. */
+export const markBeginning = "printf ' \\t \\t\\t \\t\\n'\n";
+
+/** Whether a step has begun, by its standard output. If not, the login or sudo has failed. */
+export function isBegun(printed: string): boolean {
+  return beginning.test(printed);
+}
+
 /**
- * What an installed step has printed, without the lines that the login user's .bashrc may have printed before.
+ * What a step has printed, without the lines that the login user's .bashrc may have printed before.
  *
  * @param printed standard output; `undefined` of a Command that has never run.
  */

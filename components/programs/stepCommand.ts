@@ -1,6 +1,8 @@
-import { steps, writtenValues, type Step } from "../steps/steps";
+import type { Role } from "../../config/facts/topology";
+import { steps, writtenValues, type Step, type Values } from "../steps/steps";
 import { assignments, shellQuote } from "../text/assignments";
-import { scriptsPath } from "./bundle";
+import { formatGuard, programOf, scriptsPath } from "./bundle";
+import { markBeginning } from "./ownOutput";
 
 /** How long a step may run before it is ended on its host, in seconds. */
 export function timeLimit(step: Step): number {
@@ -29,6 +31,29 @@ export function installedStep(step: Step, user: string): string {
 /** The command that runs a step whose program follows its parameters on standard input. */
 export function broughtStep(step: Step, user: string): string {
   return `${asRoot(step, user)} bash -s`;
+}
+
+/**
+ * The command and the standard input that run a step outside Pulumi. A step that has a program brings it, and so works with the scripts
+ * of any release. `ownOutput` finds what the step has printed.
+ */
+export function stepCall<S extends Step>(
+  host: { readonly name: string; readonly user: string },
+  step: S,
+  values: Values<S>,
+): { readonly command: string; readonly input: string } {
+  const { program } = steps[step];
+  const parameters = stepInput(step, { ...values, HOST_NAME: host.name });
+  // `run` evaluates its input, so the guard works with the scripts of any release.
+  if (program === undefined)
+    return { command: installedStep(step, host.user), input: parameters + formatGuard() };
+  // In other locales, bash is slow with long texts.
+  const locale = program === "role" ? "LC_ALL=C\n" : "";
+  const text = programOf(step, (values as { ROLE?: Role }).ROLE);
+  return {
+    command: broughtStep(step, host.user),
+    input: markBeginning + locale + parameters + text,
+  };
 }
 
 /**

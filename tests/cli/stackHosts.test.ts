@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { Failure } from "../../cli/shared/terminal/failure";
-import { groupsOf, StackHosts } from "../../cli/shared/hosts/stackHosts";
+import { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type { Stack } from "../../cli/shared/project/stack";
 import { formatGuard } from "../../components/programs/bundle";
 
@@ -36,7 +36,7 @@ function run(program: string, on = hosts): Promise<string> {
   const instead = (name: string, args: readonly string[]) =>
     start("bash", ["-c", `echo hello; echo kubeadm-ha:begin; ${program}`, name, ...args]);
   jest.mocked(spawn).mockImplementation(instead);
-  return on.run("cp1", "list-backups", { HOST_NAME: "cp1" });
+  return on.run("cp1", "list-backups", {});
 }
 
 /** Runs a step whose `ssh` runs a program that prints, and then hangs. Then its time is over, and the clock says that seven seconds have passed. */
@@ -54,7 +54,7 @@ function runTooLong(program: string): Promise<string> {
       output.once("data", () => setImmediate(endTime));
     return child;
   });
-  return hosts.run("cp1", "list-backups", { HOST_NAME: "cp1" }, timeLimit.signal);
+  return hosts.run("cp1", "list-backups", {}, timeLimit.signal);
 }
 
 it("a command that connects needs the agent of ssh.agent", () => {
@@ -141,13 +141,19 @@ describe("what a step waits for", () => {
 });
 
 it("a step of a turn brings its program, so it works with the scripts of an earlier release", async () => {
-  const program = 'echo kubeadm-ha:begin; echo "${@: -1}"; sed -n "1,3p;\\$p"';
+  const program = 'read -r mark; eval "$mark"; echo "${@: -1}"; sed -n "1,3p;\\$p"';
   jest
     .mocked(spawn)
     .mockImplementation((name, args) => start("bash", ["-c", program, name, ...args]));
-  expect(await hosts.runTurnStep("preview-turns", { HOST_NAME: "cp2", QUESTION: "{}" })).toMatch(
+  expect(await hosts.run("cp2", "preview-turns", { QUESTION: "{}" })).toMatch(
     /bash -s\nLC_ALL=C\nHOST_NAME='cp2'\nQUESTION='\{\}'\nrun_step preview-turns\n$/,
   );
+});
+
+it("what the login shell has printed is no part of the output of a step that brings its program", async () => {
+  const program = 'printf Welcome; read -r mark; eval "$mark"; head -n 1';
+  jest.mocked(spawn).mockImplementation(() => start("bash", ["-c", program]));
+  expect(await hosts.run("cp2", "read-node", {})).toBe("HOST_NAME='cp2'\n");
 });
 
 it("a host that does not answer is reported when its time is over", async () => {
@@ -164,11 +170,6 @@ it("a host that has begun the step is reported as slow when its time is over", a
     message,
     hasBegun: true,
   });
-});
-
-it("at most eight hosts are asked at the same time", () => {
-  expect(groupsOf([1, 2, 3, 4, 5, 6, 7, 8, 9])).toEqual([[1, 2, 3, 4, 5, 6, 7, 8], [9]]);
-  expect(groupsOf([])).toEqual([]);
 });
 
 it("the files that ssh reads are deleted when the process ends, however it ends", async () => {

@@ -46,20 +46,21 @@ export class FakeHosts {
     this.refusal === "" ? Promise.resolve() : Promise.reject(new Failure(this.refusal));
 
   readonly run = ((name: string, step: string, parameters: Record<string, string>) => {
+    if (step.includes("-turn")) return this.runTurnStep(name, step, parameters);
     this.calls.push(`${name} ${step}`);
     return Promise.resolve().then(() => this.answer(name, step, parameters));
   }) as StackHosts["run"];
 
-  readonly runTurnStep = ((step: string, parameters: any) => {
-    const { HOST_NAME: name, NODE: node = "" } = parameters;
+  private runTurnStep(name: string, step: string, parameters: any): Promise<string> {
+    const { NODE: node = "" } = parameters;
     const call = `${name} ${step} ${node}`.trim();
     this.calls.push(call);
-    this.given.set(call, parameters);
+    this.given.set(call, { HOST_NAME: name, ...parameters });
     return Promise.resolve().then(() => {
       this.answer(name, `${step} ${node}`.trim(), {});
       return this.answerTurn(step, parameters);
     });
-  }) as StackHosts["runTurnStep"];
+  }
 
   private answerTurn(step: string, { NODE, CALLER, QUESTION }: any): string {
     const on = (node: string) => this.applications.get(node) ?? [];

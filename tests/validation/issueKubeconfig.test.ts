@@ -27,7 +27,7 @@ function issue(version: string, user: string, groups: string[], key = ca.key) {
   const settings = { ...spec, kubernetes: { ...spec.kubernetes, version } };
   const host = { name: "cp1", address: "192.168.1.21" };
   const parameters = issueParameters({ user, groups, seconds: 7200 }, settings, host);
-  return machine.step("issue-kubeconfig", parameters);
+  return machine.step("issue-kubeconfig", { HOST_NAME: host.name, ...parameters });
 }
 
 it.each(releases.map(({ version }) => version))("kubeadm %s issues a kubeconfig", (version) => {

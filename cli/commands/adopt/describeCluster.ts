@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../config/tree";
-import { forAll } from "../../shared/hosts/forAll";
+import { forAll } from "../../shared/hosts/pool";
 import type { Overrides } from "../../shared/setup/overrides";
 import { withProgress } from "../../shared/terminal/progress";
 import { describeBasics } from "./basics";

@@ -1,8 +1,6 @@
-import { programOf } from "../../../components/programs/bundle";
-import type { InspectionStep } from "../../../components/steps/steps";
 import type { SshLogin } from "../../../config/facts/logins";
 import type { SshResult } from "../../shared/hosts/sshClient";
-import { runAsRoot } from "../../shared/setup/rootProgram";
+import { runAsRoot, type Shell } from "../../shared/setup/rootProgram";
 import type { FoundHost } from "./foundCluster";
 
 type File = readonly [path: string, text: string];
@@ -19,19 +17,20 @@ export class HostReader {
 
   /** This host under a name, which its messages have. */
   as({ name, address, role }: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
+    const shell = { name, user: this.login.user, run: this.run };
     return {
       ...{ name, address, role },
-      readFiles: (patterns) => this.readFiles(name, patterns),
-      inspect: (step, parameters) => this.inspect(name, step, parameters),
+      readFiles: (patterns) => this.readFiles(shell, patterns),
+      inspect: (step, values) => runAsRoot(shell, step, values),
     };
   }
 
-  private async readFiles(name: string, patterns: readonly string[]): Promise<Map<string, string>> {
+  private async readFiles(shell: Shell, patterns: readonly string[]): Promise<Map<string, string>> {
     // A line break would make two patterns of one.
     const wanted = [...new Set(patterns)].filter((pattern) => /^\/[^\n\0]*$/.test(pattern));
     const missing = wanted.filter((pattern) => !this.files.has(pattern));
     if (missing.length > 0) {
-      const reading = this.inspect(name, "read-files", { PATTERNS: missing.join("\n") });
+      const reading = runAsRoot(shell, "read-files", { PATTERNS: missing.join("\n") });
       const lines = reading.then((printed) => printed.split("\n").map((line) => line.split(" ")));
       for (const [i, pattern] of missing.entries()) {
         const own = lines.then((all) => all.filter(([number]) => number === String(i)).map(fileIn));
@@ -40,11 +39,6 @@ export class HostReader {
     }
     const files = await Promise.all(wanted.flatMap((pattern) => this.files.get(pattern) ?? []));
     return new Map(files.flat());
-  }
-
-  private inspect(name: string, step: InspectionStep, parameters: object): Promise<string> {
-    const { user } = this.login;
-    return runAsRoot({ name, user, run: this.run }, step, parameters, programOf(step));
   }
 }
 

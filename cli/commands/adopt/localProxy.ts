@@ -2,7 +2,7 @@
 import { isIPv4 } from "node:net";
 
 import { apiServerPort } from "../../../config/facts/ports";
-import { forAll } from "../../shared/hosts/forAll";
+import { forAll } from "../../shared/hosts/pool";
 import type { Describer } from "./description";
 import { obstacle } from "./findings";
 import type { FoundHost } from "./foundCluster";

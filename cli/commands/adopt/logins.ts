@@ -1,6 +1,6 @@
 import type { SshLogin } from "../../../config/facts/logins";
 import { ipv4 } from "../../../config/schema/values";
-import { loginsAtOnce } from "../../shared/hosts/sshClient";
+import { Pool } from "../../shared/hosts/pool";
 import { cannotConnect, type Access } from "../../shared/setup/connections";
 import { survey, surveyMore, type Context, type SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetText, type Target } from "../../shared/setup/target";
@@ -33,9 +33,8 @@ export class Logins {
   /** By cluster address. */
   private readonly readers = new Map<string, HostReader>();
   private readonly usedNames = new Set<string>();
-  /** The last work of each of the connections that may be open at once. */
-  private readonly lanes = Array.from({ length: loginsAtOnce }, () => Promise.resolve());
-  private turn = 0;
+  /** Describers ask all hosts at once. */
+  private readonly pool = new Pool();
 
   private constructor(
     private readonly entry: SurveyedHost,
@@ -121,21 +120,12 @@ export class Logins {
 
   private readerOf(login: SshLogin): HostReader {
     return new HostReader(login, async (script) => {
-      const result = await this.inTurn(() =>
+      const result = await this.pool.run(() =>
         this.context.connections.run(this.access, login, script),
       );
       if (result.code === 255) throw cannotConnect(this.access, login, result.stderr);
       return result;
     });
-  }
-
-  /** Describers ask all hosts at once. */
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const lane = this.turn++ % this.lanes.length;
-    const result = (this.lanes[lane] ?? Promise.resolve()).then(work);
-    const ignore = (): void => undefined;
-    this.lanes[lane] = result.then(ignore, ignore);
-    return result;
   }
 }
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import { Argument, type Command } from "commander";
 
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
-import type { Step, StepParameters } from "../../../components/steps/steps";
+import type { Step, Values } from "../../../components/steps/steps";
 import { etcdMembersOf } from "../../../config/facts/topology";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
@@ -43,7 +43,7 @@ async function runStep<S extends Step>(
   hosts: StackHosts,
   host: string,
   step: S,
-  parameters: StepParameters[S],
+  parameters: Values<S>,
 ): Promise<string> {
   const printed = await hosts.run(host, step, parameters);
   warningsIn(printed).forEach(warn);
@@ -72,7 +72,7 @@ async function create(
   const { host, printed } = await onFirst(members, ({ name, address }) =>
     withProgress(
       `${name}: creating a snapshot`,
-      runStep(hosts, name, "backup", { HOST_NAME: name, ADDRESS: address }),
+      runStep(hosts, name, "backup", { ADDRESS: address }),
     ),
   );
   print(`created the snapshot ${printed.trim()} on ${host.name}`);
@@ -82,7 +82,6 @@ async function create(
   const { repository } = stack.settings.spec.backup;
   if (repository !== undefined) {
     const sent = runStep(hosts, host.name, "keep-stack", {
-      HOST_NAME: host.name,
       STACK: stack.name,
       STATE_EXPORT: state,
       STACK_FILE: stack.file,
@@ -102,7 +101,7 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
   let failed = 0;
   const printed = await Promise.all(
     members.map(({ name }) =>
-      runStep(hosts, name, "list-backups", { HOST_NAME: name }).catch((error: unknown) => {
+      runStep(hosts, name, "list-backups", {}).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         failed += 1;
         note(error.message);
@@ -123,7 +122,7 @@ async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promis
   const { host, printed } = await onFirst(members, ({ name }) =>
     withProgress(
       `${name}: restoring the newest backup into a temporary etcd`,
-      runStep(hosts, name, "rehearse-restore", { HOST_NAME: name, FROM: "latest" }),
+      runStep(hosts, name, "rehearse-restore", { FROM: "latest" }),
     ),
   );
   const [revision = "", ...counts] = printed.trimEnd().split("\n");

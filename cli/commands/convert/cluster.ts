@@ -1,6 +1,5 @@
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
-import { programOf } from "../../../components/programs/bundle";
 import { timeLimit } from "../../../components/programs/stepCommand";
 import type { ConversionStep, Values } from "../../../components/steps/steps";
 import type { SshLogin } from "../../../config/facts/logins";
@@ -84,7 +83,7 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
         const { message } = cannotConnect(logins.access, login, result.stderr);
         throw new Failure(`${message}; then run the same \`kubeadm-ha convert\` again`);
       };
-      return runAsRoot({ name, user: login.user, run }, step, parameters, programOf(step));
+      return runAsRoot({ name, user: login.user, run }, step, parameters);
     };
 
   return {

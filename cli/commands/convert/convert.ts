@@ -1,6 +1,6 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
-import { forAll } from "../../shared/hosts/forAll";
+import { forAll } from "../../shared/hosts/pool";
 import { Failure } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import { examineAfterwards } from "./afterwards";

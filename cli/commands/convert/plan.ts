@@ -1,5 +1,5 @@
 import type { Tree } from "../../../config/tree";
-import { forAll } from "../../shared/hosts/forAll";
+import { forAll } from "../../shared/hosts/pool";
 import { Failure } from "../../shared/terminal/failure";
 import type { NodeFacts } from "../adopt/nodeObjects";
 import {

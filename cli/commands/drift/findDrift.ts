@@ -1,7 +1,8 @@
 import { hostsOf } from "../../../config/facts/topology";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import { inPool } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { appliedHosts, type AppliedHost } from "../../shared/project/appliedHosts";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
@@ -37,7 +38,7 @@ export interface Drift {
 export interface DriftSource extends Omit<RepairTarget, "component"> {
   readonly spec: Spec;
   readonly state: ClusterState;
-  readonly hosts: Pick<StackHosts, "run" | "compareObjects">;
+  readonly hosts: Pick<StackHosts, "run">;
 }
 
 /** A host's result, and the resources that repair it. */
@@ -59,12 +60,8 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   if (unknown.length > 0)
     throw new Failure(`there is no host ${unknown.join(", ")}\n  fix: choose of ${all.join(", ")}`);
   const secrets = knownSecretsIn(source.state, source.spec);
-  const checked: Checked[] = [];
-  for (const group of groupsOf(all.filter((name) => names.length === 0 || names.includes(name)))) {
-    checked.push(
-      ...(await Promise.all(group.map((one) => check(source, one, applied.get(one), secrets)))),
-    );
-  }
+  const wanted = all.filter((name) => names.length === 0 || names.includes(name));
+  const checked = await inPool(wanted, (name) => check(source, name, applied.get(name), secrets));
   const inCluster = names.length === 0 ? await checkObjects(source, checked) : undefined;
   const repairs = [...checked, inCluster].flatMap((one) => one?.repairs ?? []);
   const target = { ...source, component: source.state.component };
@@ -112,7 +109,7 @@ async function checkObjects(
         "no control plane could be checked\n  fix: follow the advice for one of them, then try again",
       );
     const run = ({ name }: HostSpec): Promise<string> =>
-      hosts.compareObjects({ HOST_NAME: name, APPLIED_MANIFESTS });
+      hosts.run(name, "compare-objects", { APPLIED_MANIFESTS });
     return (await onFirst(planes, run)).printed;
   };
   try {
@@ -147,7 +144,7 @@ async function check(
       "an older version of kubeadm-ha prepared it, and did not note what it put there",
     );
   try {
-    const parameters = { HOST_NAME: name, CLUSTER_ID: applied.clusterId };
+    const parameters = { CLUSTER_ID: applied.clusterId };
     const limit = AbortSignal.timeout(secondsPerHost * 1000);
     const answer = answerIn(await hosts.run(name, "drift", parameters, limit), secrets);
     return answer.inMaintenance

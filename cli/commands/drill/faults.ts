@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import {
   endpointOf,
   hostsOf,
@@ -29,7 +29,7 @@ export type Fault = keyof typeof faults;
 export interface PlannedFault {
   readonly host: string;
   /** For the step `begin-drill`. */
-  readonly parameters: Pick<StepParameters["begin-drill"], "ACTION" | "TARGET" | "PEERS">;
+  readonly parameters: Pick<Values<"begin-drill">, "ACTION" | "TARGET" | "PEERS">;
 }
 
 /**

@@ -44,7 +44,7 @@ export async function runDrill(
   const begin = Date.now();
   const secondsAfter = (): string => ((Date.now() - begin) / 1000).toFixed(0);
   const DURATION = String(limits.fault);
-  await hosts.run(host, "begin-drill", { HOST_NAME: host, ...parameters, DURATION });
+  await hosts.run(host, "begin-drill", { ...parameters, DURATION });
   print(`${host}: the fault has begun`);
   await withProgress(
     `${host}: the fault lasts ${limits.fault} s`,

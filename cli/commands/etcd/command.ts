@@ -61,12 +61,7 @@ async function run(
     ({ name }) =>
       withProgress(
         `${name}: asking etcd's members`,
-        hosts.run(
-          name,
-          "list-etcd-members",
-          { HOST_NAME: name, MEMBERS },
-          AbortSignal.timeout(90_000),
-        ),
+        hosts.run(name, "list-etcd-members", { MEMBERS }, AbortSignal.timeout(90_000)),
       ),
   );
   if (action === "defragment") return defragment(hosts, host.name, MEMBERS);
@@ -79,7 +74,7 @@ async function run(
 async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Promise<void> {
   await hosts.lock("kubeadm-ha etcd defragment");
   try {
-    const step = hosts.run(host, "defragment-etcd", { HOST_NAME: host, MEMBERS });
+    const step = hosts.run(host, "defragment-etcd", { MEMBERS });
     write(await withProgress(`${host}: defragmenting etcd's members`, step));
   } catch (error) {
     if (error instanceof Failure) write(error.printed);

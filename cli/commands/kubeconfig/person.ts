@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import { shellQuote } from "../../../components/text/assignments";
 import { yamlDocuments } from "../../../components/text/yaml";
 import { endpointText } from "../../../config/facts/topology";
@@ -60,12 +60,11 @@ function checkName(option: string, name: string): void {
 export function issueParameters(
   { user, groups, seconds }: Person,
   spec: NamedSpec,
-  { name, address }: HostAddress,
-): StepParameters["issue-kubeconfig"] {
+  { address }: HostAddress,
+): Values<"issue-kubeconfig"> {
   const { version } = spec.kubernetes;
   const apiVersion = `kubeadm.k8s.io/${kubeadmApi(version)}`;
   return {
-    HOST_NAME: name,
     PERSON: user,
     PERSON_GROUPS: groups.join(","),
     VALID_SECONDS: String(seconds),

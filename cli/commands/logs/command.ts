@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import type { HostEntry } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { logsOf, stepLogsOf } from "../../shared/hosts/logSources";
@@ -70,7 +70,7 @@ export function logParameters(
   spec: Spec,
   name: string,
   { follow, since, lines = since === undefined ? defaultLines : "all" }: LogOptions,
-): StepParameters["show-logs"] {
+): Values<"show-logs"> {
   const logs = logsOf(role, spec);
   const source = logs.get(name) ?? stepLogsOf(role, spec).get(name);
   if (source === undefined) {
@@ -80,7 +80,6 @@ export function logParameters(
   }
   if (!/^(\d{1,9}|all)$/.test(lines)) throw new Failure(`--lines ${lines}: write a number, or all`);
   return {
-    HOST_NAME: host.name,
     JOURNAL: source.journal?.join(" ") ?? "",
     LOG_FILES: source.files?.join(" ") ?? "",
     LAST_LINES: lines,

@@ -1,6 +1,6 @@
 // What a maintenance would do, for `--dry-run`. The command prints these types as JSON, so their fields must keep their meaning.
 import type { Spec } from "../../../config/schema/spec";
-import { inGroups } from "../../shared/hosts/forAll";
+import { inPool } from "../../shared/hosts/pool";
 import {
   chosenHosts,
   isNode,
@@ -40,7 +40,7 @@ export async function previewMaintenance(
 ): Promise<MaintenancePreview> {
   const wanted = chosenHosts(maintainedHostsOf(spec), options.names);
   const PACKAGES = options.packages ? "yes" : "held";
-  const answers = await inGroups(wanted, async (host) => ({
+  const answers = await inPool(wanted, async (host) => ({
     host,
     needs: await askNeeds(hosts, host, { PACKAGES, REBOOT: "needed" }),
   }));

@@ -7,7 +7,7 @@ import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topolog
 import type { Spec } from "../../../config/schema/spec";
 import { sha256Of } from "../../../config/sha256";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { inGroups } from "../../shared/hosts/forAll";
+import { inPool } from "../../shared/hosts/pool";
 import {
   availableLoadBalancersOf,
   chosenHosts,
@@ -100,7 +100,7 @@ export async function maintain(
   async function planAll(): Promise<{ plans: ReadonlyMap<string, Needs>; failures: string[] }> {
     const plans = new Map<string, Needs>();
     const failures: string[] = [];
-    await inGroups(all, async (host) => {
+    await inPool(all, async (host) => {
       try {
         plans.set(host.name, await askNeeds(hosts, host, { ...ofRound(), REBOOT: "needed" }));
       } catch (error) {
@@ -125,7 +125,7 @@ export async function maintain(
       );
     }
     for (const group of [wanted.slice(0, -1), last]) {
-      await inGroups(group, (host) => askNeeds(hosts, host, { ...ofRound(), REBOOT: "ask" }));
+      await inPool(group, (host) => askNeeds(hosts, host, { ...ofRound(), REBOOT: "ask" }));
     }
   }
 
@@ -194,7 +194,7 @@ export async function maintain(
     const { name, role } = host;
     if (hasLeft) {
       await withProgress(`${name}: waiting until it works`, waitFor(host));
-      await hosts.run(name, "end-maintenance", { HOST_NAME: name, ROLE: role });
+      await hosts.run(name, "end-maintenance", { ROLE: role });
     }
     if (isNode(host)) await turns.end(name, "drain");
   }
@@ -226,7 +226,7 @@ export async function maintain(
     const parameters = loadBalancerVerification(balancer, spec);
     await Promise.all(
       availableLoadBalancersOf(spec).map((name) =>
-        hosts.run(name, "verify-load-balancer", { HOST_NAME: name, ...parameters }),
+        hosts.run(name, "verify-load-balancer", parameters),
       ),
     );
   }

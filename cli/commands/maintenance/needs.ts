@@ -20,7 +20,7 @@ export async function askNeeds(
   { name }: MaintainedHost,
   parameters: Values<"plan-maintenance">,
 ): Promise<Needs> {
-  const printed = await hosts.run(name, "plan-maintenance", { HOST_NAME: name, ...parameters });
+  const printed = await hosts.run(name, "plan-maintenance", parameters);
   return JSON.parse(printed) as Needs;
 }
 

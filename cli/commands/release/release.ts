@@ -1,19 +1,20 @@
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import { adoptionDigestOf, hasEtcd, type HostEntry } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
-import { Failure } from "../../shared/terminal/failure";
+import { inPool } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { asFailure, Failure } from "../../shared/terminal/failure";
 import type { ReleasedHosts } from "./hosts";
 
-type Action = StepParameters["hand-over"]["ACTION"];
+type Action = Values<"hand-over">["ACTION"];
 
 /** Hands the hosts of a stack over to plain kubeadm. Its order is explained in docs/develop/design.md#releasing-a-cluster. */
 export class Release {
   constructor(
     private readonly spec: Spec,
     private readonly released: ReleasedHosts,
-    private readonly hosts: Pick<StackHosts, "handOver">,
+    private readonly hosts: Pick<StackHosts, "run">,
     private readonly print: (line: string) => void,
   ) {}
 
@@ -49,22 +50,18 @@ export class Release {
     end: readonly string[] = [],
   ): Promise<void> {
     const problems: string[] = [];
-    for (const group of groupsOf(entries)) {
-      const tries = group.map((entry) => this.hosts.handOver(this.parameters(entry, action)));
-      for (const result of await Promise.allSettled(tries)) {
-        if (result.status === "fulfilled") {
-          if (result.value.trim() !== "") this.print(result.value.trim());
-        } else if (result.reason instanceof Failure) problems.push(result.reason.message);
-        else throw result.reason;
-      }
+    const handOver = (entry: HostEntry): Promise<string | Failure> =>
+      this.hosts.run(entry.host.name, "hand-over", this.parameters(entry, action)).catch(asFailure);
+    for (const result of await inPool(entries, handOver)) {
+      if (result instanceof Failure) problems.push(result.message);
+      else if (result.trim() !== "") this.print(result.trim());
     }
     if (problems.length > 0) throw new Failure([...problems, ...end].join("\n"));
   }
 
-  private parameters({ host, role }: HostEntry, action: Action): StepParameters["hand-over"] {
+  private parameters({ host, role }: HostEntry, action: Action): Values<"hand-over"> {
     const { mirror, kubernetes } = this.spec;
     return {
-      HOST_NAME: host.name,
       ADDRESS: host.address,
       ROLE: role,
       CLUSTER_ID: this.released.clusterId,

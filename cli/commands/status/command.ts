@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-import { loginsAtOnce } from "../../shared/hosts/sshClient";
+import { loginsAtOnce } from "../../shared/hosts/pool";
 import { chooseStack } from "../../shared/project/configuration";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { Failure } from "../../shared/terminal/failure";

@@ -1,17 +1,18 @@
 import { gt, minor } from "semver";
 
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import {
   etcdMembersOf,
   loadBalancerHostsOf,
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
-import type { HostSpec, Spec } from "../../../config/schema/spec";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
+import { inPool } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
-import { Failure } from "../../shared/terminal/failure";
+import { asFailure, Failure } from "../../shared/terminal/failure";
 import { isSlowHost } from "./cluster";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";
@@ -38,38 +39,25 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  const answers = new Map<string, HostFacts | Failure>();
-  for (const group of groupsOf(parametersFor(spec, ownNetwork, withWaiting))) {
-    const timeLimit = new AbortController();
-    const begin = Date.now();
-    const endIn = (seconds: number): NodeJS.Timeout =>
-      setTimeout(() => timeLimit.abort(), seconds * 1000).unref();
-    let untilFirst: NodeJS.Timeout | undefined = endIn(limits.first);
-    const ask = async (parameters: StepParameters["observe"]): Promise<HostFacts | Failure> => {
-      try {
-        const printed = await hosts.run(
-          parameters.HOST_NAME,
-          "observe",
-          parameters,
-          timeLimit.signal,
-        );
-        if (untilFirst !== undefined) {
-          clearTimeout(untilFirst);
-          untilFirst = undefined;
-          endIn(Math.max(limits.others, (Date.now() - begin) / 1000));
-        }
-        return factsIn(printed);
-      } catch (error) {
-        if (error instanceof Failure) return error;
-        throw error;
-      }
-    };
-    const all = await Promise.all(
-      group.map(async (parameters) => [parameters.HOST_NAME, await ask(parameters)] as const),
-    );
-    all.forEach(([name, answer]) => answers.set(name, answer));
-  }
-  return answers;
+  let allow: (milliseconds: number) => void;
+  /** How long each host may take from its own beginning, which is known once the first host has answered. */
+  const allowed = new Promise<number>((resolve) => (allow = resolve));
+  const answers = await inPool(
+    valuesByHost(spec, ownNetwork, withWaiting),
+    async ([name, values]) => {
+      const timeLimit = new AbortController();
+      const begin = Date.now();
+      const endAfter = (milliseconds: number): NodeJS.Timeout =>
+        setTimeout(() => timeLimit.abort(), Math.max(0, begin + milliseconds - Date.now())).unref();
+      const untilFirst = endAfter(limits.first * 1000);
+      void allowed.then(endAfter).then(() => clearTimeout(untilFirst));
+      const answer = await askHost(hosts, name, values, timeLimit.signal);
+      const needed = Date.now() - begin;
+      if (!(answer instanceof Failure)) allow(needed + Math.max(limits.others * 1000, needed));
+      return [name, answer] as const;
+    },
+  );
+  return new Map(answers);
 }
 
 /** Asks some hosts again, and gives them more time. @returns the answers of both looks. */
@@ -80,31 +68,45 @@ export async function observeAgain(
   first: Answers,
   names: readonly string[],
 ): Promise<Answers> {
-  const second = new Map<string, HostFacts | Failure>();
-  const ask = async (parameters: StepParameters["observe"]): Promise<void> => {
-    const { HOST_NAME: name } = parameters;
+  const wanted = valuesByHost(spec, ownNetwork).filter(([name]) => names.includes(name));
+  const second = await inPool(wanted, async ([name, values]) => {
     const before = first.get(name);
     const wasSilent = before instanceof Failure && !isSlowHost(before);
     const limit = AbortSignal.timeout(patientLimits[wasSilent ? "silentHost" : "host"] * 1000);
-    const patient = { ...parameters, READ_SECONDS: String(patientLimits.reading) };
-    try {
-      second.set(name, factsIn(await hosts.run(name, "observe", patient, limit)));
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      second.set(name, error);
-    }
-  };
-  const wanted = parametersFor(spec, ownNetwork).filter((one) => names.includes(one.HOST_NAME));
-  for (const group of groupsOf(wanted)) await Promise.all(group.map(ask));
-  return combined(first, second);
+    const patient = { ...values, READ_SECONDS: String(patientLimits.reading) };
+    return [name, await askHost(hosts, name, patient, limit)] as const;
+  });
+  return combined(first, new Map(second));
 }
 
-/** The parameters for each host that is not in maintenance, with everything that it has. */
-function parametersFor(
+/** Asks a host about a single part. A host that fails, or takes more than these milliseconds, has no facts. */
+export async function observePart(
+  hosts: Pick<StackHosts, "run">,
+  { name, address }: HostAddress,
+  part: "waiting" | "kubelet",
+  milliseconds: number,
+): Promise<HostFacts> {
+  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
+  const values = { ADDRESS: address, PARTS: part, ...unused };
+  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds));
+  return answer instanceof Failure ? {} : answer;
+}
+
+function askHost(
+  hosts: Pick<StackHosts, "run">,
+  name: string,
+  values: Values<"observe">,
+  timeLimit: AbortSignal,
+): Promise<HostFacts | Failure> {
+  return hosts.run(name, "observe", values, timeLimit).then(factsIn, asFailure);
+}
+
+/** The values for each host that is not in maintenance, with everything that it has. */
+function valuesByHost(
   spec: Spec,
   ownNetwork: readonly NetworkDaemon[],
   withWaiting = false,
-): readonly StepParameters["observe"][] {
+): [string, Values<"observe">][] {
   const balancer = managedLoadBalancerOf(spec);
   const parts = new Map<HostSpec, string[]>();
   const add = (part: string, of: readonly HostSpec[]): void =>
@@ -119,17 +121,18 @@ function parametersFor(
   const lists = ownNetwork.map(
     ({ namespace, selector }) => `${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`,
   );
+  const common = {
+    BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
+    VIRTUAL_IP: balancer?.virtualIp ?? "",
+    NODE_NAMES: nodes.join("\n"),
+    NETWORK_PODS: lists.join("\n"),
+  };
   return [...parts]
     .filter(([{ maintenance }]) => !maintenance)
-    .map(([{ name, address }, own]) => ({
-      HOST_NAME: name,
-      ADDRESS: address,
-      PARTS: own.join(" "),
-      BACKEND: balancer?.kind === "haproxy" ? haproxyBackend : "",
-      VIRTUAL_IP: balancer?.virtualIp ?? "",
-      NODE_NAMES: nodes.join("\n"),
-      NETWORK_PODS: lists.join("\n"),
-    }));
+    .map(([{ name, address }, own]) => [
+      name,
+      { ADDRESS: address, PARTS: own.join(" "), ...common },
+    ]);
 }
 
 /** The newest patch release of the cluster's version, if it is newer. With a mirror for packages nobody is asked: the site may have no internet access. */

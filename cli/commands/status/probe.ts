@@ -40,10 +40,7 @@ export async function probe(
   const outdated: string[] = [];
   for (const host of names) {
     try {
-      const printed = await hosts.run(host, "probe", {
-        HOST_NAME: host,
-        ...smokeTestParameters(spec),
-      });
+      const printed = await hosts.run(host, "probe", smokeTestParameters(spec));
       return { host, failure: null, warnings: warningsIn(printed) };
     } catch (error) {
       if (!(error instanceof Failure)) throw error;

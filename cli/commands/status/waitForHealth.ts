@@ -2,16 +2,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { nodesOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import { inPool } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Stack } from "../../shared/project/stack";
-import { Failure } from "../../shared/terminal/failure";
 import { note } from "../../shared/terminal/print";
 import { clusterOf, isUp } from "./cluster";
-import { factsIn, type Answers, type KubeletCrashes } from "./facts";
+import type { Answers, KubeletCrashes } from "./facts";
 import { restartingKubelets } from "./kubernetesProblems";
 import { lastRunOf } from "./lastRun";
 import { ownNetworkOf } from "./networkDaemons";
-import { newerPatchOf, observe, observeAgain } from "./observe";
+import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
 import { hostsInDoubt } from "./secondLook";
@@ -106,18 +106,10 @@ async function kubeletCrashesOf(
   const readings = readingsOf(spec, answers, cluster);
   const suspects = restartingKubelets({ answers, cluster, readings, kubeletCrashes: new Map() });
   const crashes = new Map<string, number>();
-  const ask = async (name: string, address: string): Promise<void> => {
-    const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-    const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "kubelet", ...unused };
-    try {
-      const printed = await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit));
-      const { kubeletCrashes } = factsIn(printed);
-      if (kubeletCrashes !== undefined) crashes.set(name, kubeletCrashes);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-    }
-  };
-  for (const group of groupsOf(nodesOf(spec).filter(({ name }) => suspects.has(name))))
-    await Promise.all(group.map(({ name, address }) => ask(name, address)));
+  const nodes = nodesOf(spec).filter(({ name }) => suspects.has(name));
+  await inPool(nodes, async (node) => {
+    const { kubeletCrashes } = await observePart(hosts, node, "kubelet", limit);
+    if (kubeletCrashes !== undefined) crashes.set(node.name, kubeletCrashes);
+  });
   return crashes;
 }

@@ -1,10 +1,10 @@
 import type { Spec } from "../../../config/schema/spec";
 import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
-import { loginsAtOnce } from "../../shared/hosts/sshClient";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
-import { Failure } from "../../shared/terminal/failure";
+import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { factsOf, type Cluster } from "./cluster";
-import { factsIn, type Answers, type HostFacts, type WaitingFacts } from "./facts";
+import type { Answers, WaitingFacts } from "./facts";
+import { observePart } from "./observe";
 
 /** What waits for `kubeadm-ha maintenance` on a host. */
 export interface HostWaiting extends WaitingFacts {
@@ -56,11 +56,10 @@ export async function waitingIn(
         );
   const present = wanted.filter(({ name, role }) => !isAway(name, role));
   const facts = new Map(present.map(({ name }) => [name, factsOf(looked, name)]));
-  for (const group of groupsOf(present.filter(({ name }) => !facts.get(name)?.waiting))) {
-    await Promise.all(
-      group.map(async ({ name, address }) => facts.set(name, await ask(hosts, name, address))),
-    );
-  }
+  const unasked = present.filter(({ name }) => !facts.get(name)?.waiting);
+  await inPool(unasked, async (host) =>
+    facts.set(host.name, await observePart(hosts, host, "waiting", limit)),
+  );
   const answered = [...facts].flatMap(([name, { waiting, dropInProblem }]) =>
     waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
   );
@@ -71,19 +70,4 @@ export async function waitingIn(
       .filter((name) => answered.every((one) => one.name !== name)),
     skipped: skipped.map(({ name }) => name),
   };
-}
-
-async function ask(
-  hosts: Pick<StackHosts, "run">,
-  name: string,
-  address: string,
-): Promise<HostFacts> {
-  const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
-  const parameters = { HOST_NAME: name, ADDRESS: address, PARTS: "waiting", ...unused };
-  try {
-    return factsIn(await hosts.run(name, "observe", parameters, AbortSignal.timeout(limit)));
-  } catch (error) {
-    if (error instanceof Failure) return {};
-    throw error;
-  }
 }

@@ -4,7 +4,7 @@ import path from "node:path";
 
 import { create } from "tar";
 
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import {
   hasEtcd,
   isKubernetesNode,
@@ -15,8 +15,9 @@ import { jsonText } from "../../../config/json";
 import type { Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { logsOf } from "../../shared/hosts/logSources";
+import { inPool } from "../../shared/hosts/pool";
 import { sectionsIn } from "../../shared/hosts/sections";
-import { groupsOf, type StackHosts } from "../../shared/hosts/stackHosts";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { writePrivateFile } from "../../shared/project/privateFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import type { Stack } from "../../shared/project/stack";
@@ -46,7 +47,7 @@ export interface Collected {
  */
 export async function collect(
   stack: Pick<Stack, "settings" | "state" | "history">,
-  hosts: Pick<StackHosts, "run" | "inspect">,
+  hosts: Pick<StackHosts, "run">,
   wanted: readonly HostEntry[],
   name: string,
 ): Promise<Collected> {
@@ -84,27 +85,19 @@ export async function collect(
     addAll("cluster", () => describeCluster(spec, hosts)),
   ]);
   await withProgress("reading the cluster's objects", ofCluster);
-  for (const group of groupsOf(wanted)) {
-    const described = group.map((entry) =>
-      addAll(`hosts/${entry.host.name}`, () =>
-        hosts.inspect(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
-      ),
-    );
-    await withProgress(
-      `reading ${group.map(({ host }) => host.name).join(", ")}`,
-      Promise.all(described),
-    );
-  }
+  const ofHosts = inPool(wanted, (entry) =>
+    addAll(`hosts/${entry.host.name}`, () =>
+      hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
+    ),
+  );
+  await withProgress(`reading ${wanted.map(({ host }) => host.name).join(", ")}`, ofHosts);
   const lines = missing.map((one) => `${one}\n`).join("");
   archive.add("missing.txt", lines || "Nothing is missing.\n");
   return { archive, missing: missing.map(redact) };
 }
 
 /** The parameters that describe a host. */
-export function hostParameters(
-  { role, host }: HostEntry,
-  spec: Spec,
-): StepParameters["describe-host"] {
+export function hostParameters({ role, host }: HostEntry, spec: Spec): Values<"describe-host"> {
   const has = {
     "load-balancer": loadBalancerOfRole(role, spec) !== undefined,
     node: isKubernetesNode(role),
@@ -117,7 +110,6 @@ export function hostParameters(
     ...(files ? [`${name}${journal ? "-files" : ""} files ${files.join(" ")}`] : []),
   ]);
   return {
-    HOST_NAME: host.name,
     ADDRESS: host.address,
     PARTS: parts.join(" "),
     LOGS: logs.join("\n"),
@@ -125,11 +117,10 @@ export function hostParameters(
   };
 }
 
-async function describeCluster(spec: Spec, hosts: Pick<StackHosts, "inspect">): Promise<string> {
+async function describeCluster(spec: Spec, hosts: Pick<StackHosts, "run">): Promise<string> {
   const { printed } = await onFirst(
     spec.controlPlanes.filter(({ maintenance }) => !maintenance),
-    ({ name, address }) =>
-      hosts.inspect(name, "describe-cluster", { HOST_NAME: name, ADDRESS: address }, hostLimit()),
+    ({ name, address }) => hosts.run(name, "describe-cluster", { ADDRESS: address }, hostLimit()),
   );
   return printed;
 }

@@ -45,7 +45,7 @@ export class Survey {
 
   constructor(
     private readonly spec: Spec,
-    private readonly hosts: Pick<StackHosts, "readRoute">,
+    private readonly hosts: Pick<StackHosts, "run">,
     private readonly passwordsFor: (host: string) => RegistryPasswords,
     private readonly state: Pick<StackState, "applied">,
   ) {}

@@ -7,7 +7,7 @@ import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { hostEntriesOf, isKubernetesNode, type HostEntry } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
-import { inGroups } from "../hosts/forAll";
+import { inPool } from "../hosts/pool";
 import type { StackHosts } from "../hosts/stackHosts";
 import { Failure } from "../terminal/failure";
 import { archiveFinding, packageFileFinding } from "./files";
@@ -30,7 +30,7 @@ export interface Gaps {
 /** A run, and the means to ask its hosts. */
 export interface Site extends Downloaders {
   readonly spec: Spec;
-  readonly hosts: Pick<StackHosts, "readRoute">;
+  readonly hosts: Pick<StackHosts, "run">;
   /** The passwords of `registries` that may be sent to a host. */
   passwordsFor(host: string): RegistryPasswords;
   /** The images that no preparation pulls: those of add-ons, and of the user's own pod network. */
@@ -67,7 +67,7 @@ export async function findGaps(site: Site): Promise<Gap[]> {
   const entries = hostEntriesOf(spec).filter(({ host }) =>
     [...prepared, ...withNewPods].includes(host.name),
   );
-  await inGroups(entries, (entry) => orUnchecked([entry.host.name], askHost(entry)));
+  await inPool(entries, (entry) => orUnchecked([entry.host.name], askHost(entry)));
   const asked = entries.flatMap((entry) => answers.get(entry) ?? []);
   const groups = groupBy(asked, ({ architecture }) => architecture).map(([, group]) => group);
   /** For each image of an add-on, the findings that it is only for other processors. */

@@ -1,11 +1,11 @@
 // Puts the questions of the step read-route to one host. Requests to servers are sent from there, because only hosts may reach a mirror.
 import { proxyExceptions } from "../../../components/render/hosts/preparation";
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../hosts/stackHosts";
 import { Failure } from "../terminal/failure";
 
-type Parameters = StepParameters["read-route"];
+type Parameters = Values<"read-route">;
 
 /** What a server has answered. */
 export interface Answer {
@@ -43,7 +43,7 @@ export class HostProbe {
   constructor(
     readonly name: string,
     private readonly spec: Spec,
-    private readonly hosts: Pick<StackHosts, "readRoute">,
+    private readonly hosts: Pick<StackHosts, "run">,
   ) {}
 
   /** @returns the lines that the step has printed. */
@@ -52,8 +52,7 @@ export class HostProbe {
     items: readonly string[],
     more: Partial<Parameters> = {},
   ): Promise<string[]> {
-    const printed = await this.hosts.readRoute({
-      HOST_NAME: this.name,
+    const printed = await this.hosts.run(this.name, "read-route", {
       QUESTION,
       ITEMS: items.join("\n"),
       PROXY_EXCEPTIONS: proxyExceptions(this.spec).join(","),

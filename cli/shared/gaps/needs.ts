@@ -1,7 +1,7 @@
 // What the preparation of one host installs and downloads. It follows from the parameters that the run gives that step.
 import { prepareParameters } from "../../../components/render/hosts/preparation";
 import type { Applied } from "../../../components/state/state";
-import type { PrepareStep, StepParameters } from "../../../components/steps/steps";
+import type { PrepareStep, Values } from "../../../components/steps/steps";
 import { etcdImageOf, expectedImages } from "../../../config/facts/kubeadmImages";
 import type { HostEntry } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
@@ -12,7 +12,7 @@ import { releaseDownloads } from "../downloads/downloads";
 export interface Needs {
   /** Each is NAME or NAME=VERSION. containerd is among the {@link sources}. */
   readonly packages: readonly string[];
-  readonly sources: Partial<StepParameters["read-route"]>;
+  readonly sources: Partial<Values<"read-route">>;
   readonly images: readonly string[];
   /** The URLs of etcd's archives, for all architectures. */
   readonly archives: readonly string[];

@@ -1,5 +1,5 @@
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { Failure } from "../terminal/failure";
@@ -28,7 +28,7 @@ export async function guardExistingEtcd(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   name: string,
-  action: StepParameters["guard-existing-etcd"]["ACTION"],
+  action: Values<"guard-existing-etcd">["ACTION"],
 ): Promise<void> {
   const { ETCD_ENDPOINTS, ETCD_PREFIX } = existingEtcdParameters(spec);
   if (ETCD_ENDPOINTS === undefined || ETCD_PREFIX === undefined) return;
@@ -36,7 +36,6 @@ export async function guardExistingEtcd(
   if (guarded === undefined) throw new Error(`the stack has no host ${name}`);
   const asking = spec.controlPlanes.find((host) => host.name === name) ?? firstControlPlaneOf(spec);
   await hosts.run(asking.name, "guard-existing-etcd", {
-    HOST_NAME: asking.name,
     ACTION: action,
     GUARDED_NAME: name,
     GUARDED_ADDRESS: guarded.address,

@@ -1,4 +1,4 @@
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import { hostLines } from "../../../components/text/records";
 import {
   etcdMembersOf,
@@ -49,12 +49,11 @@ export function chosenHosts(
 export function parametersOf(
   spec: Spec,
   { name, address, role }: MaintainedHost,
-): StepParameters["verify-host"] {
+): Values<"verify-host"> {
   const members = etcdMembersOf(spec);
   const balancers = availableLoadBalancersOf(spec);
   const canMove = balancers.length > 1 && balancers.includes(name);
   return {
-    HOST_NAME: name,
     ADDRESS: address,
     ROLE: role,
     MEMBERS: members.some((member) => member.name === name) ? hostLines(members) : "",

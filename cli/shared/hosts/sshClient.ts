@@ -3,9 +3,6 @@ import { spawn } from "node:child_process";
 import { Failure } from "../terminal/failure";
 import { note } from "../terminal/print";
 
-/** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
-export const loginsAtOnce = 8;
-
 /** How a run of `ssh` has ended. 255 is its own status for a failed connection. */
 export interface SshResult {
   readonly code: number;

@@ -1,30 +1,21 @@
 import type { ClusterLock } from "../../../components/lock/clusterLock";
 import { lockHostsOf } from "../../../components/lock/lockHosts";
-import { formatGuard, programOf } from "../../../components/programs/bundle";
-import { ownOutput } from "../../../components/programs/ownOutput";
-import { asRoot, installedStep } from "../../../components/programs/stepCommand";
+import { markBeginning, ownOutput } from "../../../components/programs/ownOutput";
+import { stepCall } from "../../../components/programs/stepCommand";
 import { StackAccess } from "../../../components/ssh/stackAccess";
 import {
   steps,
   type InspectionStep,
   type Step,
-  type StepParameters,
+  type Values,
 } from "../../../components/steps/steps";
-import { assignments } from "../../../components/text/assignments";
-import { loginOf, type SshLogin } from "../../../config/facts/logins";
-import type { Role } from "../../../config/facts/topology";
+import { loginOf } from "../../../config/facts/logins";
 import { missingSshAgent } from "../../../config/sources/sshAgent";
 import type { Stack } from "../project/stack";
 import { Failure, TimedOut, Unreachable } from "../terminal/failure";
 import { endingSignals } from "../terminal/signals";
 import { lockForCommand } from "./commandLock";
-import { attachSsh, loginsAtOnce, runSsh } from "./sshClient";
-
-/** Groups of hosts that can be asked at the same time. */
-export function groupsOf<T>(hosts: readonly T[]): readonly (readonly T[])[] {
-  const size = loginsAtOnce;
-  return hosts.flatMap((_, i) => (i % size === 0 ? [hosts.slice(i, i + size)] : []));
-}
+import { attachSsh, runSsh } from "./sshClient";
 
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
 export class StackHosts {
@@ -64,106 +55,19 @@ export class StackHosts {
   }
 
   /**
-   * Runs an installed step.
+   * Runs a step: see `stepCall`.
    *
    * @param timeLimit ends the wait for the host. Default: until the step ends.
    * @returns what it printed.
    * @throws Failure with the step's message, or Unreachable with ssh's.
    */
-  run<S extends Step>(
+  async run<S extends Step>(
     host: string,
     step: S,
-    parameters: StepParameters[S],
+    values: Values<S>,
     timeLimit?: AbortSignal,
   ): Promise<string> {
-    const command = installedStep(step, this.loginOf(host).user);
-    // `run` evaluates its input, so the guard works with the scripts of any release.
-    return this.capture(host, step, command, inputOf(parameters) + formatGuard(), timeLimit);
-  }
-
-  /** Runs a step that brings its own program. */
-  inspect<S extends InspectionStep>(
-    host: string,
-    step: S,
-    parameters: StepParameters[S],
-    timeLimit: AbortSignal,
-  ): Promise<string> {
-    const { command, input } = this.inspection(host, step, parameters);
-    return this.capture(host, step, command, input, timeLimit);
-  }
-
-  /** Runs such a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */
-  watch<S extends InspectionStep>(
-    host: string,
-    step: S,
-    parameters: StepParameters[S],
-  ): Promise<number> {
-    const { command, input } = this.inspection(host, step, parameters);
-    return attachSsh([...this.access.arguments(host), command], input);
-  }
-
-  /** Runs the step of a release. */
-  handOver(parameters: StepParameters["hand-over"]): Promise<string> {
-    return this.bring("hand-over", parameters.ROLE, parameters);
-  }
-
-  /** Runs the step that says what a host can download. A host of any role gets the scripts of a control plane for it. */
-  readRoute(parameters: StepParameters["read-route"]): Promise<string> {
-    return this.bring("read-route", "control-plane", parameters);
-  }
-
-  /** Runs the step that compares the cluster's objects. What it prints may have secrets. */
-  compareObjects(parameters: StepParameters["compare-objects"]): Promise<string> {
-    return this.bring("compare-objects", "control-plane", parameters);
-  }
-
-  /** Runs a step of a node's turn on a control plane. */
-  runTurnStep<S extends "begin-turn" | "end-turn" | "preview-turns">(
-    step: S,
-    parameters: StepParameters[S],
-  ): Promise<string> {
-    return this.bring(step, "control-plane", parameters);
-  }
-
-  /**
-   * Runs a line of shell as the login user, or that user's shell if it is empty, with this process's input and outputs.
-   *
-   * @returns the exit status.
-   */
-  logIn(host: string, command: string): Promise<number> {
-    const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
-    return attachSsh([
-      terminal,
-      ...this.access.arguments(host),
-      ...(command === "" ? [] : [command]),
-    ]);
-  }
-
-  /** Runs a step with the scripts of this release, whichever the host has. */
-  private bring(step: Step, role: Role, parameters: { HOST_NAME: string }): Promise<string> {
-    const { HOST_NAME: host } = parameters;
-    const command = `${asRoot(step, this.loginOf(host).user)} bash -s`;
-    // In other locales, bash is slow with long texts.
-    const input = `LC_ALL=C\n${inputOf(parameters)}${programOf(step, role)}`;
-    return this.capture(host, step, command, input, undefined);
-  }
-
-  private inspection(
-    host: string,
-    step: InspectionStep,
-    parameters: object,
-  ): { readonly command: string; readonly input: string } {
-    const command = `${asRoot(step, this.loginOf(host).user)} bash -s`;
-    return { command, input: inputOf(parameters) + programOf(step) };
-  }
-
-  private async capture(
-    host: string,
-    step: Step,
-    command: string,
-    input: string,
-    timeLimit: AbortSignal | undefined,
-  ): Promise<string> {
+    const { command, input } = stepCall(this.account(host), step, values);
     if (steps[step].disturbs) await this.clusterLock?.confirm();
     const args = [...this.access.arguments(host), command];
     const { code, stdout: printed, stderr } = await runSsh(args, input, timeLimit);
@@ -188,11 +92,28 @@ export class StackHosts {
     throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
   }
 
-  private loginOf(host: string): SshLogin {
-    return loginOf(this.stack.settings, host);
+  /** Runs a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */
+  watch<S extends InspectionStep>(host: string, step: S, values: Values<S>): Promise<number> {
+    const { command, input } = stepCall(this.account(host), step, values);
+    // The user reads this output, so it has no mark.
+    return attachSsh([...this.access.arguments(host), command], input.replace(markBeginning, ""));
   }
-}
 
-function inputOf(parameters: object): string {
-  return assignments(parameters as Record<string, string>);
+  /**
+   * Runs a line of shell as the login user, or that user's shell if it is empty, with this process's input and outputs.
+   *
+   * @returns the exit status.
+   */
+  logIn(host: string, command: string): Promise<number> {
+    const terminal = process.stdin.isTTY && process.stdout.isTTY ? "-t" : "-T";
+    return attachSsh([
+      terminal,
+      ...this.access.arguments(host),
+      ...(command === "" ? [] : [command]),
+    ]);
+  }
+
+  private account(name: string): { name: string; user: string } {
+    return { name, user: loginOf(this.stack.settings, name).user };
+  }
 }

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { shellQuote } from "../../../components/text/assignments";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import { absolutePath } from "../../../config/sources/readLocalFile";
-import { forAll } from "../hosts/forAll";
+import { forAll } from "../hosts/pool";
 import { Failure } from "../terminal/failure";
 import { say } from "../terminal/print";
 import { withProgress } from "../terminal/progress";

@@ -11,7 +11,7 @@ import { loginOf } from "../../../config/facts/logins";
 import { specOfHost } from "../../../config/facts/ownSettings";
 import { adoptionDigestOf, hostEntriesOf, hostsOf } from "../../../config/facts/topology";
 import type { StackSettings } from "../../../config/sources/stackSettings";
-import { forAll } from "../hosts/forAll";
+import { forAll } from "../hosts/pool";
 import { cannotConnect, type Access, type Connections } from "./connections";
 
 /** What the preflights have said. Each text names its host. */

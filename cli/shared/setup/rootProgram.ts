@@ -1,11 +1,8 @@
-import { asRoot } from "../../../components/programs/stepCommand";
-import type { Step } from "../../../components/steps/steps";
-import { assignments } from "../../../components/text/assignments";
+import { isBegun, ownOutput } from "../../../components/programs/ownOutput";
+import { stepCall } from "../../../components/programs/stepCommand";
+import type { Step, Values } from "../../../components/steps/steps";
 import type { SshResult } from "../hosts/sshClient";
 import { Failure } from "../terminal/failure";
-
-/** What root's shell prints first. Before it stands what the login shell has printed; without it, sudo has refused. */
-const beginning = "kubeadm-ha:root";
 
 /** A host that is in no stack yet. */
 export interface Shell {
@@ -17,25 +14,21 @@ export interface Shell {
 }
 
 /** Runs a step that brings its own program, as root. @returns what it has printed. @throws Failure */
-export async function runAsRoot(
-  { name, user, run }: Shell,
-  step: Step,
-  parameters: object,
-  program: string,
+export async function runAsRoot<S extends Step>(
+  shell: Shell,
+  step: S,
+  values: Values<S>,
 ): Promise<string> {
+  const { name, user } = shell;
+  const { command, input } = stepCall(shell, step, values);
   // The login user's bash reads the first line, and root's the rest.
-  const { code, stdout, stderr } = await run(
-    `exec ${asRoot(step, user)} bash -s\necho ${beginning}\n` +
-      assignments({ HOST_NAME: name, ...parameters }) +
-      program,
-  );
-  const start = stdout.indexOf(`${beginning}\n`);
-  if (start < 0) {
+  const { code, stdout, stderr } = await shell.run(`exec ${command}\n${input}`);
+  if (!isBegun(stdout)) {
     throw new Failure(
       `${name}: user ${user} cannot use sudo without a password: ${stderr.trim()}\n  fix: allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root`,
     );
   }
-  if (code === 0) return stdout.slice(start + beginning.length + 1);
+  if (code === 0) return ownOutput(stdout);
   const message = stderr.trim() || `${step} ended with ${code}`;
   throw new Failure(message.includes(`${name}: `) ? message : `${name}: ${message}`);
 }

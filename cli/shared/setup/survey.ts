@@ -1,7 +1,7 @@
 import type { SshLogin } from "../../../config/facts/logins";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
-import { forAll } from "../hosts/forAll";
+import { forAll } from "../hosts/pool";
 import type { SshResult } from "../hosts/sshClient";
 import { Failure } from "../terminal/failure";
 import { withProgress } from "../terminal/progress";

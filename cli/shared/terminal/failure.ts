@@ -22,3 +22,9 @@ export class TimedOut extends Unreachable {
     super(message);
   }
 }
+
+/** For a `catch` that expects a failure. @throws every other error again. */
+export function asFailure(error: unknown): Failure {
+  if (error instanceof Failure) return error;
+  throw error;
+}

@@ -5,8 +5,9 @@ import {
   userCommandsOf,
   type TurnRules,
 } from "../../../components/render/turns/rules";
+import type { Step, Values } from "../../../components/steps/steps";
 import type { TurnKind } from "../../../components/steps/turn";
-import type { Spec } from "../../../config/schema/spec";
+import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../hosts/firstHost";
 import type { StackHosts } from "../hosts/stackHosts";
 import { Unreachable } from "../terminal/failure";
@@ -17,7 +18,7 @@ export class NodeTurns {
   /** @param caller the command, such as `kubeadm-ha maintenance`. */
   constructor(
     private readonly spec: Spec,
-    private readonly hosts: Pick<StackHosts, "runTurnStep">,
+    private readonly hosts: Pick<StackHosts, "run">,
     private readonly caller: string,
     private readonly rules: TurnRules,
     private readonly print: (line: string) => void,
@@ -26,25 +27,21 @@ export class NodeTurns {
   /** Judges the applications of a node, and moves its pods. @returns whether {@link end} has anything to wait for. @throws Failure */
   async begin(node: string, kind: TurnKind): Promise<boolean> {
     const { rollout } = this.spec.kubernetes;
-    const own = {
+    const printed = await this.onControlPlane("begin-turn", {
+      ...this.parameters(node, kind),
       DRAIN_SECONDS: String(rollout.drainSeconds),
       ...userCommandsOf(rollout),
-    };
-    const printed = await this.onControlPlane(node, (name) =>
-      this.hosts.runTurnStep("begin-turn", { ...this.parameters(name, node, kind), ...own }),
-    );
+    });
     return hasBegun(printed) === "yes";
   }
 
   /** Lets a node take pods again, and waits for its applications. @throws Failure */
   async end(node: string, kind: TurnKind, isBegun = true): Promise<void> {
-    const own = {
-      TURN_BEGUN: isBegun ? ("yes" as const) : ("no" as const),
+    await this.onControlPlane("end-turn", {
+      ...this.parameters(node, kind),
+      TURN_BEGUN: isBegun ? "yes" : "no",
       AFTER_NODE: userCommandsOf(this.spec.kubernetes.rollout).AFTER_NODE,
-    };
-    await this.onControlPlane(node, (name) =>
-      this.hosts.runTurnStep("end-turn", { ...this.parameters(name, node, kind), ...own }),
-    );
+    });
   }
 
   /** Asks what turns would do, and changes nothing. @throws Failure */
@@ -58,19 +55,20 @@ export class NodeTurns {
     return unfinished.flatMap(({ node, by }) => (by === this.caller ? node : []));
   }
 
-  private parameters(HOST_NAME: string, NODE: string, KIND: TurnKind) {
-    return { HOST_NAME, NODE, KIND, CALLER: this.caller, ...rulesParameter(this.rules) };
+  private parameters(NODE: string, KIND: TurnKind) {
+    return { NODE, KIND, CALLER: this.caller, ...rulesParameter(this.rules) };
   }
 
   /** The node itself comes last. A step that has refused would refuse on every control plane. */
-  private async onControlPlane(
-    node: string,
-    run: (name: string) => Promise<string>,
+  private async onControlPlane<S extends Step>(
+    step: S,
+    values: Values<S> & { NODE: string },
   ): Promise<string> {
     const planes = this.spec.controlPlanes
       .filter(({ maintenance }) => !maintenance)
-      .toSorted((a, b) => Number(a.name === node) - Number(b.name === node));
-    const { printed } = await onFirst(planes, ({ name }) => run(name), Unreachable);
+      .toSorted((a, b) => Number(a.name === values.NODE) - Number(b.name === values.NODE));
+    const run = ({ name }: HostSpec): Promise<string> => this.hosts.run(name, step, values);
+    const { printed } = await onFirst(planes, run, Unreachable);
     for (const warning of warningsIn(printed)) this.print(`warning: ${warning}`);
     return printed;
   }
@@ -79,14 +77,14 @@ export class NodeTurns {
 /** Asks the first control plane that answers what turns would do. @throws Failure */
 export async function previewTurns(
   { controlPlanes }: Spec,
-  hosts: Pick<StackHosts, "runTurnStep">,
+  hosts: Pick<StackHosts, "run">,
   question: TurnQuestion,
   rules: TurnRules,
 ): Promise<TurnPreview> {
   const own = { QUESTION: JSON.stringify(question), ...rulesParameter(rules) };
   const { printed } = await onFirst(
     controlPlanes.filter(({ maintenance }) => !maintenance),
-    ({ name }) => hosts.runTurnStep("preview-turns", { HOST_NAME: name, ...own }),
+    ({ name }) => hosts.run(name, "preview-turns", own),
   );
   // The login shell may have printed something before.
   return JSON.parse(printed.trimEnd().split("\n").at(-1) ?? "") as TurnPreview;

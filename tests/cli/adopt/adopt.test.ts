@@ -17,7 +17,7 @@ jest.mock("node:os", () => jest.requireActual("../init/processMocks").os());
 jest.mock("../../../cli/shared/hosts/sshClient", () => {
   const real = jest.requireActual("../../../cli/shared/hosts/sshClient");
   const runSsh = (args: string[], input: string, ...rest: unknown[]) =>
-    input.includes("kubeadm-ha:root")
+    input.startsWith("exec ")
       ? cluster.answer(args.at(-2)!, input)
       : real.runSsh(args, input, ...rest);
   return { ...real, runSsh };

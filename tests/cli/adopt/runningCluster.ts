@@ -122,7 +122,7 @@ export class RunningCluster {
           : name === "NAMES"
             ? `${value} ${host.resolvesTo ?? "192.168.1.9"}\n`
             : `${host.digest}\n`;
-    return { code: 0, stdout: `Welcome!\nkubeadm-ha:root\n${printed}`, stderr: "" };
+    return { code: 0, stdout: `Welcome!\n \t \t\t \t\n${printed}`, stderr: "" };
   }
 
   private object(path: string): string {

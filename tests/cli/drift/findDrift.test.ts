@@ -58,12 +58,13 @@ let askedForObjects: string[];
 
 function look({ lines = {}, answers = {}, names = [], ...more }: Situation = {}): Promise<Drift> {
   [asked, askedForObjects] = [[], []];
-  const compareObjects = ({ HOST_NAME }: { HOST_NAME: string }): Promise<string> => {
-    askedForObjects.push(HOST_NAME);
-    const answer = more.objects?.[HOST_NAME] ?? daemon("same");
+  const compareObjects = (host: string): Promise<string> => {
+    askedForObjects.push(host);
+    const answer = more.objects?.[host] ?? daemon("same");
     return answer instanceof Failure ? Promise.reject(answer) : Promise.resolve(answer);
   };
-  const run = (host: string): Promise<string> => {
+  const run = (host: string, step: string): Promise<string> => {
+    if (step === "compare-objects") return compareObjects(host);
     asked.push(host);
     const own = [...written].filter(
       ([name]) => name.startsWith(`${host}-`) && lines[name] !== null,
@@ -77,7 +78,7 @@ function look({ lines = {}, answers = {}, names = [], ...more }: Situation = {})
     configFile: undefined,
     spec: specOf(more.settings ?? external),
     state: { component: "prod", resources: more.resources ?? state },
-    hosts: { run, compareObjects },
+    hosts: { run },
   };
   return findDrift(source, names);
 }

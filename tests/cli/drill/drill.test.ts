@@ -150,7 +150,7 @@ describe("a drill", () => {
       ["cp1: the fault has begun", "downtime: 1.9 s", "healthy after 30 s"],
       "",
     ]);
-    const parameters = { HOST_NAME: "cp1", ...planned.parameters, DURATION: "30" };
+    const parameters = { ...planned.parameters, DURATION: "30" };
     expect(steps).toEqual([["cp1", "begin-drill", parameters]]);
   });
 

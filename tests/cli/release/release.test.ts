@@ -75,12 +75,12 @@ describe("a release", () => {
   function releaseOf(spec: Spec, ...failing: string[]) {
     const calls: string[] = [];
     const released = { clusterId: "c1", entries: hostEntriesOf(spec) };
-    const handOver = ({ ACTION, HOST_NAME }: { ACTION: string; HOST_NAME: string }) => {
-      calls.push(`${ACTION} ${HOST_NAME}`);
-      if (!failing.includes(`${ACTION} ${HOST_NAME}`)) return Promise.resolve("");
-      return Promise.reject(new Unreachable(`${HOST_NAME}: no answer`));
+    const run = (host: string, _: string, { ACTION }: any) => {
+      calls.push(`${ACTION} ${host}`);
+      if (!failing.includes(`${ACTION} ${host}`)) return Promise.resolve("");
+      return Promise.reject(new Unreachable(`${host}: no answer`));
     };
-    return { calls, release: new Release(spec, released, { handOver }, () => undefined) };
+    return { calls, release: new Release(spec, released, { run }, () => undefined) };
   }
   const onAll = (action: string) => ["lb1", "cp1", "w1"].map((host) => `${action} ${host}`);
 

@@ -42,7 +42,6 @@ describe("observe", () => {
       "node1",
       "observe",
       {
-        HOST_NAME: "node1",
         ADDRESS: "192.168.1.21",
         PARTS: "load-balancer control-plane etcd",
         BACKEND: "kubernetes-backend",

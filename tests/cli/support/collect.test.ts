@@ -56,7 +56,7 @@ async function unpacked(state: () => Promise<unknown>) {
   };
   const { archive, missing } = await collect(
     stack as any,
-    { inspect } as any,
+    { run: inspect } as any,
     hostEntriesOf(spec),
     "s",
   );

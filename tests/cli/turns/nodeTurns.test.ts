@@ -48,11 +48,9 @@ describe("the steps of a turn", () => {
 it("a preview passes over a control plane that fails, and over a login shell's greeting", async () => {
   const preview = { turns: [], volumes: [], unfinished: [] };
   fleet.broken.set("cp1 preview-turns", "no API");
-  const runTurnStep = async (step: any, parameters: any) =>
-    `Welcome\n${await fleet.runTurnStep(step, parameters)}`;
-  expect(await previewTurns(specOf(stackFile()), { runTurnStep }, { turns: [] }, {})).toEqual(
-    preview,
-  );
+  const run = async (host: string, step: any, parameters: any) =>
+    `Welcome\n${await fleet.run(host, step, parameters)}`;
+  expect(await previewTurns(specOf(stackFile()), { run }, { turns: [] }, {})).toEqual(preview);
   expect(fleet.calls).toEqual(["cp1 preview-turns", "cp2 preview-turns"]);
 });
 

@@ -30,8 +30,8 @@ jest.mock("../../../cli/shared/hosts/stackHosts", () => ({
       holder: `${operation} by ada`,
       confirm: async () => undefined,
     });
-    readRoute = async ({ HOST_NAME, QUESTION, ITEMS }: any) => {
-      asked.add(HOST_NAME);
+    run = async (host: string, _: string, { QUESTION, ITEMS }: any) => {
+      asked.add(host);
       return (answers[QUESTION]?.(ITEMS.split("\n")) ?? []).join("\n");
     };
   },

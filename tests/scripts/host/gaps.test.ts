@@ -96,14 +96,14 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-const readRoute: Site["hosts"]["readRoute"] = async (parameters) => {
-  const { HOST_NAME: host, QUESTION, ITEMS } = parameters;
+const readRoute = async (host: string, _: string, parameters: any): Promise<string> => {
+  const { QUESTION, ITEMS } = parameters;
   questions.push(`${host} ${QUESTION}`);
   if (says[host] === "down") throw new Unreachable(`${host}: cannot connect by SSH: timed out`);
   if (QUESTION === "host") return `${says[host] ?? ""}\narchitecture amd64`;
   if (QUESTION !== "http") return "";
   const local = ITEMS.replaceAll(/^https:\/\/(?!127\.0\.0\.1:)[^/]+/gm, `https://${closed}`);
-  const given = { ...parameters, ITEMS: local, PROXY_EXCEPTIONS: "x" };
+  const given = { HOST_NAME: host, ...parameters, ITEMS: local, PROXY_EXCEPTIONS: "x" };
   // The program first unsets all variables of a proxy.
   const program = programOf("read-route").replace(
     /run_step \S+\n$/,
@@ -126,7 +126,7 @@ async function gaps(settings: object, site: Partial<Site> = {}, shape = {}): Pro
     [tokens.host]: password,
   });
   const all = { prepared: [], withNewPods: ["cp1", "w1", "w2"], podImages: [], passwordsFor };
-  return gapLines(merged(await findGaps({ spec, hosts: { readRoute }, ...all, ...site })));
+  return gapLines(merged(await findGaps({ spec, hosts: { run: readRoute }, ...all, ...site })));
 }
 const privately = (host: string, entry: object = { caFile }): object => ({
   mirror: { images: `https://${host}` },

@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(() => machine.remove());
 
 const program = (step: InspectionStep, parameters: object) =>
-  assignments(parameters as Record<string, string>) + programOf(step);
+  assignments({ HOST_NAME: "cp1", ...parameters }) + programOf(step);
 const run = (step: InspectionStep, parameters: object) =>
   machine.run(["bash", "-s"], program(step, parameters));
 const logs = (name: string, options: LogOptions = {}) =>

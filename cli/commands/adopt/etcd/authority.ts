@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 
 import { certificatesIn, privateKeyIn, privateKeyText } from "../../../../config/sources/pem";
-import { forAll } from "../../../shared/hosts/forAll";
+import { forAll } from "../../../shared/hosts/pool";
 import { readUsersFile } from "../../../shared/setup/usersFile";
 import { Failure } from "../../../shared/terminal/failure";
 import type { Description, Finding } from "../description";

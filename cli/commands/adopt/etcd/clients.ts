@@ -2,7 +2,7 @@
 import { isIPv4 } from "node:net";
 
 import { httpsAddress } from "../../../../config/schema/values";
-import { forAll } from "../../../shared/hosts/forAll";
+import { forAll } from "../../../shared/hosts/pool";
 import { Failure } from "../../../shared/terminal/failure";
 import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";
 import type { FoundHost } from "../foundCluster";

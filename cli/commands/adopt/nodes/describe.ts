@@ -1,7 +1,7 @@
 import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/tree";
-import { forAll } from "../../../shared/hosts/forAll";
+import { forAll } from "../../../shared/hosts/pool";
 import type { Describer, Description } from "../description";
 import { isDualStack } from "../dualStack";
 import { merged } from "../findings";

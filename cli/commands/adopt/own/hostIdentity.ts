@@ -1,6 +1,6 @@
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
 import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
-import { forAll } from "../../../shared/hosts/forAll";
+import { forAll } from "../../../shared/hosts/pool";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { StackHosts } from "../../../shared/hosts/stackHosts";
 import type { Stack } from "../../../shared/project/stack";
@@ -37,9 +37,9 @@ export function readIdentities(
     const { name, address } = entry.host;
     const files =
       entry.role === "control-plane" ? [...ownKeyNames.flatMap(filesOf), "apiserver.crt"] : [];
-    const parameters = { HOST_NAME: name, ADDRESS: address, FILES: files.join(" ") };
+    const parameters = { ADDRESS: address, FILES: files.join(" ") };
     const printed = await hosts
-      .inspect(name, "read-identity", parameters, AbortSignal.timeout(timeLimit))
+      .run(name, "read-identity", parameters, AbortSignal.timeout(timeLimit))
       .catch((error: unknown) => {
         if (!(error instanceof Unreachable)) throw error;
         throw new Failure(

@@ -1,3 +1,4 @@
+import { inPool, Pool } from "../../../shared/hosts/pool";
 import { Failure } from "../../../shared/terminal/failure";
 
 /** How many images are copied at a time. skopeo copies up to six layers of each at once. */
@@ -16,18 +17,15 @@ export async function forEachImage<Image extends { readonly source: string }, Re
 ): Promise<Result[]> {
   const results: Result[] = [];
   const failed = new Map<string, string[]>();
-  const queue = images.entries();
-  const worker = async (): Promise<void> => {
-    for (const [i, image] of queue) {
-      try {
-        results[i] = await work(image);
-      } catch (error) {
-        const cause = (error as Error).message;
-        failed.set(cause, [...(failed.get(cause) ?? []), image.source]);
-      }
+  const attempt = async ([i, image]: [number, Image]): Promise<void> => {
+    try {
+      results[i] = await work(image);
+    } catch (error) {
+      const cause = (error as Error).message;
+      failed.set(cause, [...(failed.get(cause) ?? []), image.source]);
     }
   };
-  await Promise.all(Array.from({ length: width }, worker));
+  await inPool([...images.entries()], attempt, new Pool(width));
   if (failed.size === 0) return results;
   const count = [...failed.values()].flat().length;
   const causes = [...failed].map(([cause, sources]) => `${sources.sort().join(", ")}: ${cause}`);

@@ -1,0 +1,53 @@
+import { asFailure, Failure } from "../terminal/failure";
+
+/** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
+export const loginsAtOnce = 8;
+
+/** Runs each piece of work as soon as one of its workers is free, so that a slow piece delays no other. */
+export class Pool {
+  private readonly waiting: (() => void)[] = [];
+
+  constructor(private freeWorkers = loginsAtOnce) {}
+
+  async run<R>(work: () => Promise<R>): Promise<R> {
+    if (this.freeWorkers > 0) this.freeWorkers -= 1;
+    else await new Promise<void>((begin) => this.waiting.push(begin));
+    try {
+      return await work();
+    } finally {
+      const beginNext = this.waiting.shift();
+      if (beginNext === undefined) this.freeWorkers += 1;
+      else beginNext();
+    }
+  }
+}
+
+/** Does some work for each host in a pool. After an error no further host begins. @returns the results, in the order of the hosts. */
+export function inPool<T, R>(
+  hosts: readonly T[],
+  work: (host: T) => Promise<R>,
+  pool = new Pool(),
+): Promise<R[]> {
+  const stop = new AbortController();
+  const workUnlessStopped = async (host: T): Promise<R> => {
+    stop.signal.throwIfAborted();
+    try {
+      return await work(host);
+    } catch (error) {
+      stop.abort(error);
+      throw error;
+    }
+  };
+  return Promise.all(hosts.map((host) => pool.run(() => workUnlessStopped(host))));
+}
+
+/** Like {@link inPool}, but goes on after a Failure. @throws Failure with the messages of all hosts that have failed. */
+export async function forAll<T, R>(
+  hosts: readonly T[],
+  work: (host: T) => Promise<R>,
+): Promise<R[]> {
+  const results = await inPool(hosts, (host) => work(host).catch(asFailure));
+  const failures = results.filter((result) => result instanceof Failure);
+  if (failures.length === 0) return results as R[];
+  throw new Failure([...new Set(failures.map(({ message }) => message))].join("\n"));
+}
