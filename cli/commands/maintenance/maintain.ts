@@ -7,7 +7,6 @@ import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topolog
 import type { Spec } from "../../../config/schema/spec";
 import { sha256Of } from "../../../config/sha256";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { inPool } from "../../shared/hosts/pool";
 import {
   availableLoadBalancersOf,
   chosenHosts,
@@ -17,8 +16,9 @@ import {
   parametersOf,
   type MaintainedHost,
 } from "../../shared/hosts/maintainedHosts";
+import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { Failure, Unreachable } from "../../shared/terminal/failure";
+import { asFailure, Failure, ignoreFailure, Unreachable } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
 import { requireProof } from "../status/probe";
@@ -55,103 +55,125 @@ export async function maintain(
   print: (line: string) => void,
   wait: RebootWait = defaultRebootWait,
 ): Promise<void> {
-  const all = maintainedHostsOf(spec);
-  const wanted = chosenHosts(all, options.names);
-  const { plans, failures } = await withProgress("asking the hosts what they need", planAll());
-  // The API may be down until an interrupted host is back.
-  const inTurn = await turns.unfinished().catch((error: unknown): string[] => {
-    if (error instanceof Failure) return [];
-    throw error;
-  });
-  // Also hosts that are not wanted now.
-  for (const host of all) {
-    const begun = plans.get(host.name)?.begun;
-    if (begun === undefined || !(begun || inTurn.includes(host.name))) continue;
-    print(`${host.name}: an earlier call was interrupted here`);
-    await finish(host, begun);
-    print(`${host.name}: back in service`);
-  }
-  if (failures.length > 0) {
-    throw new Failure(
-      `${failures.join("\n")}\n  fix: if a host is rebooting, wait; otherwise bring it back, or set \`maintenance: true\` in its entry; nothing else was changed`,
-    );
-  }
-  if (options.always) await askForReboots();
-  for (const [i, host] of wanted.entries()) {
-    try {
-      await maintainHost(host);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      const left = wanted.slice(i).map(({ name }) => name);
-      throw new Failure(
-        `${error.message}\nstopped; the same command continues here. Not done: ${left.join(", ")}`,
-      );
-    }
-  }
+  const round = new Round(spec, options, hosts, turns, print, wait);
+  const survey = await withProgress("asking the hosts what they need", round.askAllHosts());
+  await round.finishInterruptedHosts(survey);
+  requireAnswers(survey);
+  if (options.always) await round.askForReboots(survey);
+  await round.maintainWantedHosts();
   // Also if no host needed anything: the call before may have failed here.
-  await requireProof(spec, hosts, print).catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-    throw new Failure(
-      `${error.message}\nthe maintenance of the hosts is done; \`kubeadm-ha status --probe\` repeats this smoke test`,
-    );
-  });
+  await requireProof(spec, hosts, print).catch(stopWith(repeatSmokeTest));
+}
 
-  /** The plans of all hosts that answer, and why wanted ones do not: this is noticed before another host is out of service. */
-  async function planAll(): Promise<{ plans: ReadonlyMap<string, Needs>; failures: string[] }> {
+const repeatSmokeTest =
+  "the maintenance of the hosts is done; `kubeadm-ha status --probe` repeats this smoke test";
+
+/** What each host needs, or why it does not say so. */
+interface Survey {
+  readonly plans: ReadonlyMap<string, Needs>;
+  /** Only those of wanted hosts. */
+  readonly failures: readonly string[];
+}
+
+/** A wanted host that does not answer is noticed before another host is out of service. */
+function requireAnswers({ failures }: Survey): void {
+  if (failures.length === 0) return;
+  throw new Failure(
+    `${failures.join("\n")}\n  fix: if a host is rebooting, wait; otherwise bring it back, or set \`maintenance: true\` in its entry; nothing else was changed`,
+  );
+}
+
+/** Throws a failure again, with a further line. */
+function stopWith(line: string): (error: unknown) => never {
+  return (error) => {
+    throw new Failure(`${asFailure(error).message}\n${line}`);
+  };
+}
+
+/** The phases of one call of {@link maintain}. */
+class Round {
+  private readonly wanted: readonly MaintainedHost[];
+
+  constructor(
+    private readonly spec: Spec,
+    private readonly options: MaintenanceOptions,
+    private readonly hosts: Pick<StackHosts, "run">,
+    private readonly turns: Pick<NodeTurns, "begin" | "end" | "unfinished">,
+    private readonly print: (line: string) => void,
+    private readonly wait: RebootWait,
+  ) {
+    this.wanted = chosenHosts(maintainedHostsOf(spec), options.names);
+  }
+
+  async askAllHosts(): Promise<Survey> {
     const plans = new Map<string, Needs>();
     const failures: string[] = [];
-    await inPool(all, async (host) => {
-      try {
-        plans.set(host.name, await askNeeds(hosts, host, { ...ofRound(), REBOOT: "needed" }));
-      } catch (error) {
-        if (!(error instanceof Failure)) throw error;
-        if (wanted.includes(host)) failures.push(error.message);
-      }
+    await inPool(maintainedHostsOf(this.spec), async (host) => {
+      const answer = await this.askInRound(host, "needed").catch(asFailure);
+      if (!(answer instanceof Failure)) plans.set(host.name, answer);
+      else if (this.wanted.some(({ name }) => name === host.name)) failures.push(answer.message);
     });
     return { plans, failures };
   }
 
-  function ofRound(): { readonly PACKAGES: "no"; readonly ROUND: string } {
-    const names = wanted.map(({ name }) => name).join(" ");
-    return { PACKAGES: "no", ROUND: sha256Of(names) };
+  /** Also finishes hosts that are not wanted now. */
+  async finishInterruptedHosts({ plans }: Survey): Promise<void> {
+    // The API may be down until an interrupted host is back.
+    const inTurn = (await this.turns.unfinished().catch(ignoreFailure)) ?? [];
+    for (const host of maintainedHostsOf(this.spec)) {
+      const begun = plans.get(host.name)?.begun;
+      if (begun === undefined || !(begun || inTurn.includes(host.name))) continue;
+      this.print(`${host.name}: an earlier call was interrupted here`);
+      await this.finish(host, begun);
+      this.print(`${host.name}: back in service`);
+    }
   }
 
   /** The last host is asked last: if it was asked before, then all were, and those that no longer know it have been rebooted. */
-  async function askForReboots(): Promise<void> {
-    const last = wanted.slice(-1);
+  async askForReboots({ plans }: Survey): Promise<void> {
+    const last = this.wanted.slice(-1);
     if (last.some(({ name }) => plans.get(name)?.asked === true)) {
-      return print(
+      return this.print(
         "continuing an interrupted `--reboot always`: hosts that it has rebooted are not rebooted again",
       );
     }
-    for (const group of [wanted.slice(0, -1), last]) {
-      await inPool(group, (host) => askNeeds(hosts, host, { ...ofRound(), REBOOT: "ask" }));
+    for (const group of [this.wanted.slice(0, -1), last])
+      await inPool(group, (host) => this.askInRound(host, "ask"));
+  }
+
+  async maintainWantedHosts(): Promise<void> {
+    for (const [i, host] of this.wanted.entries()) {
+      const left = this.wanted.slice(i).map(({ name }) => name);
+      const stopped = `stopped; the same command continues here. Not done: ${left.join(", ")}`;
+      await this.maintainHost(host).catch(stopWith(stopped));
     }
   }
 
-  async function maintainHost(host: MaintainedHost): Promise<void> {
+  private askInRound(host: MaintainedHost, REBOOT: "needed" | "ask"): Promise<Needs> {
+    const ROUND = sha256Of(this.wanted.map(({ name }) => name).join(" "));
+    return askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT, ROUND });
+  }
+
+  private async maintainHost(host: MaintainedHost): Promise<void> {
+    const { spec, options, hosts, print } = this;
     const { name } = host;
-    const packages = options.packages ? "yes" : "held";
-    const planning = askNeeds(hosts, host, {
-      PACKAGES: packages,
+    const PACKAGES = options.packages ? "yes" : "held";
+    const asking = askNeeds(hosts, host, {
+      PACKAGES,
       REBOOT: options.always ? "always" : "needed",
     });
-    const plan = await withProgress(
-      `${name}: looking for updates and a reason to reboot`,
-      planning,
-    );
+    const plan = await withProgress(`${name}: looking for updates and a reason to reboot`, asking);
     const { restarts = [] } = plan;
     if (!needsWork(plan)) return print(`${name}: nothing to do`);
     const begin = Date.now();
     const outage = outageOf(spec, host);
-    if (outage !== undefined) {
+    if (outage !== undefined)
       print(`${name}: warning: ${outage}, so the API is unavailable while it restarts`);
-    }
-    await verifyLoadBalancers(host);
+    await this.verifyLoadBalancers(host);
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
-      await turns.begin(name, "drain");
+      await this.turns.begin(name, "drain");
     }
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);
@@ -159,7 +181,7 @@ export async function maintain(
       const beginning = hosts.run(name, "begin-maintenance", {
         ...parametersOf(spec, host),
         ...existingEtcdParameters(spec),
-        PACKAGES: plan.updates > 0 ? packages : "no",
+        PACKAGES: plan.updates > 0 ? PACKAGES : "no",
         REBOOT: options.always ? "yes" : "no",
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
         PORT: String(endpointOf(spec).port),
@@ -168,21 +190,17 @@ export async function maintain(
       const printed = await withProgress(`${name}: ${what}`, beginning);
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
-      if (!(error instanceof Unreachable)) await returnToService(host);
+      // The first failure is reported, whatever becomes of the return.
+      if (!(error instanceof Unreachable)) await this.returnToService(host).catch(ignoreFailure);
       throw error;
     }
-    await finish(host);
+    await this.finish(host);
     print(`${name}: back in service after ${Math.round((Date.now() - begin) / 1000)} s`);
   }
 
-  /** After a failure, which is reported, whatever becomes of this. */
-  async function returnToService(host: MaintainedHost): Promise<void> {
-    try {
-      const { begun } = await askNeeds(hosts, host, { PACKAGES: "no", REBOOT: "needed" });
-      await finish(host, begun);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-    }
+  private async returnToService(host: MaintainedHost): Promise<void> {
+    const { begun } = await askNeeds(this.hosts, host, { PACKAGES: "no", REBOOT: "needed" });
+    await this.finish(host, begun);
   }
 
   /**
@@ -190,21 +208,22 @@ export async function maintain(
    *
    * @param hasLeft whether the host itself has left service, and not only its pods.
    */
-  async function finish(host: MaintainedHost, hasLeft = true): Promise<void> {
+  private async finish(host: MaintainedHost, hasLeft = true): Promise<void> {
     const { name, role } = host;
     if (hasLeft) {
-      await withProgress(`${name}: waiting until it works`, waitFor(host));
-      await hosts.run(name, "end-maintenance", { ROLE: role });
+      await withProgress(`${name}: waiting until it works`, this.waitFor(host));
+      await this.hosts.run(name, "end-maintenance", { ROLE: role });
     }
-    if (isNode(host)) await turns.end(name, "drain");
+    if (isNode(host)) await this.turns.end(name, "drain");
   }
 
-  async function waitFor(host: MaintainedHost): Promise<void> {
+  private async waitFor(host: MaintainedHost): Promise<void> {
+    const { spec, hosts, wait } = this;
     const { name } = host;
     const deadline = Date.now() + wait.limit;
     for (;;) {
       const said = await hosts.run(name, "verify-host", parametersOf(spec, host)).catch(reasonOf);
-      warningsIn(said).forEach((text) => print(`warning: ${text}`));
+      warningsIn(said).forEach((text) => this.print(`warning: ${text}`));
       const waits = withoutWarnings(said);
       if (waits === "") break;
       if (Date.now() > deadline) {
@@ -216,19 +235,17 @@ export async function maintain(
       await sleep(wait.pause);
     }
     await guardExistingEtcd(spec, hosts, name, "return");
-    await verifyLoadBalancers(host);
+    await this.verifyLoadBalancers(host);
   }
 
   /** Every load balancer must reach every API server before and after a host that serves the API restarts. */
-  async function verifyLoadBalancers({ role }: MaintainedHost): Promise<void> {
+  private async verifyLoadBalancers({ role }: MaintainedHost): Promise<void> {
+    const { spec, hosts } = this;
     const balancer = managedLoadBalancerOf(spec);
     if (balancer === undefined || (role !== "control-plane" && role !== "load-balancer")) return;
-    const parameters = loadBalancerVerification(balancer, spec);
-    await Promise.all(
-      availableLoadBalancersOf(spec).map((name) =>
-        hosts.run(name, "verify-load-balancer", parameters),
-      ),
-    );
+    const values = loadBalancerVerification(balancer, spec);
+    const balancers = availableLoadBalancersOf(spec);
+    await inPool(balancers, (name) => hosts.run(name, "verify-load-balancer", values));
   }
 }
 

@@ -28,3 +28,8 @@ export function asFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
   throw error;
 }
+
+/** For a `catch` that can do without the result. @throws every error that is no failure again. */
+export function ignoreFailure(error: unknown): undefined {
+  asFailure(error);
+}
