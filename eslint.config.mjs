@@ -28,6 +28,21 @@ const floorsOf = {
 
 const tests = ["tests/**", "lab/tests/**"];
 
+const unboundedYaml = [
+  "ImportDeclaration[source.value=/^(js-)?yaml$/] > :not(ImportSpecifier, Literal)",
+  "ImportDeclaration[source.value=/^(js-)?yaml$/] > [imported.name=/^(load|loadAll|parse)$/]",
+  "MemberExpression[property.name=/^toJS(ON)?$/]",
+].map((selector) => ({
+  selector,
+  message: "Read YAML with config/yaml.ts or config/yamlDocument.ts, which bound aliases.",
+}));
+
+const handWrittenFix = {
+  selector:
+    "NewExpression:matches([callee.name=Failure], [callee.property.name=RunError]) :matches(Literal[value=/ fix: /], TemplateElement[value.raw=/ fix: /])",
+  message: "Give the fix as an argument of Failure or runError, which format it.",
+};
+
 /** What the layers of docs/develop/architecture.md must not import. */
 const forbidden = {
   lab: {
@@ -120,18 +135,11 @@ export default tseslint.config(
   {
     files: ["index.ts", "{cli,components,config,library,tools}/**/*.ts"],
     ignores: ["config/yaml.ts", "config/yamlDocument.ts"],
-    rules: {
-      "no-restricted-syntax": [
-        "error",
-        ...[
-          "ImportDeclaration[source.value=/^(js-)?yaml$/] > :not(ImportSpecifier, Literal)",
-          "ImportDeclaration[source.value=/^(js-)?yaml$/] > [imported.name=/^(load|loadAll|parse)$/]",
-          "MemberExpression[property.name=/^toJS(ON)?$/]",
-        ].map((selector) => ({
-          selector,
-          message: "Read YAML with config/yaml.ts or config/yamlDocument.ts, which bound aliases.",
-        })),
-      ],
-    },
+    rules: { "no-restricted-syntax": ["error", ...unboundedYaml] },
+  },
+  {
+    files: ["{cli,components,config,library}/**/*.ts"],
+    ignores: ["config/yaml.ts", "config/yamlDocument.ts"],
+    rules: { "no-restricted-syntax": ["error", ...unboundedYaml, handWrittenFix] },
   },
 );

@@ -2,8 +2,8 @@
 // The start of `kubeadm-ha`. Its commands are listed in program.ts.
 import { CommanderError } from "commander";
 
+import { Failure } from "../config/failure";
 import { commandNames, createProgram, loadCommand } from "./program";
-import { Failure } from "./shared/terminal/failure";
 import { note } from "./shared/terminal/print";
 
 /** Ends with an error. A {@link Failure}, and a file that cannot be used, is a message without a stack trace. */

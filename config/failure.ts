@@ -3,3 +3,99 @@ export interface Objection {
   readonly problem: string;
   readonly fix: string;
 }
+
+/** What a caller can tell failures apart by. Nothing decides by their words. */
+export type FailureCode =
+  /** There is no connection to a host, or it broke during a step, which then continues on the host. */
+  | "unreachable"
+  /** A host has not accepted the login within the caller's time limit. */
+  | "silent"
+  /** A host has accepted the login, but its step has not ended within that limit. */
+  | "slow"
+  /** Another machine answers at a host's address. */
+  | "wrong-machine"
+  | "not-installed"
+  | "older-scripts"
+  | "sudo-refused"
+  /** A program on this machine has ended with an error. The problem is its standard error. */
+  | "program-failed";
+
+/** What a failure can have besides its problem. */
+export interface FailureDetails {
+  readonly fix?: string | undefined;
+  readonly host?: string | undefined;
+  readonly code?: FailureCode | undefined;
+  /** The standard output of a step or a program before it failed. */
+  readonly printed?: string;
+}
+
+/** What is wrong and how to fix it, for the user: shown without a stack trace. */
+export class Failure extends Error {
+  readonly fix: string | undefined;
+  readonly host: string | undefined;
+  readonly code: FailureCode | undefined;
+  readonly printed: string;
+
+  /** @param details a text is the fix. */
+  constructor(
+    readonly problem: string,
+    details: string | FailureDetails = {},
+  ) {
+    const {
+      fix,
+      host,
+      code,
+      printed = "",
+    } = typeof details === "string" ? { fix: details } : details;
+    super(failureText(problem, fix, host));
+    this.fix = fix;
+    this.host = host;
+    this.code = code;
+    this.printed = printed;
+  }
+
+  /** Whether the connection to the host has failed, and not a step there. */
+  get isUnreachable(): boolean {
+    return this.code === "unreachable" || this.code === "silent" || this.code === "slow";
+  }
+}
+
+const fixLabel = "\n  fix: ";
+
+/** How every failure and every warning is shown: `host: problem`, and below that the fix. */
+export function failureText(problem: string, fix?: string, host?: string): string {
+  return (
+    (host === undefined ? "" : `${host}: `) + problem + (fix === undefined ? "" : fixLabel + fix)
+  );
+}
+
+/** The text of an objection. */
+export function objectionText({ problem, fix }: Objection): string {
+  return failureText(problem, fix);
+}
+
+/** Takes apart a text in the layout of {@link failureText}, in which the scripts print their failures, too. */
+export function splitFix(text: string): { readonly problem: string; readonly fix?: string } {
+  const at = text.lastIndexOf(fixLabel);
+  return at < 0
+    ? { problem: text }
+    : { problem: text.slice(0, at), fix: text.slice(at + fixLabel.length) };
+}
+
+/** One failure with the messages of several. Its fix is that of the last failure. */
+export function joinFailures(failures: readonly Failure[]): Failure {
+  const { problem = "", host, fix } = failures.at(-1) ?? {};
+  const earlier = failures.slice(0, -1).map(({ message }) => message);
+  return new Failure([...earlier, failureText(problem, undefined, host)].join("\n"), { fix });
+}
+
+/** For a `catch` that expects a failure. @throws every other error again. */
+export function asFailure(error: unknown): Failure {
+  if (error instanceof Failure) return error;
+  throw error;
+}
+
+/** For a `catch` that can do without the result. @throws every error that is no failure again. */
+export function ignoreFailure(error: unknown): undefined {
+  asFailure(error);
+}

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
+import { runError } from "../components/engine/plainError";
 import type { StackState } from "../components/state/state";
 import { hostEntriesOf, isAtEndpoint, majorityOf } from "../config/facts/topology";
 import { isReplaced, recordOf } from "../config/sources/settingsRecord";
@@ -44,10 +45,10 @@ export function refuseLossOfEtcd(name: string, state: StackState, settings: Stac
       ? `replace or bring back ${absent.join(", ")} first`
       : "add two members before you replace this one";
   const gently = spare > 0 ? `replace at most ${spare} in a run` : first;
-  throw new pulumi.RunError(
+  throw runError(
     `The cluster ${name} would lose its data: this run replaces the machines of ${replaced.map((one) => one.name).join(", ")}, ` +
-      `which are ${replaced.length} of etcd's ${size} members${without}; ${outcome}\n` +
-      `  fix: ${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
+      `which are ${replaced.length} of etcd's ${size} members${without}; ${outcome}`,
+    `${gently}; ignoreChanges for image and user data keeps Pulumi from replacing the others\n` +
       `  if no machine is replaced, give each host a machineId; if they are lost already, ${isExisting ? "restore your etcd, and leave them out of etcd.endpoints for this run" : "set restore, with a new reason"}`,
   );
 }

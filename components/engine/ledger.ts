@@ -4,6 +4,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { isInCluster, nameIn, typeIn } from "../state/urns";
+import { runError } from "./plainError";
 import { settle } from "./settle";
 
 /** What a Command's outputs repeat once it has run. */
@@ -84,9 +85,9 @@ export class Ledger {
     if (undone.length === 0) return true;
     const failed = undone.filter((name) => this.begun.has(name));
     if (failed.length > 0) {
-      throw new pulumi.RunError(
-        `${abridged(failed)} failed, so this run removes no host and deletes nothing\n` +
-          "  fix: correct what the step's error names and run `pulumi up` again, or set the settings back",
+      throw runError(
+        `${abridged(failed)} failed, so this run removes no host and deletes nothing`,
+        "correct what the step's error names and run `pulumi up` again, or set the settings back",
       );
     }
     const dropped = [...this.existing].filter((urn) => this.isDropped(urn)).map(nameIn);

@@ -1,5 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 
+import { failureText } from "../../config/failure";
+
+/** A failure inside Pulumi's program, which shows only a RunError without a stack trace. */
+export function runError(problem: string, fix: string): pulumi.RunError {
+  return new pulumi.RunError(failureText(problem, fix));
+}
+
 /**
  * Throws an error again. Pulumi then shows a RunError at once, and in exactly its own words:
  *

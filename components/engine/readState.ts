@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 
 import * as pulumi from "@pulumi/pulumi";
 
+import { failureText } from "../../config/failure";
 import { newerStateRefusal } from "../state/format";
 import { isRemembered, stackState, type Outputs, type StackState } from "../state/state";
 import { kubernetesProvidersIn } from "../state/surroundings";
@@ -58,9 +59,9 @@ function stackName(): string {
 /** The engine's function that lists a stack's resources is not public, and there is no other. So a later Pulumi may not have it. */
 function unreadableState(error: unknown): string {
   const cause = error instanceof Error ? error.message : String(error);
-  return (
-    `Pulumi does not say which resources the stack has; nothing was changed: ${cause}\n` +
-    "  fix: check that `pulumi stack export` works, and try again; if this began with an update of Pulumi, use version 3.259.0"
+  return failureText(
+    `Pulumi does not say which resources the stack has; nothing was changed: ${cause}`,
+    "check that `pulumi stack export` works, and try again; if this began with an update of Pulumi, use version 3.259.0",
   );
 }
 

@@ -1,6 +1,7 @@
 // Lets one disruptive operation at a time work on a cluster (docs/develop/design.md#the-clusters-lock). It does not load Pulumi's library.
 import { setTimeout as pause } from "node:timers/promises";
 
+import { failureText } from "../../config/failure";
 import { sshClientFault } from "../ssh/clientFault";
 import { printableLine } from "../text/printable";
 import { holderText, newHolder, type Held } from "./holder";
@@ -212,5 +213,5 @@ function withoutLock({ reasons, hasAskedApi }: Unavailable): string {
   const cause = fault?.problem ?? `${failure}: ${reasons.join(", ")}`;
   const care = "make sure yourself that nobody else works on this cluster";
   const fix = fault === undefined ? care : `${fault.fix}; until then, ${care}`;
-  return `going on without the cluster's lock, because ${cause}\n  fix: ${fix}`;
+  return failureText(`going on without the cluster's lock, because ${cause}`, fix);
 }

@@ -1,5 +1,5 @@
 // A plan as plain text and as Markdown. The commands use it too, so it loads nothing of Pulumi.
-import type { Objection } from "../../config/failure";
+import { objectionText, type Objection } from "../../config/failure";
 import { printableLine } from "../text/printable";
 import type { Plan } from "./plan";
 
@@ -28,11 +28,6 @@ function linesOf({ actions, behind = [] }: Plan): string[] {
 export function planText(plan: Plan, isNamed = false): string {
   const heading = isNamed ? `In the cluster ${plan.cluster}, this run will` : "This run will";
   return [heading, ...linesOf(plan).map((line) => `  ${line}`)].join("\n");
-}
-
-/** A warning or a refusal, with its fix. */
-export function objectionText({ problem, fix }: Objection): string {
-  return `${problem}\n  fix: ${fix}`;
 }
 
 /** Why the run does not begin. */

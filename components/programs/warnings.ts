@@ -1,8 +1,15 @@
+import { failureText } from "../../config/failure";
+
 /** The warnings in what a step has printed, as `warn` of `components/scripts/lib/lib.sh` writes them. */
 export function warningsIn(printed: string): string[] {
-  return [...printed.matchAll(/^warning (.+)\t(.+)$/gm)].map(
-    ([, what, fix]) => `${what}\n  fix: ${fix}`,
+  return [...printed.matchAll(/^warning (.+)\t(.+)$/gm)].map(([, what = "", fix]) =>
+    failureText(what, fix),
   );
+}
+
+/** Whether a step had to leave out a check. `lib.sh` begins such a warning with these words. */
+export function isPartial(warnings: readonly string[]): boolean {
+  return warnings.some((text) => text.includes(": not checked: "));
 }
 
 /** What a step has printed beside its warnings. */

@@ -1,4 +1,5 @@
 // The commands check the format too, so this file must not load Pulumi's library.
+import { failureText } from "../../config/failure";
 
 /**
  * The format of what this release stores in Pulumi's state and on hosts. Raise it when the release before would misread, drop or
@@ -22,8 +23,8 @@ export function newerStateRefusal(resources: readonly StoredResource[]): string 
   );
   const newest = Math.max(...formats);
   if (newest <= storedFormat) return undefined;
-  return (
-    `A newer kubeadm-ha has written the stack's state: it has format ${newest}, and this version only knows format ${storedFormat}; nothing was changed\n` +
-    "  fix: install the version that has last run on this stack, or a later one (kubeadm-ha/docs/operate/updating.md#older-versions)"
+  return failureText(
+    `A newer kubeadm-ha has written the stack's state: it has format ${newest}, and this version only knows format ${storedFormat}; nothing was changed`,
+    "install the version that has last run on this stack, or a later one (kubeadm-ha/docs/operate/updating.md#older-versions)",
   );
 }

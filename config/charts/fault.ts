@@ -1,5 +1,7 @@
+import { Failure } from "../failure";
+
 /** Why a chart cannot be used, with the fix. The message has no secret. */
-export class ChartFault extends Error {
+export class ChartFault extends Failure {
   /** @param key the chart's setting that is at fault. Default: the whole chart. */
   constructor(
     message: string,

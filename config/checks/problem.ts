@@ -4,4 +4,6 @@ export interface Problem {
   readonly path: string;
   /** What is wrong and how to fix it. */
   readonly message: string;
+  /** The path is an unknown key of another program's file, or an unknown argument or feature gate. `allowUnknownKeys` can allow both. */
+  readonly code?: "unknown-key" | "unknown-name";
 }

@@ -14,6 +14,7 @@ import { validPartOf } from "../checks/validPart";
 import { loginsOf, type SshLogin } from "../facts/logins";
 import { separateLostHosts } from "../facts/lostHosts";
 import type { HostEntry } from "../facts/topology";
+import { Failure } from "../failure";
 import { specSchema, type NamedSpec } from "../schema/spec";
 import { dnsLabel } from "../schema/values";
 import { backupCredentialsProblems } from "./backupCredentials";
@@ -38,7 +39,7 @@ export interface StackSettings {
 }
 
 /** A stack file with problems. The message has each of them with its path. */
-export class InvalidStackFile extends Error {
+export class InvalidStackFile extends Failure {
   constructor(
     message: string,
     readonly problems: readonly Problem[] = [],

@@ -21,7 +21,7 @@ const spec = {
 it("a lost state's hosts and members are recognized by names with dots", async () => {
   const settings = { ...separateLostHosts(spec), ...loginsOf(spec) };
   jest
-    .spyOn(StackHosts.prototype, "inspect")
+    .spyOn(StackHosts.prototype, "run")
     .mockResolvedValue(
       `\u001emarker\ncluster=${id}\nname=cp1.example.com\nrole=control-plane\n` +
         "\u001enodes\nw1.example.com 192.168.1.101 m/192.168.1.101/1 worker\n",

@@ -4,7 +4,6 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../cli/shared/terminal/failure";
 import { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type { Stack } from "../../cli/shared/project/stack";
 import { formatGuard } from "../../components/programs/bundle";
@@ -106,9 +105,9 @@ describe("ssh gets a key that it can read", () => {
 
 it("an error names the host, and has what a step has printed", async () => {
   await expect(run("echo 'cp1: backup: full' >&2; exit 1")).rejects.toThrow(/^cp1: backup: full$/);
-  const failure = new Failure("cp1: sudo: a password is required", "one\n");
+  const failure = { message: "cp1: sudo: a password is required", printed: "one\n" };
   const fails = "echo one; echo 'sudo: a password is required' >&2; exit 1";
-  await expect(run(fails)).rejects.toEqual(failure);
+  await expect(run(fails)).rejects.toMatchObject(failure);
   await expect(run("exit 127")).rejects.toThrow("cp1: kubeadm-ha is not installed there");
   const older =
     "echo 'load.sh: line 5: /x/steps/list-backups.sh: No such file or directory' >&2; exit 1";
@@ -160,7 +159,7 @@ it("a host that does not answer is reported when its time is over", async () => 
   const message = "cp1: cannot connect by SSH: no answer within 7 s";
   await expect(runTooLong("echo connecting >&2")).rejects.toMatchObject({
     message,
-    hasBegun: false,
+    code: "silent",
   });
 });
 
@@ -168,7 +167,7 @@ it("a host that has begun the step is reported as slow when its time is over", a
   const message = "cp1: no answer within 7 s";
   await expect(runTooLong("echo kubeadm-ha:begin")).rejects.toMatchObject({
     message,
-    hasBegun: true,
+    code: "slow",
   });
 });
 

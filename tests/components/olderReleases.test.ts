@@ -1,7 +1,7 @@
 // What keeps an older release from harming a stack, and what a newer one does after such a release has run.
 import { readFileSync } from "node:fs";
 
-import { Failure } from "../../cli/shared/terminal/failure";
+import { Failure } from "../../config/failure";
 import { clusterIn } from "../../cli/shared/project/state";
 import { formatType, storedFormat } from "../../components/state/format";
 import { keyChangeIn } from "../../components/resources/pki/keyRecord";

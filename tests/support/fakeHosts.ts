@@ -1,4 +1,4 @@
-import { Failure, Unreachable } from "../../cli/shared/terminal/failure";
+import { Failure } from "../../config/failure";
 import type { StackHosts } from "../../cli/shared/hosts/stackHosts";
 import type {
   AffectedApplication,
@@ -89,7 +89,7 @@ export class FakeHosts {
     const left = this.down.get(name) ?? 0;
     if (left > 0) {
       this.down.set(name, left - 1);
-      throw new Unreachable(`${name}: cannot connect by SSH`);
+      throw new Failure("cannot connect by SSH", { host: name, code: "unreachable" });
     }
     if (step === "begin-maintenance") this.begun.add(name);
     const failure = this.broken.get(`${name} ${step}`);

@@ -3,7 +3,7 @@ import * as yaml from "js-yaml";
 import { describeControlPlanes } from "../../cli/commands/adopt/controlPlanes/describe";
 import type { Description } from "../../cli/commands/adopt/description";
 import type { FoundNode } from "../../cli/commands/adopt/foundCluster";
-import { Failure } from "../../cli/shared/terminal/failure";
+import { Failure } from "../../config/failure";
 import { programOf } from "../../components/programs/bundle";
 import { assignments } from "../../components/text/assignments";
 import { validate } from "../../config/checks/validate";

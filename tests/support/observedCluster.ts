@@ -1,4 +1,4 @@
-import { Failure, TimedOut } from "../../cli/shared/terminal/failure";
+import { Failure } from "../../config/failure";
 import type { HostFacts, NodeFacts, PodFacts } from "../../cli/commands/status/facts";
 import { picture } from "../../cli/commands/status/picture";
 import { statusOf, type Known, type Status } from "../../cli/commands/status/status";
@@ -119,8 +119,8 @@ export class ObservedCluster {
   /** Lets hosts not answer by SSH. */
   silence(...names: readonly string[]): this {
     for (const name of names) {
-      const message = `${name}: cannot connect by SSH: no answer within 2 s`;
-      this.answers.set(name, new TimedOut(message, false));
+      const problem = "cannot connect by SSH: no answer within 2 s";
+      this.answers.set(name, new Failure(problem, { host: name, code: "silent" }));
     }
     return this;
   }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import { appliedManifests } from "../../cli/commands/drift/appliedManifests";
 import { compareObjects, type CheckedObjects } from "../../cli/commands/drift/objectDrift";
-import { Failure } from "../../cli/shared/terminal/failure";
+import { Failure } from "../../config/failure";
 import { metricsServerManifest } from "../../components/render/addons/metricsServer";
 import { podNetworkOf } from "../../components/network/podNetwork";
 import { stackState } from "../../components/state/state";

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import { Failure } from "../../../config/failure";
 import { Connections } from "../../shared/setup/connections";
 import { createStack, fileOf, hasSettings, planStack } from "../../shared/setup/newStack";
 import { overridesOf, proposedStack } from "../../shared/setup/options";
@@ -8,7 +9,6 @@ import { findProject, writeProject } from "../../shared/setup/project";
 import { Questions } from "../../shared/setup/questions";
 import { showResult } from "../../shared/setup/result";
 import { parseTarget } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { examine } from "./examine";
@@ -29,9 +29,9 @@ import { lossesText } from "./stackFileText";
 export async function adopt(address: string | undefined, options: AdoptOptions): Promise<void> {
   if (address === undefined) return adoptByStackFile(options);
   if (options.configFile !== undefined) {
-    throw new Failure(
-      "--config-file names the file of a stack whose state is lost\n  fix: leave either the host or that option out",
-    );
+    throw new Failure("--config-file names the file of a stack whose state is lost", {
+      fix: "leave either the host or that option out",
+    });
   }
   const overrides = overridesOf(options);
   const [target, targets] = [parseTarget(address), parseTargets(options.ssh)];
@@ -54,9 +54,9 @@ export async function adopt(address: string | undefined, options: AdoptOptions):
   const { description, text } = found;
   const losses = findings.filter(({ kind }) => kind === "loss");
   if (losses.length > 0 && options.acceptLosses !== true) {
-    throw new Failure(
-      "the takeover would end what is listed under Losses; nothing was written\n  fix: follow the fixes there, or use --accept-losses, which keeps the list in the stack file",
-    );
+    throw new Failure("the takeover would end what is listed under Losses; nothing was written", {
+      fix: "follow the fixes there, or use --accept-losses, which keeps the list in the stack file",
+    });
   }
 
   writeProject(project);
@@ -77,9 +77,9 @@ function adoptByStackFile(options: AdoptOptions): Promise<void> {
   if (
     [ssh, sshKey, sshAgent, jump, settings, set, etcdCaKey].some((option) => option !== undefined)
   ) {
-    throw new Failure(
-      "without a host, the logins and the settings are those of the stack file\n  fix: name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
-    );
+    throw new Failure("without a host, the logins and the settings are those of the stack file", {
+      fix: "name a control plane, as in `kubeadm-ha adopt admin@192.168.1.11`, or give only --stack",
+    });
   }
   return adoptOwnCluster({ stack, configFile });
 }
@@ -93,8 +93,8 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
   const hasHost = logins.firstAddresses.some((one) => words.includes(one));
   if (hasHost && (await isReleased(logins.first))) {
     throw new Failure(
-      `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written\n` +
-        "  fix: give that stack up first (kubeadm-ha/docs/operate/releasing.md). Then choose another name with --stack; or to use the same stack, keep a copy of its file, remove the section `config` from it, and run this command again",
+      `${fileName} has the settings of a cluster that was released, and the takeover needs new ones; nothing was written`,
+      "give that stack up first (kubeadm-ha/docs/operate/releasing.md). Then choose another name with --stack; or to use the same stack, keep a copy of its file, remove the section `config` from it, and run this command again",
     );
   }
   if (!hasHost || (await ownerOf(logins.first)) === undefined) return undefined;
@@ -106,9 +106,9 @@ async function stackWithFile(logins: Logins, options: AdoptOptions): Promise<str
 function refusal(count: number, isChecked: boolean): Failure {
   const what = count === 1 ? "an obstacle stands" : `${count} obstacles stand`;
   const more = isChecked ? "" : ", which then checks the rest";
-  return new Failure(
-    `${what} in the way; nothing was written\n  fix: follow the fixes above, and run this command again${more}`,
-  );
+  return new Failure(`${what} in the way; nothing was written`, {
+    fix: `follow the fixes above, and run this command again${more}`,
+  });
 }
 
 /** One that exists has this text: it is from a run that failed later. */

@@ -3,6 +3,7 @@ import { network } from "../../../config/schema/network";
 import type { Tree } from "../../../config/tree";
 import type { Description } from "./description";
 import { ipv4SubnetIn, ipv6SubnetIn, isDualStack } from "./dualStack";
+import { note } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 import { endpointIn, isWithoutLoadBalancer, textAt } from "./record";
 
@@ -59,13 +60,11 @@ export function describeBasics(cluster: FoundCluster): Description {
   return {
     settings: basicSettings(cluster),
     findings: [
-      {
-        kind: "note",
-        hosts: [],
-        what: directSettings(cluster)
+      note(
+        directSettings(cluster)
           ? `the cluster has no load balancer, and you still manage the pod network: after the takeover, one edit gives it a virtual IP and more control planes (kubeadm-ha/docs/operate/endpoint.md)`
           : `you still manage the load balancer at ${host}:${port} and the pod network: tell the load balancer of every control plane that you add or remove, unless staticPods does that`,
-      },
+      ),
     ],
   };
 }

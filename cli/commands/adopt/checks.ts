@@ -28,7 +28,7 @@ export async function check(
 ): Promise<Finding[]> {
   const inTheWay = Object.entries(description.files)
     .filter(([name, text]) => existsSync(name) && readLocalFile(name) !== text)
-    .map(([name]) => obstacle([], `this folder has another ${name}`, "move that file away"));
+    .map(([name]) => obstacle(`this folder has another ${name}`, "move that file away"));
   const problems = problemsOf(file, description);
   if (problems.length > 0)
     return [...inTheWay, ...problems.flatMap((one) => invalid(one, description))];
@@ -37,7 +37,6 @@ export async function check(
     .filter(([path, value]) => valueAt(settings.spec, path) !== value)
     .map(([path, value]) =>
       obstacle(
-        [],
         `the cluster has ${value === undefined ? `no ${path}` : `${path}: ${value as string}`}, which the takeover cannot change`,
         "leave that setting out of --set and --settings",
       ),
@@ -72,7 +71,7 @@ function invalid({ path, message }: Problem, { findings }: WholeDescription): Fi
     if (findings.some(isSet)) return [];
     const fix =
       "correct that in the cluster, or in the stack file with --set PATH=VALUE, where null removes a setting";
-    return [obstacle([], `the stack file would be invalid at ${path}: ${message}`, fix)];
+    return [obstacle(`the stack file would be invalid at ${path}: ${message}`, fix)];
   }
   const isNamed = findings.some(
     ({ kind, what }) => kind === "obstacle" && what.includes(`/${key}`),
@@ -80,7 +79,7 @@ function invalid({ path, message }: Problem, { findings }: WholeDescription): Fi
   const [what = ""] = message.split("; ");
   const fix =
     "kubeadm-ha only takes keys like those in kubeadm-ha/docs/configure/own-keys.md; replace that one in the cluster first";
-  return isNamed ? [] : [obstacle([], `the cluster's ${key} (${path}) ${what}`, fix)];
+  return isNamed ? [] : [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
 }
 
 async function requirements(
@@ -105,7 +104,7 @@ function unmet(problem: string): Finding[] {
   const hosts = /^(\S+): does not meet/m.exec(heading)?.slice(1) ?? [];
   return entries.map((entry) => {
     const [, what = entry, fix = usualFix] = /^(.*?); ([^]*)$/.exec(entry) ?? [];
-    return obstacle(hosts, what, fix);
+    return obstacle(what, fix, hosts);
   });
 }
 

@@ -1,6 +1,6 @@
 import { certificatesIn } from "../../../config/sources/pem";
 import type { Describer, Finding } from "./description";
-import { obstacle, unchecked } from "./findings";
+import { note, obstacle, unchecked } from "./findings";
 import type { FoundCluster, FoundHost } from "./foundCluster";
 import { kubeletConf } from "./wayToApi";
 
@@ -24,7 +24,6 @@ async function ofAdministrator(cluster: FoundCluster): Promise<Finding[]> {
   }
   return [
     obstacle(
-      [],
       `the ClusterRoleBinding ${admins} is missing, which gives kubeadm-ha's steps their rights`,
       `kubectl create clusterrolebinding ${admins} --clusterrole=cluster-admin --group=${admins}`,
     ),
@@ -42,7 +41,7 @@ async function ofKubelet(host: FoundHost): Promise<Finding[]> {
   const fix = `let the kubelet use the certificate that it renews: \`ls ${rotated} && sed -i -E 's#(client-(certificate|key))-data:.*#\\1: ${rotated}#' ${kubeletConf} && systemctl restart kubelet\``;
   const has = `${kubeletConf} has a certificate that nothing renews`;
   if (certificate === undefined) {
-    return [{ kind: "note", hosts, what: `${has}; its end could not be read`, fix }];
+    return [note(`${has}; its end could not be read`, fix, hosts)];
   }
   const end = new Date(certificate.validTo);
   const isSoon = end.getTime() - Date.now() < soonDays * 24 * 3600 * 1000;

@@ -6,7 +6,7 @@ import type { Subnets } from "../../../config/facts/dualStack";
 import { canonicalAddress, canonicalList } from "../../../config/schema/ipv6";
 import { listAt, type Tree } from "../../../config/tree";
 import type { Description, Finding } from "./description";
-import { obstacle } from "./findings";
+import { note, obstacle } from "./findings";
 import { moveWorkloads, setKubeletArgument } from "./fixes";
 import type { FoundCluster, FoundNode } from "./foundCluster";
 import { endpointIn, textAt } from "./record";
@@ -50,20 +50,20 @@ export function familyRefusals(
   if (first.some((text) => text.includes(":"))) {
     const what =
       "the cluster has only IPv6, or IPv6 as its first family; kubeadm-ha needs an IPv4 endpoint, and IPv4 first in podSubnet and serviceSubnet";
-    return [obstacle([], what, moveWorkloads)];
+    return [obstacle(what, moveWorkloads)];
   }
   const pods = subnetsIn(configuration, "podSubnet");
   const isDual = isDualStack(configuration);
   if (pods.length === 0 || pods.length > 1 === isDual)
     return isDual ? nodes.flatMap(addressRefusals) : [];
   const what = `only the cluster's ${pods.length > 1 ? "podSubnet" : "serviceSubnet"} has an IPv6 network, and kubeadm-ha needs one for both pods and Services, or for neither`;
-  return [obstacle([], what, moveWorkloads)];
+  return [obstacle(what, moveWorkloads)];
 }
 
 function addressRefusals(node: Pick<FoundNode, "name" | "node">): Finding[] {
   if (ipv6AddressIn(node) !== undefined) return [];
   const what = "the cluster has dual stack, but the Node has no IPv6 address as an InternalIP";
-  return [obstacle([node.name], what, setKubeletArgument("node-ip", "IPV4-ADDRESS,IPV6-ADDRESS"))];
+  return [obstacle(what, setKubeletArgument("node-ip", "IPV4-ADDRESS,IPV6-ADDRESS"), [node.name])];
 }
 
 /** A Node's internal IPv6 address; `undefined` if it has none. */
@@ -89,17 +89,15 @@ export function describeDualStack({
   const subnets = keys
     .map((key) => [key, ipv6SubnetIn(configuration, key)] as const)
     .filter(([, subnet]) => subnet !== "");
-  const note: Finding = {
-    kind: "note",
-    hosts: [],
-    what: "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/dual-stack.md)",
-  };
+  const sysctls = note(
+    "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/dual-stack.md)",
+  );
   return {
     settings: { network: { ipv6: Object.fromEntries(subnets) } },
     entries: Object.fromEntries(
       nodes.flatMap(({ name, ipv6Address }) => (ipv6Address ? [[name, { ipv6Address }]] : [])),
     ),
-    findings: [note],
+    findings: [sysctls],
   };
 }
 

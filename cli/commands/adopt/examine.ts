@@ -58,7 +58,6 @@ export async function examine(
 
 function unknownName(name: string): Finding {
   return obstacle(
-    [],
     `--ssh names ${name}, which is no Node or address of this cluster`,
     "use a Node's name or an address from the table above, or leave it out",
   );

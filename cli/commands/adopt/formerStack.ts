@@ -1,6 +1,6 @@
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Description, Finding } from "./description";
-import { obstacle } from "./findings";
+import { loss, obstacle } from "./findings";
 import type { FoundCluster, FoundNode } from "./foundCluster";
 import { ownerOf } from "./identity";
 import { textAt } from "./record";
@@ -32,32 +32,27 @@ export async function describeFormerStack(
       "the first version of kubeadm-ha has created this cluster, which is only converted with its stack file";
     return {
       settings: {},
-      findings: [obstacle([], what, "follow kubeadm-ha/docs/operate/updating.md")],
+      findings: [obstacle(what, "follow kubeadm-ha/docs/operate/updating.md")],
     };
   }
   const lost = (setting: string, isThere: boolean, what: string): Finding[] =>
     isThere && !overrides.has(setting)
       ? [
-          {
-            kind: "loss",
-            hosts: [],
+          loss(
             what,
-            fix: `use the former stack file, or give \`${setting}\` again with --settings or before \`pulumi up\``,
-          },
+            `use the former stack file, or give \`${setting}\` again with --settings or before \`pulumi up\``,
+          ),
         ]
       : [];
   const findings: Finding[] = [
-    {
-      kind: "loss",
-      hosts: [],
-      what: `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
-      fix: `if you can, ${fetchFile}`,
-    },
+    loss(
+      `this is the cluster ${id} of kubeadm-ha, and its hosts do not tell all of its stack file. Load balancers that kubeadm-ha has installed keep running, but are no longer managed. No other stack may still manage the cluster`,
+      `if you can, ${fetchFile}`,
+    ),
     ...(await Promise.all(cluster.controlPlanes.map(installedBalancer))).flat(),
     ...(/^etcd\.topology=external$/m.test(textAt(record, "data.settings"))
       ? [
           obstacle(
-            [],
             "kubeadm-ha has installed the external etcd, whose settings only the stack file has",
             fetchFile,
           ),
@@ -66,7 +61,6 @@ export async function describeFormerStack(
     ...(has("pod-network") && !overrides.has("network.cni.plugin")
       ? [
           obstacle(
-            [],
             "kubeadm-ha has installed the pod network, whose settings only the stack file has",
             "use the former stack file, or give `network.cni` as it was, such as --set network.cni.plugin=flannel",
           ),
@@ -101,7 +95,7 @@ async function installedBalancer(host: FoundNode): Promise<Finding[]> {
   if (!texts.some((text) => text.includes("Written by kubeadm-ha"))) return [];
   const what =
     "kubeadm-ha has installed a load balancer on the control planes, whose settings only the stack file has";
-  return [obstacle([host.name], what, fetchFile)];
+  return [obstacle(what, fetchFile, [host.name])];
 }
 
 /** With another generation, a node would count as a new machine, and be removed from the cluster. */

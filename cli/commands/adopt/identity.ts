@@ -48,7 +48,7 @@ export async function describeIdentity(
     const owner = owners[i] ?? clusterId;
     if (owner === clusterId) return [];
     const what = `belongs to the cluster ${owner} of kubeadm-ha, and other hosts to ${clusterId}`;
-    return obstacle([name], what, "remove the host from one of the two clusters");
+    return obstacle(what, "remove the host from one of the two clusters", [name]);
   });
   const own = unmarked.length > 0 && { hosts: Object.fromEntries(unmarked) };
   return { settings: { adopt: { clusterId, ...own } }, findings };

@@ -58,7 +58,6 @@ function absences(file: string, copies: readonly Copy[]): Finding[] {
     : "";
   return [
     obstacle(
-      [],
       `no control plane has ${folder}/${file}${why}`,
       `bring the file to one control plane, and run \`install -m 0600 FILE ${folder}/${file}\` there; the takeover gives it to the others`,
     ),
@@ -73,9 +72,9 @@ function differences(file: string, copies: readonly Copy[]): Finding[] {
     .filter(({ content }) => content !== first?.content)
     .map(({ host }) =>
       obstacle(
-        [host],
         `${folder}/${file} is not the same as on ${first?.host ?? ""}`,
         `finish or undo the change of that key, until \`sha256sum ${folder}/${file}\` prints the same on all control planes`,
+        [host],
       ),
     );
 }
@@ -96,9 +95,9 @@ function bundles(file: string, copies: readonly Copy[]): Finding[] {
     const count = "value" in certificates ? new Set(certificates.value.map(String)).size : 0;
     if (!file.endsWith(".crt") || count < 2) return [];
     return obstacle(
-      [host],
       `${folder}/${file} has ${count} certificates; kubeadm-ha installs only the CA's own, so the clients of the others would be refused`,
       `when nothing needs the others any more, keep only the first on all control planes: \`sed -i '/END CERTIFICATE/q' ${folder}/${file}\``,
+      [host],
     );
   });
 }
@@ -114,9 +113,9 @@ function otherPublicKeys(privateKey: string, copies: readonly Copy[]): Finding[]
     )
     .map(({ host }) =>
       obstacle(
-        [host],
         `${folder}/sa.pub has another key than the public half of sa.key; the takeover would make the tokens of that key invalid`,
         `when no token needs it any more, run \`openssl pkey -in ${folder}/sa.key -pubout -out ${folder}/sa.pub\``,
+        [host],
       ),
     );
 }

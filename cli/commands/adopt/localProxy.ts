@@ -34,6 +34,6 @@ export const describeLocalProxy: Describer = async ({ configuration, controlPlan
   const what = `the endpoint's name, ${name}, leads to the host itself (\`getent hosts ${name}\`), and so to no load balancer that a new node could use`;
   return {
     settings: {},
-    findings: proxied.map((node) => obstacle([node.name], what, replaceProxy)),
+    findings: proxied.map((node) => obstacle(what, replaceProxy, [node.name])),
   };
 };

@@ -1,10 +1,10 @@
 import type { SshLogin } from "../../../config/facts/logins";
+import { Failure, joinFailures } from "../../../config/failure";
 import { ipv4 } from "../../../config/schema/values";
 import { Pool } from "../../shared/hosts/pool";
 import { cannotConnect, type Access } from "../../shared/setup/connections";
 import { survey, surveyMore, type Context, type SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetText, type Target } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import type { FoundHost } from "./foundCluster";
 import { HostReader } from "./hostReader";
 
@@ -16,11 +16,11 @@ export function parseTargets(values: readonly string[] = []): ReadonlyMap<string
   for (const value of values) {
     const [, name, target] = /^([^=]+)=(.+)$/.exec(value) ?? [];
     if (name === undefined || target === undefined) {
-      throw new Failure(
-        `--ssh ${value}: a name and a host are expected\n  fix: write it like --ssh w1=admin@203.0.113.7:2222`,
-      );
+      throw new Failure(`--ssh ${value}: a name and a host are expected`, {
+        fix: "write it like --ssh w1=admin@203.0.113.7:2222",
+      });
     }
-    if (targets.has(name)) throw new Failure(`--ssh has ${name} twice\n  fix: name each host once`);
+    if (targets.has(name)) throw new Failure(`--ssh has ${name} twice`, "name each host once");
     targets.set(name, parseTarget(target));
   }
   return targets;
@@ -97,7 +97,10 @@ export class Logins {
     const found =
       wanted.length === 0 ? [] : (await surveyMore(wanted, this.access, this.context)).hosts;
     const mistaken = found.flatMap(mistakeOf);
-    if (mistaken.length > 0) throw new Failure(mistaken.join("\n"));
+    if (mistaken.length > 0) {
+      const { problem, fix } = joinFailures(mistaken);
+      throw new Failure(problem, { fix, code: "wrong-machine" });
+    }
     for (const { address = "", login } of found) this.readers.set(address, this.readerOf(login));
     return hosts.map((host) => this.known(host.address).as(host));
   }
@@ -130,10 +133,9 @@ export class Logins {
 }
 
 /** Another machine may answer at a private address, and `--ssh` may be mistyped. */
-function mistakeOf({ name = "", address = "", login, facts }: SurveyedHost): string[] {
+function mistakeOf({ name = "", address = "", login, facts }: SurveyedHost): Failure[] {
   const has = facts.addresses.map((one) => one.address);
   if (has.includes(address) || !ipv4.safeParse(address).success) return [];
-  return [
-    `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}\n  fix: name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`,
-  ];
+  const problem = `${targetText(login)} is not ${name}: it has ${has.join(", ")}, but not ${address}`;
+  return [new Failure(problem, `name the right machine with --ssh ${name}=[USER@]ADDRESS[:PORT]`)];
 }

@@ -1,8 +1,8 @@
 import { z } from "zod";
 
+import { Failure } from "../../../config/failure";
 import { ipv4 } from "../../../config/schema/values";
 import type { Tree } from "../../../config/tree";
-import { Failure } from "../../shared/terminal/failure";
 import type { FoundNode } from "./foundCluster";
 
 const text = z.string().default("");
@@ -38,7 +38,7 @@ export interface NodeFacts extends Pick<FoundNode, "name" | "address" | "role" |
 export function nodesIn(list: Tree | undefined): NodeFacts[] {
   const parsed = z.array(nodeObject).safeParse(list?.["items"]);
   if (!parsed.success) {
-    throw new Failure("the API has no list of Nodes\n  fix: check `kubectl get nodes`");
+    throw new Failure("the API has no list of Nodes", "check `kubectl get nodes`");
   }
   return parsed.data.map(({ metadata, status: { addresses, conditions, nodeInfo } }, i) => ({
     name: metadata.name,

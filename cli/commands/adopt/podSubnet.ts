@@ -10,7 +10,7 @@ import { listAt, valueAt } from "../../../config/tree";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Description, Finding } from "./description";
 import { isDualStack } from "./dualStack";
-import { obstacle, unchecked } from "./findings";
+import { note, obstacle, unchecked } from "./findings";
 import type { FoundCluster } from "./foundCluster";
 import { textAt } from "./record";
 
@@ -32,13 +32,12 @@ export async function describePodSubnet(
 ): Promise<Description> {
   if (hasPodSubnet(cluster)) return { settings: {}, findings: [] };
   const subnet = givenSubnets(cluster, overrides);
-  if (subnet === undefined)
-    return { settings: {}, findings: [obstacle([], what, fixFor(cluster))] };
+  if (subnet === undefined) return { settings: {}, findings: [obstacle(what, fixFor(cluster))] };
   const ofPods = await podsOutside(cluster, subnet).catch((error: unknown) => [
     unchecked(`whether the pods' addresses are in ${subnet}`, error),
   ]);
   const change = `${what}, and gets ${subnet}; the pod network keeps its own settings`;
-  return { settings: {}, findings: [{ kind: "note", hosts: [], what: change }, ...ofPods] };
+  return { settings: {}, findings: [note(change), ...ofPods] };
 }
 
 /** The user's pod subnet as kubeadm takes it; `undefined` unless the user has named one for each family of the cluster. */
@@ -69,10 +68,6 @@ async function podsOutside(cluster: FoundCluster, subnet: string): Promise<Findi
   if (outside.length === 0) return [];
   const examples = outside.slice(0, 3).join(", ");
   return [
-    obstacle(
-      [],
-      `running pods have addresses outside ${subnet}, such as ${examples}`,
-      fixFor(cluster),
-    ),
+    obstacle(`running pods have addresses outside ${subnet}, such as ${examples}`, fixFor(cluster)),
   ];
 }

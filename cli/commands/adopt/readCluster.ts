@@ -1,6 +1,6 @@
+import { asFailure, Failure } from "../../../config/failure";
 import { jsonIn } from "../../../config/json";
 import { isTree, type Tree } from "../../../config/tree";
-import { Failure } from "../../shared/terminal/failure";
 import type { Finding } from "./description";
 import { withCanonicalSubnets } from "./dualStack";
 import { obstacle, obstacleOf } from "./findings";
@@ -88,7 +88,7 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
       "no Node with the label node-role.kubernetes.io/control-plane has an address of this host as its InternalIP";
     const fix =
       "name another control plane, or run `kubectl label node NODE node-role.kubernetes.io/control-plane=`";
-    return refused(...findings, obstacle([logins.first.name], what, fix));
+    return refused(...findings, obstacle(what, fix, [logins.first.name]));
   }
   const isDirect = isWithoutLoadBalancer(
     configuration,
@@ -101,10 +101,10 @@ export async function readCluster(logins: Logins, view: View = (host) => host): 
     hosts = (await logins.reach(ordered)).map(view);
   } catch (error) {
     const { what, fix = "" } = obstacleOf(error);
-    const other = fix.includes("--ssh ")
-      ? ""
-      : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
-    return refused(...findings, obstacle([], what, fix + other));
+    // The fix for a wrong machine already names that option.
+    const isNamed = asFailure(error).code === "wrong-machine";
+    const other = isNamed ? "" : "; --ssh NAME=[USER@]ADDRESS[:PORT] gives a node another login";
+    return refused(...findings, obstacle(what, fix + other));
   }
   const found = hosts.map((host, i) => ({ ...host, node: ordered[i]?.node ?? {} }));
   const cluster: FoundCluster = {
@@ -121,17 +121,17 @@ async function foreignHost(host: FoundHost): Promise<Finding | undefined> {
   const files = await host.readFiles([...needed, ...ofKubespray]);
   if (ofKubespray.every((file) => files.has(file))) {
     return obstacle(
-      [host.name],
       "kubespray has built this cluster: its keys, programs and proxies on localhost are not where kubeadm-ha manages them",
       `${converting("A cluster of kubespray", withEndpoint)}; or ${moveWorkloads}`,
+      [host.name],
     );
   }
   const missing = needed.filter((file) => !files.has(file));
   if (missing.length === 0) return undefined;
   return obstacle(
-    [host.name],
     `is not a control plane of kubeadm: it has no ${missing.join(" and no ")}`,
     `name a control plane; if kubeadm has not built the cluster, ${moveWorkloads}`,
+    [host.name],
   );
 }
 
@@ -143,9 +143,9 @@ export function apiOf(host: FoundHost): FoundCluster["get"] {
     if (printed === "") return undefined;
     const object = jsonIn(printed);
     if (isTree(object)) return object;
-    throw new Failure(
-      `${host.name}: the API's answer for ${path} is no object\n  fix: check \`kubectl get --raw ${path}\` there`,
-    );
+    throw new Failure(`${host.name}: the API's answer for ${path} is no object`, {
+      fix: `check \`kubectl get --raw ${path}\` there`,
+    });
   };
   return (path) => {
     const answer = answers.get(path) ?? ask(path);

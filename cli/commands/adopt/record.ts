@@ -1,8 +1,8 @@
 import { apiServerPort } from "../../../config/facts/ports";
+import { Failure } from "../../../config/failure";
 import type { HostAddress } from "../../../config/schema/spec";
 import { isTree, valueAt, type Tree } from "../../../config/tree";
 import { parseYaml } from "../../shared/setup/usersFile";
-import { Failure } from "../../shared/terminal/failure";
 import type { FoundCluster } from "./foundCluster";
 import type { NodeFacts } from "./nodeObjects";
 
@@ -14,9 +14,9 @@ export async function readRecord(get: FoundCluster["get"]): Promise<Tree> {
   const configMap = await get(recordPath);
   const configuration = parseYaml(textAt(configMap, "data.ClusterConfiguration"), "kubeadm-config");
   if (isTree(configuration)) return configuration;
-  throw new Failure(
-    "the cluster lacks the ConfigMap kube-system/kubeadm-config\n  fix: if kubeadm has built it, run `kubeadm init phase upload-config kubeadm --config FILE` with the file of that time; other clusters cannot be adopted",
-  );
+  throw new Failure("the cluster lacks the ConfigMap kube-system/kubeadm-config", {
+    fix: "if kubeadm has built it, run `kubeadm init phase upload-config kubeadm --config FILE` with the file of that time; other clusters cannot be adopted",
+  });
 }
 
 /** The text at a path with dots; empty if there is none. */

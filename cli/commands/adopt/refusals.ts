@@ -29,7 +29,6 @@ export function recordRefusals(configuration: Tree, nodes: readonly NodeFacts[])
       ? []
       : [
           obstacle(
-            [],
             `the cluster's keys are in ${folder} (certificatesDir), and kubeadm-ha needs them in /etc/kubernetes/pki`,
             converting("Keys in another folder"),
           ),
@@ -44,7 +43,6 @@ function versionRefusals(version: string): Finding[] {
   if (major === 1 && minor >= lowest && minor <= unknownMinor) return [];
   return [
     obstacle(
-      [],
       `the cluster has Kubernetes ${version || "of an unknown version"}, and kubeadm-ha supports 1.${lowest} to 1.${highest}`,
       minor > highest
         ? "update kubeadm-ha: `npm install PATH-OF-A-NEWER-TARBALL` (kubeadm-ha/docs/operate/updating.md)"
@@ -60,16 +58,12 @@ export function endpointRefusals(configuration: Tree, nodes: readonly NodeFacts[
   const { host } = endpointIn(configuration);
   const fix = `put a load balancer or a DNS name in front of the API servers, ${converting("A proxy on localhost", withEndpoint)}; or ${moveWorkloads}`;
   const refusal = (why: string): Finding[] => [
-    obstacle([], `the cluster has no stable endpoint: ${why}`, fix),
+    obstacle(`the cluster has no stable endpoint: ${why}`, fix),
   ];
   if (host === "") return refusal("the ConfigMap kubeadm-config has no controlPlaneEndpoint");
   if (isLoopback(host)) {
     return [
-      obstacle(
-        [],
-        `the cluster's controlPlaneEndpoint, ${host}, is each host itself`,
-        replaceProxy,
-      ),
+      obstacle(`the cluster's controlPlaneEndpoint, ${host}, is each host itself`, replaceProxy),
     ];
   }
   const single = planes.find(({ name, address, addresses }) =>
@@ -90,7 +84,7 @@ export function isLoopback(host: string): boolean {
 
 /** Why a node's host is not even read. */
 export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts): Finding[] {
-  const refusal = (what: string, fix: string): Finding[] => [obstacle([name], what, fix)];
+  const refusal = (what: string, fix: string): Finding[] => [obstacle(what, fix, [name])];
   if (!isReady) {
     return refusal(
       "the Node is not Ready",
@@ -116,9 +110,9 @@ export function unfitNode({ name, address, system, runtime, isReady }: NodeFacts
 export function pressureRefusals({ name, pressures }: NodeFacts): Finding[] {
   return pressures.map((pressure) =>
     obstacle(
-      [name],
       `the Node has ${pressure}, and so takes no test pod`,
       "end that shortage (on the node: `df -h`, `free -m`, `ps -eL | wc -l`), and wait until `kubectl describe node NODE` no longer shows it",
+      [name],
     ),
   );
 }
@@ -134,22 +128,21 @@ export function nodeRefusals(configuration: Tree, nodes: readonly NodeFacts[]): 
   return [
     ...misnamed.map(({ name }) =>
       obstacle(
-        [name],
         "a stack file takes no Node's name that is an IP address, or has more than 63 characters",
         `a Node cannot be renamed, so ${removeNode}. Then join it again: a worker with what \`kubeadm token create --print-join-command\` prints; for a control plane, ${joinControlPlane}. Add \`--node-name NAME\` to the join command`,
+        [name],
       ),
     ),
     ...shared.map(({ name, address }) =>
       obstacle(
-        [name],
         `the Nodes have the same InternalIP, ${address}`,
         `give each kubelet its host's own address: ${setKubeletArgument("node-ip", "ADDRESS")}`,
+        [name],
       ),
     ),
     ...(isStacked(configuration) && count % 2 === 0
       ? [
           obstacle(
-            [],
             `the cluster has ${count} control planes with stacked etcd, and kubeadm-ha needs an odd number`,
             `to add one, ${joinControlPlane}; to remove one, ${removeNode}`,
           ),
@@ -180,10 +173,8 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
       const follow = whileDrained(
         `put v${minorOf(version)} into apt's source of pkgs.k8s.io, run \`apt-get update && ${install} && kubeadm upgrade node\``,
       );
-      return obstacle(
-        [node.name],
-        what,
-        isNewer ? `upgrade the control planes: ${upgrade}` : follow,
-      );
+      return obstacle(what, isNewer ? `upgrade the control planes: ${upgrade}` : follow, [
+        node.name,
+      ]);
     });
 }

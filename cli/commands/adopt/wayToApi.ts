@@ -2,7 +2,7 @@ import { posix } from "node:path";
 
 import { manifestsFolder } from "../../../config/facts/staticPods";
 import type { Describer, Finding } from "./description";
-import { obstacle } from "./findings";
+import { note, obstacle } from "./findings";
 import { setKubeletArgument } from "./fixes";
 import type { FoundNode } from "./foundCluster";
 import { leadsToItself } from "./localProxy";
@@ -33,9 +33,9 @@ async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
     const what = `the Node has the label of a control plane, but the host has no ${apiServerManifest}`;
     return [
       obstacle(
-        hosts,
         what,
         "put the manifest back, or run `kubectl label node NODE node-role.kubernetes.io/control-plane-`",
+        hosts,
       ),
     ];
   }
@@ -44,9 +44,9 @@ async function ofControlPlane(host: FoundNode): Promise<Finding[]> {
   if (advertised !== undefined && advertised !== host.address) {
     findings.push(
       obstacle(
-        hosts,
         `the API server advertises ${advertised}, but the Node's InternalIP is ${host.address}; a host has one address in a stack file`,
         setKubeletArgument("node-ip", advertised),
+        hosts,
       ),
     );
   }
@@ -67,7 +67,7 @@ async function ofWorker(host: FoundNode, endpoint: string): Promise<Finding[]> {
   if (files.has(apiServerManifest)) {
     const what = "the host runs an API server, but its Node lacks the label of a control plane";
     return [
-      obstacle(hosts, what, "kubectl label node NODE node-role.kubernetes.io/control-plane="),
+      obstacle(what, "kubectl label node NODE node-role.kubernetes.io/control-plane=", hosts),
     ];
   }
   const [, server = endpoint] =
@@ -76,6 +76,6 @@ async function ofWorker(host: FoundNode, endpoint: string): Promise<Finding[]> {
   const what = `the kubelet reaches the API at ${server}, and not at the endpoint ${endpoint}`;
   const fix = `put the endpoint into ${kubeletConf}, and restart the kubelet`;
   // A proxy on the node has a list of control planes that nobody would keep up to date.
-  if (await leadsToItself(host, server)) return [obstacle(hosts, what, replaceProxy)];
-  return [{ kind: "note", hosts, what, fix }];
+  if (await leadsToItself(host, server)) return [obstacle(what, replaceProxy, hosts)];
+  return [note(what, fix, hosts)];
 }

@@ -6,13 +6,13 @@ import { Argument, type Command } from "commander";
 import { warningsIn, withoutWarnings } from "../../../components/programs/warnings";
 import type { Step, Values } from "../../../components/steps/steps";
 import { etcdMembersOf } from "../../../config/facts/topology";
+import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { note, print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { backupsIn, backupTable } from "./backupList";
@@ -102,11 +102,11 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
   const printed = await Promise.all(
     members.map(({ name }) =>
       runStep(hosts, name, "list-backups", {}).catch((error: unknown) => {
-        if (!(error instanceof Failure)) throw error;
+        const failure = asFailure(error);
         failed += 1;
-        note(error.message);
+        note(failure.message);
         // The host's own snapshots, if only the repository does not answer.
-        return withoutWarnings(error.printed);
+        return withoutWarnings(failure.printed);
       }),
     ),
   );
@@ -143,8 +143,8 @@ interface ExportedState {
 export function stateCopyWarning(state: string): string | undefined {
   const { deployment } = JSON.parse(state) as ExportedState;
   if (deployment?.secrets_providers?.type !== "service") return undefined;
-  return (
-    "Pulumi Cloud encrypts this stack's secrets with a key that belongs to the stack. Once the stack is deleted there, this copy of the state cannot be imported, and the keys of the cluster's CAs in it are lost.\n" +
-    "  fix: run `pulumi stack change-secrets-provider passphrase`, keep the passphrase in a safe place, and run this command again"
+  return failureText(
+    "Pulumi Cloud encrypts this stack's secrets with a key that belongs to the stack. Once the stack is deleted there, this copy of the state cannot be imported, and the keys of the cluster's CAs in it are lost.",
+    "run `pulumi stack change-secrets-provider passphrase`, keep the passphrase in a safe place, and run this command again",
   );
 }

@@ -5,12 +5,12 @@ import path from "node:path";
 import { etcdReleases } from "../../../components/render/hosts/packages";
 import { etcdChecksumsOf } from "../../../config/checks/localFileProblems";
 import { parseChecksums, type Architecture } from "../../../config/facts/etcdReleases";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
-import { Failure } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import { sha256OfFile, sizeOf } from "./files";
 import { layout, type Manifest } from "./manifest";
-import { isDiskFull, ProgramFailed, run } from "./programs";
+import { isDiskFull, isProgramFailure, run } from "./programs";
 
 /**
  * Gets each archive and its release's SHA256SUMS, unless the folder has them. A checksum in `etcd.checksumsFile` must fit, too.
@@ -38,13 +38,14 @@ export async function gatherArchives(
     const found = await sha256OfFile(file);
     if (found !== parseChecksums(readFileSync(sums, "utf8"), release)[architecture]) {
       for (const damaged of [sums, file]) rmSync(damaged);
-      throw new Failure(
-        `the copy of ${url} did not fit its SHA256SUMS, so both were deleted\n  fix: run this command again; if that happens again, find out who changes the archive`,
-      );
+      throw new Failure(`the copy of ${url} did not fit its SHA256SUMS, so both were deleted`, {
+        fix: "run this command again; if that happens again, find out who changes the archive",
+      });
     }
     if (found !== (etcdChecksumsOf(spec, release)[architecture] ?? found)) {
       throw new Failure(
-        `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum\n  fix: find out which of the two has changed before you trust the archive`,
+        `${url} fits its own SHA256SUMS, but etcd.checksumsFile has another checksum`,
+        "find out which of the two has changed before you trust the archive",
       );
     }
   }
@@ -59,10 +60,10 @@ async function download(url: string, file: string): Promise<void> {
   try {
     await withProgress(`downloading ${url}`, run("curl", args));
   } catch (error) {
-    if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
-    throw new Failure(
-      `${url} cannot be downloaded: ${error.message}\n  fix: check etcd.version, and this machine's access to that address; then run this command again`,
-    );
+    if (!isProgramFailure(error) || isDiskFull(error)) throw error;
+    throw new Failure(`${url} cannot be downloaded: ${error.message}`, {
+      fix: "check etcd.version, and this machine's access to that address; then run this command again",
+    });
   }
   renameSync(`${file}.part`, file);
 }

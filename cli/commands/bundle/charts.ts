@@ -5,12 +5,10 @@ import path from "node:path";
 import { archiveOf, cachedArchive } from "../../../config/charts/archive";
 import { writeToCache } from "../../../config/charts/cache";
 import { chartsOf } from "../../../config/charts/chartsOf";
-import { ChartFault } from "../../../config/charts/fault";
 import { Helm } from "../../../config/charts/helm";
 import type { Spec } from "../../../config/schema/spec";
 import { ociDigestOf } from "../../../config/sha256";
 import { readLocalBytes } from "../../../config/sources/readLocalFile";
-import { Failure } from "../../shared/terminal/failure";
 import { writeWhole } from "./files";
 import { layout, type Manifest } from "./manifest";
 import type { Source } from "./source";
@@ -42,8 +40,6 @@ export async function gatherCharts(folder: string, { spec, passwords }: Source):
       );
     }
     return charts;
-  } catch (error) {
-    throw error instanceof ChartFault ? new Failure(error.message) : error;
   } finally {
     helm.remove();
   }

@@ -8,11 +8,11 @@ import { lt } from "semver";
 import { chartsOf } from "../../../config/charts/chartsOf";
 import type { Architecture } from "../../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
+import { Failure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { unknownReleaseWarning } from "../../shared/downloads/downloads";
-import { Failure } from "../../shared/terminal/failure";
 import { packageVersion } from "../../shared/terminal/packageFolder";
 import { print, warn } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
@@ -47,9 +47,9 @@ export interface CreateOptions extends SourceOptions {
 export async function create(folder: string, options: CreateOptions): Promise<void> {
   const source = await readSource(options);
   if (source === undefined) {
-    throw new Failure(
-      "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder, or copy Pulumi.yaml, index.js and the stack file here; for a cluster that has no stack file yet, use --settings",
-    );
+    throw new Failure("there is no Pulumi.yaml in this folder or above", {
+      fix: "run this command in the project's folder, or copy Pulumi.yaml, index.js and the stack file here; for a cluster that has no stack file yet, use --settings",
+    });
   }
   requirePrograms([...packagePrograms, "curl", "skopeo", "tar"]);
   try {
@@ -66,7 +66,8 @@ export async function create(folder: string, options: CreateOptions): Promise<vo
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     throw new Failure(
-      `a disk is full, so the bundle ${folder} is not finished: ${(error as Error).message.trim().split("\n").at(-1)}\n  fix: make room, and run this command again; it keeps what it has downloaded`,
+      `a disk is full, so the bundle ${folder} is not finished: ${(error as Error).message.trim().split("\n").at(-1)}`,
+      "make room, and run this command again; it keeps what it has downloaded",
     );
   }
 }
@@ -136,11 +137,12 @@ async function fill(folder: string, source: Source, options: CreateOptions): Pro
 /** The cluster's version, and those through which `kubeadm-ha upgrade` will take it. */
 async function versionsOf(from: string, { upgradeTo, via = [] }: CreateOptions): Promise<string[]> {
   if (upgradeTo === undefined && via.length > 0)
-    throw new Failure("--via is only for an upgrade\n  fix: add --upgrade-to");
+    throw new Failure("--via is only for an upgrade", "add --upgrade-to");
   if (upgradeTo === undefined || upgradeTo === from) return [from];
   if (lt(upgradeTo, from)) {
     throw new Failure(
-      `--upgrade-to ${upgradeTo} is older than kubernetes.version, which is ${from}\n  fix: keep the version that the cluster has in the stack file, and name a later one`,
+      `--upgrade-to ${upgradeTo} is older than kubernetes.version, which is ${from}`,
+      "keep the version that the cluster has in the stack file, and name a later one",
     );
   }
   requireOnTheWay(via, upgradeTo);
@@ -159,9 +161,9 @@ function open(folder: string): Manifest | undefined {
       (name) => !/^(\.|lost\+found$|System Vol)/.test(name),
     );
     if (other !== undefined) {
-      throw new Failure(
-        `${folder} is no bundle, and has ${other}; nothing was changed\n  fix: name a new or an empty folder`,
-      );
+      throw new Failure(`${folder} is no bundle, and has ${other}; nothing was changed`, {
+        fix: "name a new or an empty folder",
+      });
     }
     writeTexts(folder, { [layout.contents]: `${title}\n\nThis bundle is not finished.\n` });
   }

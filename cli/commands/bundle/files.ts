@@ -4,9 +4,9 @@ import * as fs from "node:fs";
 import path from "node:path";
 import { pipeline } from "node:stream/promises";
 
+import { Failure } from "../../../config/failure";
 import { sha256Of } from "../../../config/sha256";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
-import { Failure } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import { layout, type Manifest } from "./manifest";
 
@@ -150,8 +150,9 @@ export async function requireWhole(
 ): Promise<void> {
   const damage = await withProgress("checking the files", damageIn(folder, manifest, below));
   if (damage.size === 0) return;
-  const lines = damageLines(damage, manifest).map((line) => `  ${line}\n`);
+  const lines = damageLines(damage, manifest).map((line) => `\n  ${line}`);
   throw new Failure(
-    `the bundle ${folder} is damaged; nothing was changed:\n${lines.join("")}  fix: ${copyAgain}`,
+    `the bundle ${folder} is damaged; nothing was changed:${lines.join("")}`,
+    copyAgain,
   );
 }

@@ -5,10 +5,10 @@ import path from "node:path";
 import { valid } from "semver";
 import { z } from "zod";
 
+import { Failure } from "../../../config/failure";
 import { jsonIn } from "../../../config/json";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { isReference } from "../../shared/downloads/reference";
-import { Failure } from "../../shared/terminal/failure";
 
 /** The files and folders of a bundle. */
 export const layout = {
@@ -125,24 +125,25 @@ export function keyFileOf({ apt }: Manifest): string {
 export function readManifest(folder: string): Manifest {
   const file = path.resolve(folder, layout.manifest);
   if (!existsSync(file)) {
-    throw new Failure(
-      `${folder} is no complete bundle, because it has no ${layout.manifest}\n  fix: copy the whole folder again; if \`kubeadm-ha bundle create\` was interrupted, run it again first`,
-    );
+    throw new Failure(`${folder} is no complete bundle, because it has no ${layout.manifest}`, {
+      fix: "copy the whole folder again; if `kubeadm-ha bundle create` was interrupted, run it again first",
+    });
   }
   const text = readLocalFile(file);
   if (text === undefined) {
     throw new Failure(
-      `${whyUnreadable(file)}\n  fix: check its permissions, or copy the file again`,
+      whyUnreadable(file) ?? `cannot read the file ${file}`,
+      "check its permissions, or copy the file again",
     );
   }
   const damaged = (why: string): Failure =>
-    new Failure(`${file} is damaged: ${why}\n  fix: copy the file again`);
+    new Failure(`${file} is damaged: ${why}`, "copy the file again");
   const value = jsonIn(text);
   if (value === undefined) throw damaged("it is not JSON");
   if (z.object({ version: z.number().gt(1) }).safeParse(value).success) {
-    throw new Failure(
-      `a newer kubeadm-ha has made the bundle ${folder}\n  fix: use the kubeadm-ha in the bundle, as its ${layout.contents} says`,
-    );
+    throw new Failure(`a newer kubeadm-ha has made the bundle ${folder}`, {
+      fix: `use the kubeadm-ha in the bundle, as its ${layout.contents} says`,
+    });
   }
   const { data, error } = schema.safeParse(value);
   if (data === undefined) {

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
 
-import { Failure } from "../../shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 
 /** The Debian or Ubuntu package of each program. */
 const packageOf = {
@@ -29,9 +29,6 @@ export interface RunOptions {
   readonly input?: string;
 }
 
-/** A program has ended with an error. The message is what it has printed on standard error. */
-export class ProgramFailed extends Failure {}
-
 /** @throws Failure that names all of these that are missing, and the command that installs them. */
 export function requirePrograms(programs: readonly Program[]): void {
   const folders = (process.env["PATH"] ?? "").split(path.delimiter);
@@ -40,14 +37,14 @@ export function requirePrograms(programs: readonly Program[]): void {
   const fix = missing.includes("apt-get")
     ? "run this command on Debian or Ubuntu; a container will do"
     : `run \`sudo apt-get install ${[...new Set(missing.map((name) => packageOf[name]))].join(" ")}\``;
-  throw new Failure(`this machine lacks ${missing.join(", ")}\n  fix: ${fix}`);
+  throw new Failure(`this machine lacks ${missing.join(", ")}`, fix);
 }
 
 /**
  * Runs a program without a shell, and with messages in English.
  *
  * @returns its standard output.
- * @throws ProgramFailed
+ * @throws Failure with the code `program-failed`.
  */
 export function run(
   program: string,
@@ -57,12 +54,18 @@ export function run(
   const options = { env: { ...process.env, LC_ALL: "C", ...env }, maxBuffer: 256 * 1024 ** 2 };
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else reject(new ProgramFailed(stderr.trim() || error.message, stdout));
+      if (error === null) return resolve(stdout);
+      const said = stderr.trim() || error.message;
+      reject(new Failure(said, { code: "program-failed", printed: stdout }));
     });
     // A program that fails early does not read its input.
     child.stdin?.on("error", () => undefined).end(input);
   });
+}
+
+/** Whether a program has ended with an error. */
+export function isProgramFailure(error: unknown): error is Failure {
+  return error instanceof Failure && error.code === "program-failed";
 }
 
 /** Whether an error of Node.js, or of a program, means that a disk is full. */

@@ -6,10 +6,10 @@ import path from "node:path";
 
 import { z } from "zod";
 
+import { Failure } from "../../../config/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import { installedPackage } from "../../shared/setup/project";
-import { Failure } from "../../shared/terminal/failure";
 import { packageFolder } from "../../shared/terminal/packageFolder";
 import { withProgress } from "../../shared/terminal/progress";
 import { sizeOf, writeWhole } from "./files";
@@ -111,9 +111,9 @@ function projectRoot(): string {
     path.basename(modules) === "node_modules" &&
     realpathSync(installed).startsWith(realpathSync(modules) + path.sep);
   if (isInside) return path.dirname(modules);
-  throw new Failure(
-    "this folder's node_modules has no copy of kubeadm-ha, which the site needs\n  fix: install the package's tarball in your project, and run this command there (kubeadm-ha/docs/start/getting-started.md#install)",
-  );
+  throw new Failure("this folder's node_modules has no copy of kubeadm-ha, which the site needs", {
+    fix: "install the package's tarball in your project, and run this command there (kubeadm-ha/docs/start/getting-started.md#install)",
+  });
 }
 
 /** A digest that changes with each installation that changes a package. @throws Failure if a list has a login. */
@@ -123,7 +123,8 @@ function digestOf(root: string): string {
     const text = readLocalFile(path.join(root, name)) ?? "";
     if (/https?:\/\/[^\s"/]+@/.test(text)) {
       throw new Failure(
-        `${path.join(root, name)} has a URL with a login, which must not get into a bundle\n  fix: keep that login in ~/.npmrc or in git's credential helper, and install the package again`,
+        `${path.join(root, name)} has a URL with a login, which must not get into a bundle`,
+        "keep that login in ~/.npmrc or in git's credential helper, and install the package again",
       );
     }
     hash.update(text);
@@ -157,7 +158,8 @@ async function pluginFolder(name: string, version: string, server?: string): Pro
 export async function installPlugins(folder: string, { pulumi }: Manifest): Promise<void> {
   if (pulumi.platform !== platform) {
     throw new Failure(
-      `the bundle has Pulumi's plugins for ${pulumi.platform}, but this machine is ${platform}; nothing was changed\n  fix: run Pulumi on a machine like the one that has made the bundle, or make the bundle on one like this`,
+      `the bundle has Pulumi's plugins for ${pulumi.platform}, but this machine is ${platform}; nothing was changed`,
+      "run Pulumi on a machine like the one that has made the bundle, or make the bundle on one like this",
     );
   }
   for (const { name, version, file } of pulumi.plugins) {

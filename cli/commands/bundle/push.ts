@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { dump } from "js-yaml";
 
+import { Failure } from "../../../config/failure";
 import { absolutePath } from "../../../config/sources/readLocalFile";
-import { Failure } from "../../shared/terminal/failure";
 import { note } from "../../shared/terminal/print";
 import { requireWhole } from "./files";
 import { pushImages } from "./images/push";
@@ -26,9 +26,9 @@ export async function push(folder: string, options: PushOptions): Promise<void> 
   const images = options.registry ?? spec?.mirror.images;
   const web = options.web ?? /^(.*)\/apt$/.exec(spec?.mirror.apt?.url ?? "")?.[1];
   if (web === undefined) {
-    throw new Failure(
-      `the address of the web server is not known\n  fix: add --web URL, the address at which the hosts will find the contents of ${path.join(folder, layout.web)}`,
-    );
+    throw new Failure("the address of the web server is not known", {
+      fix: `add --web URL, the address at which the hosts will find the contents of ${path.join(folder, layout.web)}`,
+    });
   }
   requirePrograms(["skopeo"]);
   await requireWhole(folder, manifest);

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 
 import { localFileProblems } from "../../../config/checks/localFileProblems";
+import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import {
@@ -10,11 +11,7 @@ import {
   type RegistryPasswords,
 } from "../../../config/sources/registryPasswords";
 import { secretKeys, stackFileOf, type StackFile } from "../../../config/sources/stackFile";
-import {
-  InvalidStackFile,
-  problemsText,
-  resolveSettings,
-} from "../../../config/sources/stackSettings";
+import { problemsText, resolveSettings } from "../../../config/sources/stackSettings";
 import { valueAt, type Tree } from "../../../config/tree";
 import { readConfiguration } from "../../shared/project/configuration";
 import {
@@ -27,7 +24,6 @@ import {
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { Overrides } from "../../shared/setup/overrides";
-import { Failure } from "../../shared/terminal/failure";
 import { warn } from "../../shared/terminal/print";
 import { podNetworkFor } from "../init/podNetwork";
 import { knownProposal } from "../init/version";
@@ -89,9 +85,9 @@ async function appliedSource(options: StackOptions): Promise<Source> {
 function onlyStackOf(project: Project, { configFile }: StackOptions): string {
   const [first, ...others] = configFile === undefined ? stacksOf(project) : ["cluster"];
   if (first !== undefined && others.length === 0) return first;
-  throw new Failure(
-    "no stack is selected\n  fix: choose a stack with --stack; for a cluster that has no stack file yet, use --settings",
-  );
+  throw new Failure("no stack is selected", {
+    fix: "choose a stack with --stack; for a cluster that has no stack file yet, use --settings",
+  });
 }
 
 async function passwordsOf(
@@ -103,9 +99,8 @@ async function passwordsOf(
     const { stackFile } = await readConfiguration(name, ["--stack", stack], configFile);
     return parseRegistryPasswords(stackFile.registryPasswords);
   } catch (error) {
-    if (!(error instanceof Failure)) throw error;
     warn(
-      `the passwords of \`registries\` are not used, because Pulumi cannot read them here: ${error.message.split("\n")[0]}`,
+      `the passwords of \`registries\` are not used, because Pulumi cannot read them here: ${asFailure(error).message.split("\n")[0]}`,
     );
     return {};
   }
@@ -154,12 +149,8 @@ function proposal(settings: Tree, plugin: string): Tree {
 
 /** Of the local files, only those count that name images. */
 function validated(file: StackFile): Spec {
-  try {
-    const { spec } = resolveSettings(file, false);
-    const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
-    if (problems.length === 0) return spec;
-    throw new Failure(problemsText(file.fileName, problems));
-  } catch (error) {
-    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
-  }
+  const { spec } = resolveSettings(file, false);
+  const problems = localFileProblems({ network: spec.network, addons: spec.addons }, null);
+  if (problems.length === 0) return spec;
+  throw new Failure(problemsText(file.fileName, problems));
 }

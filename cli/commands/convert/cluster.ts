@@ -3,6 +3,7 @@ import { lockHost, type LockHost } from "../../../components/lock/lockHosts";
 import { timeLimit } from "../../../components/programs/stepCommand";
 import type { ConversionStep, Values } from "../../../components/steps/steps";
 import type { SshLogin } from "../../../config/facts/logins";
+import { Failure } from "../../../config/failure";
 import type { Tree } from "../../../config/tree";
 import { lockForCommand } from "../../shared/hosts/commandLock";
 import type { SshResult } from "../../shared/hosts/sshClient";
@@ -12,7 +13,6 @@ import { overridesOf, proposedStack } from "../../shared/setup/options";
 import { Questions } from "../../shared/setup/questions";
 import { runAsRoot } from "../../shared/setup/rootProgram";
 import { parseTarget } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import { examine, type Examination } from "../adopt/examine";
 import { apiVariable, calicoEndpoint } from "../adopt/localClients";
 import { leadsToItself } from "../adopt/localProxy";
@@ -80,8 +80,8 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
         const milliseconds = (timeLimit(step) + 60) * 1000;
         const result = await connections.run(logins.access, login, script, milliseconds);
         if (result.code !== 255) return result;
-        const { message } = cannotConnect(logins.access, login, result.stderr);
-        throw new Failure(`${message}; then run the same \`kubeadm-ha convert\` again`);
+        const { problem, fix } = cannotConnect(logins.access, login, result.stderr);
+        throw new Failure(problem, `${fix}; then run the same \`kubeadm-ha convert\` again`);
       };
       return runAsRoot({ name, user: login.user, run }, step, parameters);
     };
@@ -113,7 +113,8 @@ export async function openCluster(address: string, options: ConvertOptions): Pro
       const unknown = logins.unusedNames.filter((name) => !known.includes(name));
       if (unknown.length > 0) {
         throw new Failure(
-          `--ssh names ${unknown.join(", ")}, which is no Node or address of this cluster\n  fix: use the names of \`kubectl get nodes\``,
+          `--ssh names ${unknown.join(", ")}, which is no Node or address of this cluster`,
+          "use the names of `kubectl get nodes`",
         );
       }
       lockHosts = hosts

@@ -1,7 +1,7 @@
 import { warningsIn } from "../../../components/programs/warnings";
 import { kubernetesRepository } from "../../../components/render/hosts/apt";
+import { Failure } from "../../../config/failure";
 import { forAll } from "../../shared/hosts/pool";
-import { Failure } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import { examineAfterwards } from "./afterwards";
 import type { Cluster, ReachedNode } from "./cluster";

@@ -1,9 +1,9 @@
 import type { z } from "zod";
 
+import { Failure } from "../../../config/failure";
 import { rollout } from "../../../config/schema/rollout";
 import { hostOrAddress, port } from "../../../config/schema/values";
 import type { LoginOptions } from "../../shared/setup/options";
-import { Failure } from "../../shared/terminal/failure";
 import type { TurnOptions } from "../../shared/turns/options";
 import { endpointIn } from "../adopt/record";
 
@@ -39,5 +39,5 @@ function checked<T>(schema: z.ZodType<T>, value: unknown, option: string, exampl
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const why = parsed.error.issues[0]?.message ?? "";
-  throw new Failure(`${option}: ${why}\n  fix: write it like ${example}`);
+  throw new Failure(`${option}: ${why}`, `write it like ${example}`);
 }

@@ -1,6 +1,6 @@
+import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { Tree } from "../../../config/tree";
 import { forAll } from "../../shared/hosts/pool";
-import { Failure } from "../../shared/terminal/failure";
 import type { NodeFacts } from "../adopt/nodeObjects";
 import {
   endpointIn,
@@ -70,12 +70,12 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   const ofCluster = [
     ...unfit
       .flatMap(unfitNode)
-      .map(({ hosts, what, fix = "" }) => `${hosts.join()}: ${what}\n  fix: ${fix}`),
+      .map(({ hosts, what, fix = "" }) => failureText(what, fix, hosts.join())),
     ...(keysFolder === folder ? [] : [uncopiedKeys(folder)]),
   ];
   const fit = listed.filter((node) => !unfit.includes(node));
   const reached = await cluster.reach(fit, configuration, unfit).catch((error: unknown) => {
-    throw new Failure([...ofCluster, messageOf(error)].join("\n"));
+    throw new Failure([...ofCluster, asFailure(error).message].join("\n"));
   });
   const nodes = await forAll(reached, async (node) => ({
     ...node,
@@ -83,10 +83,9 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
   }));
   const [first, ...others] = nodes.filter(({ role }) => role === "control-plane");
   if (first === undefined) {
-    throw new Failure(
-      ofCluster.join("\n") ||
-        "no Node has the label of a control plane\n  fix: kubectl label node NODE node-role.kubernetes.io/control-plane=",
-    );
+    if (ofCluster.length > 0) throw new Failure(ofCluster.join("\n"));
+    const fix = "kubectl label node NODE node-role.kubernetes.io/control-plane=";
+    throw new Failure("no Node has the label of a control plane", fix);
   }
   // A fault shows on a worker before it can harm the API.
   const rank = (node: NodeFacts): number => (isUnderWay(node) ? 0 : node.role === "worker" ? 1 : 2);
@@ -109,14 +108,9 @@ export async function planConversion(cluster: Cluster, options: ConvertOptions):
       ? []
       : await checkEndpoint(plan).then(
           () => [],
-          (error: unknown) => [messageOf(error)],
+          (error: unknown) => [asFailure(error).message],
         );
   return { ...plan, obstacles: [...ofCluster, ...ofNodes, ...ofEndpoint] };
-}
-
-function messageOf(error: unknown): string {
-  if (error instanceof Failure) return error.message;
-  throw error;
 }
 
 function obstaclesOf(node: ReachedNode & Layout, containerdPackage: string): string[] {
@@ -163,9 +157,9 @@ function canCopy(folder: string): boolean {
 }
 
 function uncopiedKeys(folder: string): string {
-  return (
-    `the cluster's keys are in ${folder} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole\n` +
-    "  fix: copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config"
+  return failureText(
+    `the cluster's keys are in ${folder} (certificatesDir), which cannot be copied to ${usualKeysFolder} as a whole`,
+    "copy the keys yourself, and correct their paths in the static pods, in the kubelets' settings and in the ConfigMap kubeadm-config",
   );
 }
 
@@ -177,8 +171,8 @@ async function checkEndpoint(plan: Plan): Promise<void> {
     const isOwn = [node.name, ...node.addresses].includes(host);
     if (isOwn ? !isDirect : await node.isItself(host)) {
       throw new Failure(
-        `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use\n` +
-          "  fix: name a load balancer in front of the API servers (kubeadm-ha/docs/start/converting.md)",
+        `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
+        "name a load balancer in front of the API servers (kubeadm-ha/docs/start/converting.md)",
       );
     }
     await endpointStage(plan, node, "check");

@@ -1,4 +1,5 @@
 import { hostsOf } from "../../../config/facts/topology";
+import { asFailure, Failure, failureText } from "../../../config/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { inPool } from "../../shared/hosts/pool";
@@ -6,7 +7,6 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { appliedHosts, type AppliedHost } from "../../shared/project/appliedHosts";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
-import { Failure } from "../../shared/terminal/failure";
 import { appliedManifests } from "./appliedManifests";
 import { answerIn, type Difference, type HostAnswer } from "./hostAnswer";
 import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
@@ -58,7 +58,7 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
   const all = [...new Set([...hostsOf(source.spec).map(({ name }) => name), ...applied.keys()])];
   const unknown = names.filter((name) => !all.includes(name));
   if (unknown.length > 0)
-    throw new Failure(`there is no host ${unknown.join(", ")}\n  fix: choose of ${all.join(", ")}`);
+    throw new Failure(`there is no host ${unknown.join(", ")}`, `choose of ${all.join(", ")}`);
   const secrets = knownSecretsIn(source.state, source.spec);
   const wanted = all.filter((name) => names.length === 0 || names.includes(name));
   const checked = await inPool(wanted, (name) => check(source, name, applied.get(name), secrets));
@@ -100,14 +100,14 @@ async function checkObjects(
   if (applied.applied("addons") === undefined)
     return without(
       "incomplete",
-      "no run has got as far as the pod network\n  fix: run `pulumi up`",
+      failureText("no run has got as far as the pod network", "run `pulumi up`"),
     );
   const ask = async (APPLIED_MANIFESTS: string): Promise<string> => {
     const planes = planesThatAre("clean", "drifted");
     if (planes.length === 0)
-      throw new Failure(
-        "no control plane could be checked\n  fix: follow the advice for one of them, then try again",
-      );
+      throw new Failure("no control plane could be checked", {
+        fix: "follow the advice for one of them, then try again",
+      });
     const run = ({ name }: HostSpec): Promise<string> =>
       hosts.run(name, "compare-objects", { APPLIED_MANIFESTS });
     return (await onFirst(planes, run)).printed;
@@ -115,8 +115,7 @@ async function checkObjects(
   try {
     return await compareObjects(appliedManifests(applied), ask);
   } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return without("incomplete", error.message.replaceAll(": compare-objects: ", ": "));
+    return without("incomplete", asFailure(error).message.replaceAll(": compare-objects: ", ": "));
   }
 }
 
@@ -134,7 +133,7 @@ async function check(
     repairs: [],
   });
   const pending = (why: string): Checked =>
-    without("incomplete", `${why}\n  fix: run \`pulumi up\``);
+    without("incomplete", failureText(why, "run `pulumi up`"));
   const entry = hostsOf(spec).find((host) => host.name === name);
   if (entry === undefined) return pending("it has left the settings, but no run has removed it");
   if (entry.maintenance) return without("skipped", "it has `maintenance: true`");
@@ -151,16 +150,15 @@ async function check(
       ? without("skipped", "`kubeadm-ha maintenance` has begun its maintenance, and not ended it")
       : compared(name, applied, answer);
   } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return without("incomplete", reasonIn(error, name));
+    return without("incomplete", reasonIn(asFailure(error), name));
   }
 }
 
-function reasonIn({ message }: Failure, host: string): string {
+function reasonIn({ code, message }: Failure, host: string): string {
   // An ordinary run would not notice this: the state says that the host is prepared.
-  if (message.includes("kubeadm-ha is not installed")) {
+  if (code === "not-installed") {
     const fix = `run its steps again (kubeadm-ha/docs/repair/manual-changes.md); if it was reinstalled, raise its \`generation\` instead`;
-    return `it was prepared, but kubeadm-ha's scripts are gone\n  fix: ${fix}`;
+    return failureText("it was prepared, but kubeadm-ha's scripts are gone", fix);
   }
   return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");
 }

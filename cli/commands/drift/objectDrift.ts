@@ -1,6 +1,7 @@
 import { networkDaemons } from "../../../components/network/daemons";
 import { manifestObjects, type AppliedObject } from "../../../components/render/addons/objects";
 import { groupOf, isCustom, type GroupKind } from "../../../config/facts/kinds";
+import { failureText } from "../../../config/failure";
 import { readContents } from "../../../config/sources/addonContents";
 import type { AppliedManifest } from "./appliedManifests";
 import { changedFields, type ChangedField } from "./changedFields";
@@ -99,9 +100,9 @@ export async function compareObjects(
 }
 
 function lostManifest(source: AppliedManifest | undefined): string {
-  return (
-    `the cluster no longer has the manifest of the add-on ${source?.addon ?? ""} in its Secrets of kube-system\n` +
-    "  fix: run `pulumi up --replace '**Command::*-apply-manifests'`, which also undoes all manual changes of the add-ons' objects"
+  return failureText(
+    `the cluster no longer has the manifest of the add-on ${source?.addon ?? ""} in its Secrets of kube-system`,
+    "run `pulumi up --replace '**Command::*-apply-manifests'`, which also undoes all manual changes of the add-ons' objects",
   );
 }
 
@@ -114,8 +115,8 @@ const wholeAnswer =
 const refusals: Readonly<Record<Exclude<Refusal, "invalid">, string>> = {
   webhook:
     "a webhook does not answer\n  fix: see why its pod does not run (`kubectl get pods -A`), then try again",
-  denied: `an admission policy or a webhook denies the dry run\n  fix: ${wholeAnswer}`,
-  failed: `the API does not answer for it\n  fix: try again; ${wholeAnswer}`,
+  denied: failureText("an admission policy or a webhook denies the dry run", wholeAnswer),
+  failed: failureText("the API does not answer for it", `try again; ${wholeAnswer}`),
 };
 
 /** Whether only programs have set the field. People use kubectl or Helm, and each of kubectl's commands has a manager of its own. */

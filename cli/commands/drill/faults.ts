@@ -7,9 +7,9 @@ import {
   majorityOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
-import { Failure } from "../../shared/terminal/failure";
 import { isUp, type Part } from "../status/cluster";
 import { problemLines, type Status } from "../status/status";
 
@@ -88,7 +88,8 @@ function requireHealth({ state, problems, changing }: Status): void {
   }
   if (changing.length === 0) return;
   throw new Failure(
-    `a run, a backup, a maintenance or another drill is under way on ${changing.join(", ")}, so no fault was caused\n  fix: try again later`,
+    `a run, a backup, a maintenance or another drill is under way on ${changing.join(", ")}, so no fault was caused`,
+    "try again later",
   );
 }
 

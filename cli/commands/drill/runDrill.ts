@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { Failure } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import { problemLines, type Status } from "../status/status";
 import type { Client } from "./client";
@@ -76,7 +76,8 @@ async function requireWrites(clients: DrillContext["clients"]): Promise<void> {
     if (problem === undefined) return;
     if (Date.now() > deadline) {
       throw new Failure(
-        `this machine cannot write to the Kubernetes API, so no fault was caused: ${problem}\n  fix: run the drill where kubectl reaches the cluster`,
+        `this machine cannot write to the Kubernetes API, so no fault was caused: ${problem}`,
+        "run the drill where kubectl reaches the cluster",
       );
     }
     await sleep(100);

@@ -2,6 +2,7 @@ import { Argument, type Command } from "commander";
 
 import { hostLines } from "../../../components/text/records";
 import { etcdMembersOf } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import { refuseExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";
@@ -9,7 +10,6 @@ import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption, type YesOption } from "../../shared/terminal/confirm";
-import { Failure, Unreachable } from "../../shared/terminal/failure";
 import { write } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { membersIn, memberTable } from "./members";
@@ -77,10 +77,9 @@ async function defragment(hosts: StackHosts, host: string, MEMBERS: string): Pro
     const step = hosts.run(host, "defragment-etcd", { MEMBERS });
     write(await withProgress(`${host}: defragmenting etcd's members`, step));
   } catch (error) {
-    if (error instanceof Failure) write(error.printed);
-    if (!(error instanceof Unreachable)) throw error;
-    throw new Failure(
-      `${error.message}\n  fix: the work may go on there; see \`kubeadm-ha logs ${host}\``,
-    );
+    const { message, printed, isUnreachable } = asFailure(error);
+    write(printed);
+    if (!isUnreachable) throw error;
+    throw new Failure(message, `the work may go on there; see \`kubeadm-ha logs ${host}\``);
   }
 }

@@ -1,13 +1,13 @@
 import type { Command } from "commander";
 
 import { pendingIntermediate } from "../../../components/state/intermediateEtcd";
+import { ignoreFailure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import { shownCharts } from "../../shared/downloads/charts";
 import { downloadsOf, type Download, type Downloads } from "../../shared/downloads/downloads";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { appliedIn } from "../../shared/project/state";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { warn, write } from "../../shared/terminal/print";
 import { table } from "../../shared/terminal/table";
 
@@ -40,9 +40,7 @@ async function run(options: StackOptions & { readonly json?: boolean }): Promise
 
 /** The release that the next run gives etcd before the wanted one. A stack without a cluster needs none. */
 async function intermediateOf(stack: Stack): Promise<string | undefined> {
-  const cluster = await stack.state().catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-  });
+  const cluster = await stack.state().catch(ignoreFailure);
   return cluster ? pendingIntermediate(appliedIn(cluster), stack.settings.spec) : undefined;
 }
 

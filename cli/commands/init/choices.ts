@@ -1,10 +1,10 @@
+import { Failure } from "../../../config/failure";
 import { kubernetes } from "../../../config/schema/kubernetes";
 import { hostOrAddress, machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";
 import { checkOf, type Check, type Questions } from "../../shared/setup/questions";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { parseTarget, targetIn, type Target, type WantedHost } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import type { InitOptions } from "./options";
 import { podNetworkFor } from "./podNetwork";
 import { knownProposal, upstreamProposal } from "./version";
@@ -127,9 +127,9 @@ function setVersion(version: string, overrides: Overrides): void {
 function setExisting(text: string, overrides: Overrides): void {
   const target = targetIn(text.replace(/^https:\/\/|\/$/g, "").toLowerCase());
   if (target?.user !== undefined || !hostOrAddress.safeParse(target?.host).success) {
-    throw new Failure(
-      `${JSON.stringify(text)} is not the address of a load balancer\n  fix: write ADDRESS[:PORT], such as api.example.com:6443`,
-    );
+    throw new Failure(`${JSON.stringify(text)} is not the address of a load balancer`, {
+      fix: "write ADDRESS[:PORT], such as api.example.com:6443",
+    });
   }
   const port = target?.port === undefined ? {} : { port: target.port };
   overrides.set("loadBalancer", { kind: "existing", endpoint: target?.host, ...port });

@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 
 import type { Subnets } from "../../../config/facts/dualStack";
 import { isKubernetesNode } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import { canonicalList } from "../../../config/schema/ipv6";
 import { machineAddress } from "../../../config/schema/values";
 import type { Overrides } from "../../shared/setup/overrides";
 import type { Context, SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import { say } from "../../shared/terminal/print";
 import { addressOf } from "./identity";
 
@@ -29,7 +29,8 @@ export async function chooseDualStack(
   if (isAsked && lacking.length > 0) {
     const names = lacking.map(({ login }) => targetText(login)).join(", ");
     throw new Failure(
-      `dual stack needs an IPv6 address on the interface of each node's IPv4 address, and these hosts have none: ${names}\n  fix: give them global or unique local addresses that do not change, or leave out --dual-stack`,
+      `dual stack needs an IPv6 address on the interface of each node's IPv4 address, and these hosts have none: ${names}`,
+      "give them global or unique local addresses that do not change, or leave out --dual-stack",
     );
   }
   if (isAsked || overrides.has("network.ipv6")) return true;

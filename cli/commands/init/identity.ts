@@ -1,8 +1,8 @@
 import type { Role } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import { dnsLabel } from "../../../config/schema/values";
 import type { SurveyedHost } from "../../shared/setup/survey";
 import { targetText } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 
 const prefixes: Readonly<Record<Role, string>> = {
   "control-plane": "cp",
@@ -51,7 +51,8 @@ export function addressOf(host: SurveyedHost, virtualIp: string | undefined): st
   if (host.device !== undefined && all.length === 0) {
     const found = own.map(({ address, device = "" }) => `${address} on ${device}`).join(", ");
     throw new Failure(
-      `${targetText(host.login)}: its privateInterface ${host.device} has no IPv4 address; the host has ${found}\n  fix: correct privateInterface, or set privateAddress, in a copy of the file`,
+      `${targetText(host.login)}: its privateInterface ${host.device} has no IPv4 address; the host has ${found}`,
+      "correct privateInterface, or set privateAddress, in a copy of the file",
     );
   }
   const near = all.filter(({ network }) => virtualIp !== undefined && network.contains(virtualIp));

@@ -1,4 +1,5 @@
 import { managedLoadBalancerOf } from "../../../config/facts/topology";
+import { Failure, failureText } from "../../../config/failure";
 import {
   InvalidStackFile,
   resolveSettings,
@@ -15,7 +16,6 @@ import { showResult } from "../../shared/setup/result";
 import { plannedStackFile, stackText } from "../../shared/setup/stackText";
 import { survey, type Context, type Survey } from "../../shared/setup/survey";
 import { parseTarget, type WantedHost } from "../../shared/setup/target";
-import { Failure } from "../../shared/terminal/failure";
 import { say } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { addOptions, chooseLoadBalancer, chooseRoles, chooseVersion } from "./choices";
@@ -66,7 +66,8 @@ async function chooseHosts(
 ): Promise<WantedHost[]> {
   if (addresses.length > 0 === (from !== undefined)) {
     throw new Failure(
-      `${from === undefined ? "the hosts are missing" : "there are both hosts and --from"}\n  fix: either name the hosts, as in \`kubeadm-ha init admin@192.168.1.11\`, or use --from FILE`,
+      from === undefined ? "the hosts are missing" : "there are both hosts and --from",
+      "either name the hosts, as in `kubeadm-ha init admin@192.168.1.11`, or use --from FILE",
     );
   }
   const given = loadBalancerHost.map(parseTarget);
@@ -91,9 +92,9 @@ function validated(text: string, stack: NewStack): StackSettings {
     return resolveSettings(plannedStackFile(text, stack));
   } catch (error) {
     if (!(error instanceof InvalidStackFile)) throw error;
-    throw new Failure(
-      `the new ${error.message}\n  fix: run init again with other options; --set PATH=VALUE changes any setting. Add settings that need a secret afterwards`,
-    );
+    throw new Failure(`the new ${error.message}`, {
+      fix: "run init again with other options; --set PATH=VALUE changes any setting. Add settings that need a secret afterwards",
+    });
   }
 }
 
@@ -110,14 +111,14 @@ async function checkRequirements(
   if (hosts.some(({ facts }) => facts.seesVirtualIp)) {
     const { virtualIp = "" } = managedLoadBalancerOf(settings.spec) ?? {};
     problems.push(
-      `a machine already has the virtual IP ${virtualIp}\n  fix: choose a free address`,
+      failureText(`a machine already has the virtual IP ${virtualIp}`, "choose a free address"),
     );
   }
   if (problems.length === 0) return say("All hosts meet the requirements.");
   say(...problems);
   const question = { message: "Write the files all the same?", flag: "--ignore-requirements" };
   if (isIgnored || (questions.isInteractive && (await questions.confirm(question, false)))) return;
-  throw new Failure(
-    "the requirements are not met; nothing was written\n  fix: correct what is listed above, and run init again; --ignore-requirements writes the files now",
-  );
+  throw new Failure("the requirements are not met; nothing was written", {
+    fix: "correct what is listed above, and run init again; --ignore-requirements writes the files now",
+  });
 }

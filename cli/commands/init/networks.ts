@@ -1,7 +1,7 @@
 import { long2ip, Netmask } from "netmask";
 
+import { Failure } from "../../../config/failure";
 import { network } from "../../../config/schema/network";
-import { Failure } from "../../shared/terminal/failure";
 
 /** Where to look for free networks: private addresses, without those that Docker takes first, and then those of carriers' NAT. */
 const pools = ["10.128.0.0/9", "172.24.0.0/13", "100.64.0.0/10"].map((pool) => new Netmask(pool));
@@ -34,7 +34,8 @@ export function freeSubnets(
     const free = candidates.find((one) => one.bitmask <= bits && !taken.some(overlaps(one)));
     if (free !== undefined) return free.toString();
     throw new Failure(
-      `the hosts have routes to all networks that init would choose for network.${key}\n  fix: choose one with --set network.${key}=NETWORK`,
+      `the hosts have routes to all networks that init would choose for network.${key}`,
+      `choose one with --set network.${key}=NETWORK`,
     );
   };
   // Each node gets a /24, and the cluster should be able to double.

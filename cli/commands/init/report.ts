@@ -1,4 +1,3 @@
-import { objectionText } from "../../../components/plan/text";
 import { adviceOf } from "../../../config/checks/advice";
 import { podNetworkWarnings, versionWarnings } from "../../../config/checks/versionWarnings";
 import { ciliumKernel } from "../../../config/facts/cilium";
@@ -11,6 +10,7 @@ import {
   loadBalancerHostsOf,
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
+import { objectionText } from "../../../config/failure";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import { keyText } from "../../shared/setup/loginKeys";
 import type { Survey } from "../../shared/setup/survey";

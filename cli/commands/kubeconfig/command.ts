@@ -2,12 +2,12 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 
 import { Option, type Command } from "commander";
 
+import { Failure } from "../../../config/failure";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { writePrivateFile } from "../../shared/project/privateFile";
 import { readStack, type Stack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { print } from "../../shared/terminal/print";
 import { accessIn, certificateIn } from "./entries";
 import { kubeconfigPaths, merge } from "./merge";
@@ -95,9 +95,9 @@ async function issue(person: Person, stack: Stack): Promise<string> {
 function writeNew(file: string, text: string): void {
   if (existsSync(file) && statSync(file).isFile()) {
     if (!["", text].includes(readFileSync(file, "utf8"))) {
-      throw new Failure(
-        `${file} exists; nothing was changed\n  fix: choose another name, or name that file in $KUBECONFIG and use --merge`,
-      );
+      throw new Failure(`${file} exists; nothing was changed`, {
+        fix: "choose another name, or name that file in $KUBECONFIG and use --merge",
+      });
     }
   }
   writePrivateFile(file, text);

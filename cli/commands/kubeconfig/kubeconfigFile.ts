@@ -2,12 +2,12 @@ import { readFileSync, statSync } from "node:fs";
 
 import { isMap, isScalar, isSeq, parseDocument, YAMLMap, type Document, type Pair } from "yaml";
 
+import { Failure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import { encodingOf } from "../../../config/sources/readLocalFile";
 import { ExcessiveAliases } from "../../../config/yaml";
 import { documentValue } from "../../../config/yamlDocument";
 import { writePrivateFile } from "../../shared/project/privateFile";
-import { Failure } from "../../shared/terminal/failure";
 import { lists, type Fields, type List } from "./entries";
 
 /**
@@ -120,9 +120,9 @@ export class KubeconfigFile {
   }
 
   private invalid(why: string): Failure {
-    return new Failure(
-      `${this.path}: ${why}; nothing was changed\n  fix: repair the file, or name another one in $KUBECONFIG`,
-    );
+    return new Failure(`${this.path}: ${why}; nothing was changed`, {
+      fix: "repair the file, or name another one in $KUBECONFIG",
+    });
   }
 }
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { homedir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import {
   accessIn,
   authoritiesIn,
@@ -38,7 +38,7 @@ export function kubeconfigPaths(variable = process.env["KUBECONFIG"] ?? ""): rea
 export function merge(kubeconfig: string, paths: readonly string[]): Merged {
   const main = paths.find((one) => existsSync(one)) ?? paths.at(-1) ?? "";
   if (statSync(main, { throwIfNoEntry: false })?.isFile() === false) {
-    throw new Failure(`${main} is not a regular file\n  fix: name a file in $KUBECONFIG`);
+    throw new Failure(`${main} is not a regular file`, "name a file in $KUBECONFIG");
   }
   mkdirSync(path.dirname(main), { recursive: true, mode: 0o700 });
   return whileLocked(main, () => {
@@ -127,7 +127,7 @@ function whileLocked<T>(file: string, work: () => T): T {
     writeFileSync(lock, "", { flag: "wx" });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    throw new Failure(`another program is changing ${file}\n  fix: if none is, delete ${lock}`);
+    throw new Failure(`another program is changing ${file}`, `if none is, delete ${lock}`);
   }
   try {
     return work();

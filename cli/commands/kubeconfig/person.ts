@@ -3,8 +3,8 @@ import { shellQuote } from "../../../components/text/assignments";
 import { yamlDocuments } from "../../../components/text/yaml";
 import { endpointText } from "../../../config/facts/topology";
 import { kubeadmApi } from "../../../config/facts/versions";
+import { Failure } from "../../../config/failure";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
-import { Failure } from "../../shared/terminal/failure";
 import { secondsIn } from "../../shared/terminal/timeSpan";
 
 /** Whom a certificate is for, and for how long. */
@@ -31,7 +31,7 @@ const reserved = /^(system:|kubeadm:|kubeadm-ha[:-]|kube-apiserver|kubernetes-(s
 export function personOf({ user, group = [], ttl }: PersonOptions): Person | undefined {
   if (user === undefined) {
     if (group.length === 0 && ttl === undefined) return undefined;
-    throw new Failure("--group and --ttl are for a person's kubeconfig\n  fix: add --user NAME");
+    throw new Failure("--group and --ttl are for a person's kubeconfig", "add --user NAME");
   }
   checkName("--user", user);
   group.forEach((name) => checkName("--group", name));
@@ -51,7 +51,8 @@ function checkName(option: string, name: string): void {
   }
   if (reserved.test(name)) {
     throw new Failure(
-      `${option} ${name}: this name belongs to the cluster itself, and nobody could take its rights away from the certificate\n  fix: choose a name of your own, and bind a role to it, such as cluster-admin`,
+      `${option} ${name}: this name belongs to the cluster itself, and nobody could take its rights away from the certificate`,
+      "choose a name of your own, and bind a role to it, such as cluster-admin",
     );
   }
 }

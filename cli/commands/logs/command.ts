@@ -2,13 +2,13 @@ import type { Command } from "commander";
 
 import type { Values } from "../../../components/steps/steps";
 import type { HostEntry } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { logsOf, stepLogsOf } from "../../shared/hosts/logSources";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { secondsIn } from "../../shared/terminal/timeSpan";
 
 /** `kubeadm-ha logs`. */
@@ -74,9 +74,9 @@ export function logParameters(
   const logs = logsOf(role, spec);
   const source = logs.get(name) ?? stepLogsOf(role, spec).get(name);
   if (source === undefined) {
-    throw new Failure(
-      `${host.name} has no log ${name}\n  fix: choose one of ${[...logs.keys()].join(", ")}, or the name of a step that \`kubeadm-ha logs ${host.name}\` shows`,
-    );
+    throw new Failure(`${host.name} has no log ${name}`, {
+      fix: `choose one of ${[...logs.keys()].join(", ")}, or the name of a step that \`kubeadm-ha logs ${host.name}\` shows`,
+    });
   }
   if (!/^(\d{1,9}|all)$/.test(lines)) throw new Failure(`--lines ${lines}: write a number, or all`);
   return {

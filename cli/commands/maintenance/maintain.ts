@@ -4,6 +4,7 @@ import { warningsIn, withoutWarnings } from "../../../components/programs/warnin
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
 import { loadBalancerVerification } from "../../../components/render/loadBalancer/parameters";
 import { endpointOf, managedLoadBalancerOf } from "../../../config/facts/topology";
+import { asFailure, Failure, ignoreFailure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { sha256Of } from "../../../config/sha256";
 import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
@@ -18,7 +19,6 @@ import {
 } from "../../shared/hosts/maintainedHosts";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { asFailure, Failure, ignoreFailure, Unreachable } from "../../shared/terminal/failure";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
 import { requireProof } from "../status/probe";
@@ -78,9 +78,9 @@ interface Survey {
 /** A wanted host that does not answer is noticed before another host is out of service. */
 function requireAnswers({ failures }: Survey): void {
   if (failures.length === 0) return;
-  throw new Failure(
-    `${failures.join("\n")}\n  fix: if a host is rebooting, wait; otherwise bring it back, or set \`maintenance: true\` in its entry; nothing else was changed`,
-  );
+  throw new Failure(failures.join("\n"), {
+    fix: "if a host is rebooting, wait; otherwise bring it back, or set `maintenance: true` in its entry; nothing else was changed",
+  });
 }
 
 /** Throws a failure again, with a further line. */
@@ -191,7 +191,8 @@ class Round {
       if (printed !== "") print(`${name}: rebooting`);
     } catch (error) {
       // The first failure is reported, whatever becomes of the return.
-      if (!(error instanceof Unreachable)) await this.returnToService(host).catch(ignoreFailure);
+      const isAway = error instanceof Failure && error.isUnreachable;
+      if (!isAway) await this.returnToService(host).catch(ignoreFailure);
       throw error;
     }
     await this.finish(host);
@@ -228,8 +229,8 @@ class Round {
       if (waits === "") break;
       if (Date.now() > deadline) {
         throw new Failure(
-          `${name}: has not come back from its reboot within ${wait.limit / 60_000} minutes: ${waits.trim()}\n` +
-            "  fix: look at the console of this machine",
+          `${name}: has not come back from its reboot within ${wait.limit / 60_000} minutes: ${waits.trim()}`,
+          "look at the console of this machine",
         );
       }
       await sleep(wait.pause);
@@ -251,6 +252,6 @@ class Round {
 
 /** Why a host cannot be reached. @throws every other error. */
 function reasonOf(error: unknown): string {
-  if (error instanceof Unreachable) return error.message;
+  if (error instanceof Failure && error.isUnreachable) return error.message;
   throw error;
 }

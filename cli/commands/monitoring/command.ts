@@ -3,9 +3,9 @@ import path from "node:path";
 
 import { Option, type Command } from "commander";
 
+import { Failure } from "../../../config/failure";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { print } from "../../shared/terminal/print";
 import { runbooksFile } from "../status/clusterProblems";
 import { monitoringFiles } from "./files";
@@ -48,12 +48,13 @@ async function run({ out: folder, runbooks, ...options }: Options): Promise<void
   const { spec } = stack.settings;
   if (spec.monitoring === undefined) {
     throw new Failure(
-      `the stack file has no \`monitoring\`, so only the hosts themselves can read their metrics\n  fix: add \`monitoring: { scrapers: [ADDRESS] }\` with the address of your Prometheus, and run \`pulumi up\``,
+      "the stack file has no `monitoring`, so only the hosts themselves can read their metrics",
+      "add `monitoring: { scrapers: [ADDRESS] }` with the address of your Prometheus, and run `pulumi up`",
     );
   }
   const access = await stack.monitoringAccess();
   if (access === undefined)
-    throw new Failure("the last `pulumi up` ran without `monitoring`\n  fix: run `pulumi up`");
+    throw new Failure("the last `pulumi up` ran without `monitoring`", "run `pulumi up`");
   const files = monitoringFiles(spec, access, runbooks);
   mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {

@@ -1,18 +1,12 @@
 import { Option, type Command } from "commander";
 
 import type { Plan } from "../../../components/plan/plan";
-import {
-  markdownList,
-  objectionText,
-  planMarkdown,
-  planText,
-  refusalText,
-} from "../../../components/plan/text";
+import { markdownList, planMarkdown, planText, refusalText } from "../../../components/plan/text";
+import { Failure, objectionText } from "../../../config/failure";
 import type { Gaps } from "../../shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../shared/gaps/ofPlan";
 import type { StackOptions } from "../../shared/project/stack";
 import { documentedCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { isBlocked, type TurnPreview } from "../../shared/turns/preview";
@@ -115,7 +109,7 @@ function isRefused({ refusals }: Plan): boolean {
 export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
   const plans = checkedPlans(await preview(options));
   if (plans.length > 0) return plans;
-  throw new Failure(
-    "the program creates no cluster\n  fix: run this command in the folder of a cluster's project",
-  );
+  throw new Failure("the program creates no cluster", {
+    fix: "run this command in the folder of a cluster's project",
+  });
 }

@@ -6,11 +6,11 @@ import { stripVTControlCharacters } from "node:util";
 
 import { planFileVariable } from "../../../components/plan/plan";
 import type { WrittenPlan } from "../../../components/plan/rollout";
+import { Failure } from "../../../config/failure";
 import { jsonIn } from "../../../config/json";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { runPulumi } from "../../shared/project/pulumi";
 import type { StackOptions } from "../../shared/project/stack";
-import { Failure } from "../../shared/terminal/failure";
 
 /** What the engine would do to a resource. */
 export interface PreviewStep {
@@ -56,9 +56,9 @@ export async function preview({ stack, configFile }: StackOptions): Promise<Prev
   try {
     const digest = jsonIn(await runPulumi(args, "", variables)) as Digest | undefined;
     if (digest !== undefined) return { plans: written(), steps: digest.steps ?? [] };
-    throw new Failure(
-      "Pulumi's preview does not say what a run would delete\n  fix: check that `pulumi preview --json` prints one JSON document",
-    );
+    throw new Failure("Pulumi's preview does not say what a run would delete", {
+      fix: "check that `pulumi preview --json` prints one JSON document",
+    });
   } catch (error) {
     const plans = written();
     if (plans.some(({ refusals }) => refusals.length > 0)) return { plans, steps: [] };

@@ -1,8 +1,8 @@
 // Changes that go from host to host. If a run stops between two hosts, or a change waits for its next run, no host has a marker of
 // unfinished work (components/scripts/host/unfinished-work.sh), and only Pulumi's state tells.
 import type { CommandName } from "../../../components/steps/steps";
+import { Failure } from "../../../config/failure";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
-import { Failure } from "../../shared/terminal/failure";
 
 /**
  * Refuses to release a cluster in the middle of a change of keys or a move of its endpoint. kubeadm can finish neither.
@@ -41,7 +41,7 @@ export function refuseHalfDoneChange(cluster: ClusterState): void {
 type Counter = "KEYS_STAGE" | "MOVE";
 
 function refuse(problem: string, fix: string): never {
-  throw new Failure(
-    `${problem}; nothing was changed\n  fix: ${fix}, then run \`kubeadm-ha release\` again`,
-  );
+  throw new Failure(`${problem}; nothing was changed`, {
+    fix: `${fix}, then run \`kubeadm-ha release\` again`,
+  });
 }

@@ -1,8 +1,8 @@
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { StackSettings } from "../../../config/sources/stackSettings";
 import { appliedHosts, parameter } from "../../shared/project/appliedHosts";
 import type { ClusterState } from "../../shared/project/state";
-import { Failure } from "../../shared/terminal/failure";
 
 /** The hosts of a release, and the cluster that they must belong to. */
 export interface ReleasedHosts {
@@ -22,9 +22,9 @@ export function hostsToRelease(
   const entries = hostEntriesOf(spec);
   const resting = entries.filter(({ host }) => host.maintenance).map(({ host }) => host.name);
   if (resting.length > 0) {
-    throw new Failure(
-      `in maintenance: ${resting.join(", ")}; nothing was changed\n  fix: remove \`maintenance: true\`, or set \`gone: true\` for a lost host, and run \`pulumi up\``,
-    );
+    throw new Failure(`in maintenance: ${resting.join(", ")}; nothing was changed`, {
+      fix: "remove `maintenance: true`, or set `gone: true` for a lost host, and run `pulumi up`",
+    });
   }
 
   const teardowns = state.resources
@@ -43,7 +43,8 @@ export function hostsToRelease(
   ];
   if (differing.length > 0) {
     throw new Failure(
-      `the settings and the last run differ in these hosts: ${differing.join(", ")}; nothing was changed\n  fix: run \`pulumi up\`, or undo that change of the settings`,
+      `the settings and the last run differ in these hosts: ${differing.join(", ")}; nothing was changed`,
+      "run `pulumi up`, or undo that change of the settings",
     );
   }
   return { clusterId: parameter(teardowns[0] ?? "", "CLUSTER_ID"), entries };
@@ -60,7 +61,7 @@ export function refuseRunUnderWay(exported: string): void {
     deployment?: { pending_operations?: readonly unknown[] };
   };
   if ((deployment?.pending_operations ?? []).length === 0) return;
-  throw new Failure(
-    "a run of Pulumi is under way, or was killed; nothing was changed\n  fix: wait until it has ended; if it was killed, run `pulumi cancel`, `pulumi refresh --clear-pending-creates` and `pulumi up`",
-  );
+  throw new Failure("a run of Pulumi is under way, or was killed; nothing was changed", {
+    fix: "wait until it has ended; if it was killed, run `pulumi cancel`, `pulumi refresh --clear-pending-creates` and `pulumi up`",
+  });
 }

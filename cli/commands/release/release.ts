@@ -1,10 +1,10 @@
 import { kubernetesRepository, mirrorSource } from "../../../components/render/hosts/apt";
 import type { Values } from "../../../components/steps/steps";
 import { adoptionDigestOf, hasEtcd, type HostEntry } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
-import { asFailure, Failure } from "../../shared/terminal/failure";
 import type { ReleasedHosts } from "./hosts";
 
 type Action = Values<"hand-over">["ACTION"];

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 
+import { Failure } from "../../../config/failure";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 
 /** The exit status after an error: that of `ssh`, so that it differs from those of most commands. */
 export const failed: number = 255;
@@ -31,9 +31,9 @@ async function run(name: string, words: string[], options: StackOptions): Promis
   const command = (words[0] === "--" ? words.slice(1) : words).join(" ");
   // `ssh cp1 --stack prod reboot` must not reach the host of the selected stack.
   if (command.startsWith("-")) {
-    throw new Failure(
-      `${command.split(" ")[0] ?? ""} is no command\n  fix: put options before the host`,
-    );
+    throw new Failure(`${command.split(" ")[0] ?? ""} is no command`, {
+      fix: "put options before the host",
+    });
   }
   const stack = await readStack(options);
   const { host } = namedHost(stack.settings, name);

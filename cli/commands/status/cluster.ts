@@ -5,8 +5,8 @@ import {
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
-import { Failure, TimedOut } from "../../shared/terminal/failure";
 import type { Answers, HostFacts } from "./facts";
 
 /** Whether a part of the cluster works. `unknown`: its host (a worker: the API) does not answer, or it is unread. */
@@ -73,7 +73,7 @@ export function factsOf(answers: Answers, name: string): HostFacts {
 
 /** Whether a host has accepted the login, and then has not answered in time. */
 export function isSlowHost(answer: HostFacts | Failure | undefined): boolean {
-  return answer instanceof TimedOut && answer.hasBegun;
+  return answer instanceof Failure && answer.code === "slow";
 }
 
 /** Whether the API is known not to answer. */

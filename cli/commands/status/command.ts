@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 
+import { Failure } from "../../../config/failure";
 import { loginsAtOnce } from "../../shared/hosts/pool";
 import { chooseStack } from "../../shared/project/configuration";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { secondsIn } from "../../shared/terminal/timeSpan";
 import type * as Report from "./report";
 

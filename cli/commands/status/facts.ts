@@ -1,5 +1,5 @@
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
-import type { Failure } from "../../shared/terminal/failure";
+import type { Failure } from "../../../config/failure";
 
 /** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. */
 export interface HostFacts {

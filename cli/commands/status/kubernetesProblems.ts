@@ -1,6 +1,6 @@
 import { podNetworkOf } from "../../../components/network/podNetwork";
+import { Failure } from "../../../config/failure";
 import { duration } from "../../shared/terminal/duration";
-import { Failure } from "../../shared/terminal/failure";
 import { factsOf, isUp, namesOf, type Part } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import { isEnabled, type Leader } from "./expected";

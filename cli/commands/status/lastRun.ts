@@ -1,5 +1,5 @@
+import { Failure } from "../../../config/failure";
 import type { Stack } from "../../shared/project/stack";
-import { Failure } from "../../shared/terminal/failure";
 
 /** The last run of Pulumi that was meant to change the cluster. */
 export interface LastRun {

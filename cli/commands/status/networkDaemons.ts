@@ -1,11 +1,11 @@
 import { YAMLException } from "js-yaml";
 
+import { ignoreFailure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { loadYamlDocuments } from "../../../config/yaml";
 import type { Stack } from "../../shared/project/stack";
 import { appliedIn } from "../../shared/project/state";
-import { Failure } from "../../shared/terminal/failure";
 
 /** A DaemonSet of a pod network. */
 export interface NetworkDaemon {
@@ -34,9 +34,7 @@ export async function ownNetworkOf(
 ): Promise<readonly NetworkDaemon[]> {
   if (cni.plugin === "manifest") return daemonsIn(readLocalFile(cni.file) ?? "");
   if (cni.plugin !== "chart") return [];
-  const state = await stack.state().catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-  });
+  const state = await stack.state().catch(ignoreFailure);
   const applied = state ? appliedIn(state).applied("addons") : undefined;
   return daemonsIn(applied?.["CNI_MANIFEST"] ?? "", cni.namespace);
 }

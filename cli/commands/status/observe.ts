@@ -8,11 +8,11 @@ import {
   managedLoadBalancerOf,
   nodesOf,
 } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
 import type { HostAddress, HostSpec, Spec } from "../../../config/schema/spec";
 import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
-import { asFailure, Failure } from "../../shared/terminal/failure";
 import { isSlowHost } from "./cluster";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";

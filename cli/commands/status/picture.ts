@@ -1,9 +1,9 @@
 import { holderText } from "../../../components/lock/holder";
+import { isPartial } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
 import { keyReplacementLines } from "./keyReplacement";
-import { isPartial } from "./probe";
 import type { Status } from "./status";
 import type { Waiting } from "./waiting";
 
@@ -43,7 +43,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
       ? []
       : row("probe", [
           probe.failure === null
-            ? `passed ${isPartial(probe) ? "only in part " : ""}on ${probe.host}`
+            ? `passed ${isPartial(probe.warnings) ? "only in part " : ""}on ${probe.host}`
             : paint("red", `failed on ${probe.host}`),
           ...probe.warnings.flatMap((text) => `warning: ${text}`.split("\n")),
         ])),

@@ -1,6 +1,6 @@
 import { endpointText, majorityOf, managedLoadBalancerOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import { duration } from "../../shared/terminal/duration";
-import { Failure } from "../../shared/terminal/failure";
 import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
 import type { Answers } from "./facts";
@@ -41,8 +41,8 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
   HostUnreachable: ({ answers, cluster }) =>
     [...answers].flatMap(([name, answer]) => {
       if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
-      const [reason = ""] = answer.message.split("\n");
-      const text = reason.startsWith(`${name}: `) ? reason : `${name}: ${reason}`;
+      const [reason = ""] = answer.problem.split("\n");
+      const text = `${name}: ${reason}`;
       return [text + (cluster.etcd.some((one) => one.name === name) ? margin(cluster) : "")];
     }),
   LoadBalancerDown: ({ spec, answers, cluster }) =>

@@ -1,4 +1,4 @@
-import { Failure, TimedOut } from "../../shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { factsOf, isSlowHost } from "./cluster";
 import type { ClusterProblem } from "./clusterProblems";
 import type { Answers, HostFacts } from "./facts";
@@ -33,7 +33,7 @@ export function hostsInDoubt({ problems, nodes }: Status, answers: Answers): rea
     );
   };
   const silent = [...answers].flatMap(([name, answer]) =>
-    answer instanceof TimedOut && !answer.hasBegun && !isKnownDown(name) ? [name] : [],
+    answer instanceof Failure && answer.code === "silent" && !isKnownDown(name) ? [name] : [],
   );
   return [...(isDoubtful ? reached : []), ...silent];
 }

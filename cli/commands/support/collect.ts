@@ -11,6 +11,7 @@ import {
   loadBalancerOfRole,
   type HostEntry,
 } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import type { Spec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
@@ -23,7 +24,6 @@ import { runPulumi } from "../../shared/project/pulumi";
 import type { Stack } from "../../shared/project/stack";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
 import { redactor } from "../../shared/secrets/redact";
-import { Failure } from "../../shared/terminal/failure";
 import { packageVersion } from "../../shared/terminal/packageFolder";
 import { withProgress } from "../../shared/terminal/progress";
 import { waitForHealth } from "../status/waitForHealth";

@@ -4,11 +4,11 @@ import path from "node:path";
 import type { Command } from "commander";
 
 import { hostEntriesOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import { namedHost } from "../../shared/hosts/namedHost";
 import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { warn } from "../../shared/terminal/print";
 import { collect } from "./collect";
 
@@ -41,7 +41,7 @@ async function run(
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
   const name = `support-${settings.spec.name}-${time}`;
   const file = options.output ?? `${name}.tar.gz`;
-  if (existsSync(file)) throw new Failure(`${file} exists\n  fix: choose another name`);
+  if (existsSync(file)) throw new Failure(`${file} exists`, "choose another name");
   // A wrong folder is reported before the minutes that the collection may take.
   accessSync(path.dirname(file), constants.W_OK);
   const { archive, missing } = await collect(stack, new StackHosts(stack), wanted, name);

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
+import { Failure } from "../../../config/failure";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { yesOption } from "../../shared/terminal/confirm";
-import { Failure } from "../../shared/terminal/failure";
 import { requireOnTheWay } from "./route";
 import { upgrade, type UpgradeOptions } from "./upgrade";
 import { versionOf, versionsOf } from "./versionArgument";
@@ -35,7 +35,7 @@ export function createCommand(): Command {
 
 async function run(target: string, options: UpgradeOptions): Promise<void> {
   const { via = [], json, dryRun } = options;
-  if (json && !dryRun) throw new Failure("--json only prints the route\n  fix: add --dry-run");
+  if (json && !dryRun) throw new Failure("--json only prints the route", "add --dry-run");
   requireOnTheWay(via, target);
   await upgrade(target, options);
 }

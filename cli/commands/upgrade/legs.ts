@@ -9,11 +9,11 @@ import { intermediateBetween } from "../../../config/facts/etcdReleases";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { heldPoolsOf } from "../../../config/facts/pools";
 import { unknownMinor } from "../../../config/facts/versions";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackFile } from "../../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
 import { isTree, valueAt } from "../../../config/tree";
-import { Failure } from "../../shared/terminal/failure";
 
 /** One run of a route. */
 export interface Leg {
@@ -58,9 +58,10 @@ function specWith(file: StackFile, version: string, previous: string | undefined
       previous === undefined
         ? ""
         : `; if the cluster needs such a setting until then, first run \`kubeadm-ha upgrade ${previous}\``;
-    const lines = problems.map((problem) => `  ${problem}\n`).join("");
+    const lines = problems.map((problem) => `\n  ${problem}`).join("");
     return new Failure(
-      `${file.fileName} does not fit Kubernetes ${version}; nothing was changed:\n${lines}  fix: correct the file${stop}`,
+      `${file.fileName} does not fit Kubernetes ${version}; nothing was changed:${lines}`,
+      `correct the file${stop}`,
     );
   };
   try {

@@ -5,8 +5,8 @@ import type { StackState } from "../../../components/state/state";
 import { knownMinorOf } from "../../../config/facts/knownMinors";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { nodesOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
-import { Failure } from "../../shared/terminal/failure";
 
 /** How far the runs have brought a cluster. */
 export interface Position {
@@ -20,9 +20,9 @@ export interface Position {
 export function positionOf(state: StackState, spec: Spec): Position {
   const verified = state.applied("verify")?.KUBERNETES_VERSION;
   if (verified === undefined) {
-    throw new Failure(
-      "no run has finished this cluster yet\n  fix: run `pulumi up` with the version that the cluster has, and upgrade afterwards",
-    );
+    throw new Failure("no run has finished this cluster yet", {
+      fix: "run `pulumi up` with the version that the cluster has, and upgrade afterwards",
+    });
   }
   // A node in maintenance may still have the preparation of an upgrade that was given up.
   const prepared = nodesOf(spec).flatMap(({ name, maintenance }) =>
@@ -40,7 +40,8 @@ export function positionOf(state: StackState, spec: Spec): Position {
 export function minorsBetween({ verified }: Position, target: string): number[] {
   if (minor(target) < minor(verified)) {
     throw new Failure(
-      `the cluster has Kubernetes ${verified}, and cannot go back to an older minor version\n  fix: name ${verified} or a later version`,
+      `the cluster has Kubernetes ${verified}, and cannot go back to an older minor version`,
+      `name ${verified} or a later version`,
     );
   }
   const length = Math.max(0, minor(target) - minor(verified) - 1);
@@ -51,9 +52,9 @@ export function minorsBetween({ verified }: Position, target: string): number[] 
 export function requireOnTheWay(via: readonly string[], target: string): void {
   const minors = [...via, target].map((version) => minor(version));
   if (new Set(minors).size < minors.length || Math.max(...minors) > minor(target)) {
-    throw new Failure(
-      `--via ${via.join(",")} is not on the way to ${target}\n  fix: name at most one release of each minor version before 1.${minor(target)}`,
-    );
+    throw new Failure(`--via ${via.join(",")} is not on the way to ${target}`, {
+      fix: `name at most one release of each minor version before 1.${minor(target)}`,
+    });
   }
 }
 

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 
 import { holderVariable } from "../../../components/lock/holder";
-import { Failure } from "../../shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { endingSignals } from "../../shared/terminal/signals";
 import type { VersionInFile } from "./versionInFile";
 
@@ -22,8 +22,8 @@ export async function runInTurn({ versions, file, up, print }: Runs): Promise<vo
     print(`\nRun ${i + 1} of ${versions.length}: Kubernetes ${version}\n`);
     if (await up()) continue;
     throw new Failure(
-      `the run for Kubernetes ${version} has not finished; the stack file has that version\n` +
-        "  fix: correct what Pulumi has reported above, if anything, and run this command again; it continues with that run",
+      `the run for Kubernetes ${version} has not finished; the stack file has that version`,
+      "correct what Pulumi has reported above, if anything, and run this command again; it continues with that run",
     );
   }
 }

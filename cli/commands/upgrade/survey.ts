@@ -143,9 +143,8 @@ export class Survey {
   /** Whether a finding is certain. Its cause is kept for a warning. */
   private isGap(finding: Finding | undefined): boolean {
     if (finding === undefined) return false;
-    const { kind, problem } = finding;
-    if (!problem.endsWith("(status 404)") || kind === "unchecked")
-      this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
+    const { kind, problem, isAbsent } = finding;
+    if (!isAbsent) this.causes.add(kind === "unchecked" ? uncheckedLabel + problem : problem);
     return kind !== "unchecked";
   }
 

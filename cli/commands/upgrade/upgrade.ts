@@ -6,10 +6,11 @@ import path from "node:path";
 import { minor } from "semver";
 
 import type { Plan } from "../../../components/plan/plan";
-import { objectionText, planText, refusalText } from "../../../components/plan/text";
+import { planText, refusalText } from "../../../components/plan/text";
 import { heldKubeletsParameter } from "../../../components/render/kubernetes/versions";
 import type { StackState } from "../../../components/state/state";
 import { heldPoolsOf } from "../../../config/facts/pools";
+import { Failure, objectionText } from "../../../config/failure";
 import { jsonText } from "../../../config/json";
 import type { NamedSpec } from "../../../config/schema/spec";
 import type { StackFile } from "../../../config/sources/stackFile";
@@ -20,7 +21,6 @@ import { readConfiguration } from "../../shared/project/configuration";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { confirm } from "../../shared/terminal/confirm";
-import { Failure } from "../../shared/terminal/failure";
 import { write as print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
 import { plansOf } from "../plan/command";
@@ -47,7 +47,8 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
   const { stackFile } = await readConfiguration(stack.name, selected, options.configFile);
   if (!("controlPlanes" in stackFile.values)) {
     throw new Failure(
-      "your program passes the cluster's settings as arguments, which this command cannot change\n  fix: raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
+      "your program passes the cluster's settings as arguments, which this command cannot change",
+      "raise kubernetes.version in the program by one minor version, run `pulumi up`, and repeat that",
     );
   }
   const file = new VersionInFile(stackFile.fileName, stackFile.text?.project ?? "");
@@ -82,9 +83,9 @@ export async function upgrade(target: string, options: UpgradeOptions): Promise<
     print(options.json ? jsonText(report) : reportText(report, spec));
   }
   if (!isClear(report)) {
-    throw new Failure(
-      "the route is not clear; nothing was changed\n  fix: provide or correct what is listed above, and run this command again",
-    );
+    throw new Failure("the route is not clear; nothing was changed", {
+      fix: "provide or correct what is listed above, and run this command again",
+    });
   }
   const refused = plans.filter(({ refusals }) => refusals.length > 0);
   if (refused.length > 0) throw new Failure(refused.map(refusalText).join("\n"));

@@ -10,8 +10,8 @@ import {
 
 import { isMap, isScalar, parseAllDocuments } from "yaml";
 
+import { Failure } from "../../../config/failure";
 import { settingOf } from "../../../config/sources/stackText";
-import { Failure } from "../../shared/terminal/failure";
 
 /** A stack file whose version can be changed. */
 export class VersionInFile {
@@ -38,9 +38,9 @@ export class VersionInFile {
    */
   set(version: string): void {
     if (this.read().some((part, i) => part !== this.around[i])) {
-      throw new Failure(
-        `${this.file} has changed since the route was shown\n  fix: run this command again, which shows the plan for the changed file`,
-      );
+      throw new Failure(`${this.file} has changed since the route was shown`, {
+        fix: "run this command again, which shows the plan for the changed file",
+      });
     }
     const target = realpathSync(this.file);
     const draft = `${target}.new`;
@@ -60,7 +60,8 @@ export class VersionInFile {
     const [, quote] = /^(["']?)\d+\.\d+\.\d+\1$/.exec(text.slice(begin, end)) ?? [];
     if (quote === undefined) {
       throw new Failure(
-        `${this.file} does not have kubernetes.version as a plain value in UTF-8, so this command cannot change it\n  fix: write the version into that file, below \`config\` and \`kubernetes\``,
+        `${this.file} does not have kubernetes.version as a plain value in UTF-8, so this command cannot change it`,
+        "write the version into that file, below `config` and `kubernetes`",
       );
     }
     return [text.slice(0, begin + quote.length), text.slice(end - quote.length)];

@@ -3,6 +3,7 @@ import path from "node:path";
 
 import type { Command } from "commander";
 
+import { asFailure, Failure } from "../../../config/failure";
 import {
   fileOfStack,
   projectAt,
@@ -12,7 +13,6 @@ import {
   type Project,
 } from "../../shared/project/project";
 import { documentedCommand } from "../../shared/terminal/commandLine";
-import { Failure } from "../../shared/terminal/failure";
 import { note } from "../../shared/terminal/print";
 import { validateFile, type Target } from "./validateFile";
 
@@ -50,8 +50,7 @@ function run(files: readonly string[], options: Options): void {
     try {
       return validateFile(target, options);
     } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      note(`error: ${error.message}`);
+      note(`error: ${asFailure(error).message}`);
       return "invalid";
     }
   });
@@ -83,7 +82,7 @@ function usualTargets(project: Project, stack = selectedStack(project)): readonl
   const missing = stack === undefined ? "stack file" : fileOf(shortName(stack));
   const fix =
     all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "run `kubeadm-ha init`";
-  throw new Failure(`there is no ${missing}\n  fix: ${fix}`);
+  throw new Failure(`there is no ${missing}`, fix);
 }
 
 /** A file of no known stack is checked as that of a stack with a valid name. */
@@ -97,7 +96,7 @@ function shortName(stack: string): string {
 }
 
 function noProject(): never {
-  throw new Failure(
-    "there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project's folder",
-  );
+  throw new Failure("there is no Pulumi.yaml in this folder or above", {
+    fix: "run this command in the project's folder",
+  });
 }

@@ -1,15 +1,14 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 
-import { objectionText } from "../../../components/plan/text";
 import { chartsOf } from "../../../config/charts/chartsOf";
 import { versionWarnings } from "../../../config/checks/versionWarnings";
 import { warningsOf } from "../../../config/checks/warnings";
+import { Failure, objectionText } from "../../../config/failure";
 import { secretKeys, type SecretKey, type StackFile } from "../../../config/sources/stackFile";
 import { InvalidStackFile, resolveSettings } from "../../../config/sources/stackSettings";
 import type { Project } from "../../shared/project/project";
 import { sealedStackFile } from "../../shared/project/sealedStackFile";
-import { Failure } from "../../shared/terminal/failure";
 import { note, print, warn } from "../../shared/terminal/print";
 
 /** A stack file to check. Its name is its path from the current folder. */

@@ -1,8 +1,6 @@
 import { renderCharts, type RenderedCharts } from "../../../config/charts/renderCharts";
 import type { Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
-import { InvalidStackFile } from "../../../config/sources/stackSettings";
-import { Failure } from "../terminal/failure";
 
 /**
  * Renders the charts with stand-ins for their secret values, which a list of downloads must not have.
@@ -15,9 +13,5 @@ export function shownCharts(
   fileName: string,
   passwords: RegistryPasswords,
 ): RenderedCharts {
-  try {
-    return renderCharts(spec, { fileName, passwords, secrets: undefined });
-  } catch (error) {
-    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
-  }
+  return renderCharts(spec, { fileName, passwords, secrets: undefined });
 }

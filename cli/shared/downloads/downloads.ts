@@ -17,6 +17,7 @@ import {
 import { heldPoolsOf } from "../../../config/facts/pools";
 import { allPodsOf, imagesOf } from "../../../config/facts/staticPods";
 import { etcdVersionOf, hostEntriesOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import {
   addonsOf,
@@ -27,7 +28,6 @@ import {
 } from "../../../config/sources/addons";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { loadYamlDocuments } from "../../../config/yaml";
-import { Failure } from "../terminal/failure";
 import { imagesIn } from "./imagesIn";
 import { firstMirrorOf, parseReference, prefixOf } from "./reference";
 

@@ -10,7 +10,11 @@ export async function archiveFinding(host: HostProbe, url: string): Promise<Find
   if (isDoubtful) return unchecked(`etcd's archives at ${new URL(url).origin}: ${reason}`);
   return status === 0
     ? { kind: "source", problem: `${new URL(url).origin} cannot be used: ${reason}` }
-    : { kind: "archive", problem: `the archive ${url} is missing (${reason})` };
+    : {
+        kind: "archive",
+        problem: `the archive ${url} is missing (${reason})`,
+        isAbsent: status === 404,
+      };
 }
 
 /**

@@ -4,6 +4,8 @@ export interface Finding {
   readonly kind: "source" | "package" | "conflict" | "image" | "archive" | "unchecked";
   /** What is wrong, in equal words for all hosts and downloads that have this cause. */
   readonly problem: string;
+  /** The server works, and says only that it has no such image or archive. */
+  readonly isAbsent?: boolean;
 }
 
 /** The words that begin a line about something that could not be checked. */

@@ -5,11 +5,11 @@ import type { Downloaders } from "../../../components/plan/downloads";
 import { groupBy } from "../../../components/plan/groupBy";
 import { areImagesKnown } from "../../../config/facts/kubeadmImages";
 import { hostEntriesOf, isKubernetesNode, type HostEntry } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { RegistryPasswords } from "../../../config/sources/registryPasswords";
 import { inPool } from "../hosts/pool";
 import type { StackHosts } from "../hosts/stackHosts";
-import { Failure } from "../terminal/failure";
 import { archiveFinding, packageFileFinding } from "./files";
 import { unchecked, type Finding } from "./finding";
 import { HostProbe, linesAfter } from "./hostProbe";
@@ -57,10 +57,8 @@ export async function findGaps(site: Site): Promise<Gap[]> {
     if (finding) gaps.push({ kind: finding.kind, problem: finding.problem, hosts });
   };
   const orUnchecked = async (hosts: readonly string[], work: Promise<unknown>): Promise<void> => {
-    await work.catch((error: unknown) => {
-      if (!(error instanceof Failure)) throw error;
-      add(unchecked(error.message.split("\n")[0]?.replace(/^\S+: /, "") ?? ""), hosts);
-    });
+    const result = await work.catch(asFailure);
+    if (result instanceof Failure) add(unchecked(result.problem.split("\n")[0] ?? ""), hosts);
   };
 
   const answers = new Map<HostEntry, Asked>();

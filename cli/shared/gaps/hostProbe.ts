@@ -1,9 +1,9 @@
 // Puts the questions of the step read-route to one host. Requests to servers are sent from there, because only hosts may reach a mirror.
 import { proxyExceptions } from "../../../components/render/hosts/preparation";
 import type { Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../hosts/stackHosts";
-import { Failure } from "../terminal/failure";
 
 type Parameters = Values<"read-route">;
 
@@ -69,7 +69,7 @@ export class HostProbe {
     const { items, lines } = (this.batch ??= this.nextBatch());
     const number = items.push([new URL(url).href, ...encoded].join(" ")) - 1;
     const line = (await lines).find((one) => one.split(" ")[0] === String(number));
-    if (line === undefined) throw new Failure(`${this.name}: could not ask for ${url}`);
+    if (line === undefined) throw new Failure(`could not ask for ${url}`, { host: this.name });
     const answer = answerIn(url, Buffer.from(line.split(" ")[1] ?? "", "base64").toString());
     const location = answer.status >= 300 && answer.status < 400 && answer.header("location");
     if (!location || redirects === 0 || !URL.canParse(location, url)) return answer;

@@ -132,7 +132,8 @@ export class ImageCheck {
     if (top.status !== 200) {
       const problem = `the image ${image} is missing at ${server} (${top.reason})`;
       const needsLogin = isRefusal(top) && !this.userAt(top.url);
-      return this.withheld(api) ?? this.withheld(top.url) ?? { kind: "image", problem, needsLogin };
+      const missing = { kind: "image", problem, needsLogin, isAbsent: top.status === 404 } as const;
+      return this.withheld(api) ?? this.withheld(top.url) ?? missing;
     }
     const problem = `the image ${image} at ${server} lacks the architecture ${architecture}`;
     const own = manifests?.find(({ platform }) => platform?.architecture === architecture);

@@ -2,12 +2,12 @@
 import type { WrittenPlan } from "../../../components/plan/rollout";
 import { formatList } from "../../../components/plan/words";
 import { hostEntriesOf } from "../../../config/facts/topology";
+import { Failure, ignoreFailure } from "../../../config/failure";
 import { settingsIn } from "../../../config/sources/settingsRecord";
 import { shownCharts } from "../downloads/charts";
 import { downloadsOf } from "../downloads/downloads";
 import { StackHosts } from "../hosts/stackHosts";
 import { readStack, type Stack, type StackOptions } from "../project/stack";
-import { Failure } from "../terminal/failure";
 import { unchecked, uncheckedLabel } from "./finding";
 import { findGaps, merged, type Gap, type Gaps } from "./gaps";
 import { needsOf } from "./needs";
@@ -71,9 +71,7 @@ async function accessOf(
   if (downloads?.settings === undefined) return readStack(options);
   const settings = settingsIn(downloads.settings);
   if (settings === undefined) throw new Failure("the settings of the preview cannot be read");
-  const former = await readStack({ ...options, cluster: component }).catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-  });
+  const former = await readStack({ ...options, cluster: component }).catch(ignoreFailure);
   const { sshPrivateKey, registryPasswords = {} } = former ?? {};
   return { name: settings.spec.name, settings, sshPrivateKey, registryPasswords };
 }

@@ -1,8 +1,8 @@
 import { existingEtcdParameters } from "../../../components/render/etcd/existingEtcd";
 import type { Values } from "../../../components/steps/steps";
 import { firstControlPlaneOf, hostsOf } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
-import { Failure } from "../terminal/failure";
 import type { StackHosts } from "./stackHosts";
 
 /**
@@ -14,7 +14,8 @@ import type { StackHosts } from "./stackHosts";
 export function refuseExistingEtcd({ etcd }: Pick<Spec, "etcd">, what: string, fix: string): void {
   if (etcd.topology !== "existing") return;
   throw new Failure(
-    `you manage this cluster's etcd (etcd.topology: existing), so kubeadm-ha ${what}\n  fix: ${fix}`,
+    `you manage this cluster's etcd (etcd.topology: existing), so kubeadm-ha ${what}`,
+    fix,
   );
 }
 

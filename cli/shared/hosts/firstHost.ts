@@ -1,25 +1,23 @@
+import { asFailure, Failure, joinFailures } from "../../../config/failure";
 import type { HostSpec } from "../../../config/schema/spec";
-import { Failure } from "../terminal/failure";
 
 /**
  * Runs something on the first host where it succeeds.
  *
- * @param passedOver the failures after which the next host is tried. Default: all.
+ * @param triesNext whether the next host is tried after a failure. Default: always.
  * @throws Failure with all messages if it fails everywhere.
  */
 export async function onFirst(
   hosts: readonly HostSpec[],
   run: (host: HostSpec) => Promise<string>,
-  passedOver: typeof Failure = Failure,
+  triesNext: (failure: Failure) => boolean = () => true,
 ): Promise<{ readonly host: HostSpec; readonly printed: string }> {
-  const failures: string[] = [];
+  const failures: Failure[] = [];
   for (const host of hosts) {
-    try {
-      return { host, printed: await run(host) };
-    } catch (error) {
-      if (!(error instanceof passedOver)) throw error;
-      failures.push(error.message);
-    }
+    const printed = await run(host).catch(asFailure);
+    if (!(printed instanceof Failure)) return { host, printed };
+    if (!triesNext(printed)) throw printed;
+    failures.push(printed);
   }
-  throw new Failure(failures.join("\n"));
+  throw joinFailures(failures);
 }

@@ -8,8 +8,8 @@ import {
   managedLoadBalancerOf,
   type Role,
 } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
-import { Failure } from "../terminal/failure";
 
 /** A host that can be maintained. */
 export interface MaintainedHost {

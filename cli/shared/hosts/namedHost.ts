@@ -1,6 +1,6 @@
 import { hostEntriesOf, type HostEntry } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { StackSettings } from "../../../config/sources/stackSettings";
-import { Failure } from "../terminal/failure";
 
 /** The host that a command line names. @throws Failure if the cluster has none with this name. */
 export function namedHost(
@@ -12,7 +12,5 @@ export function namedHost(
   if (found !== undefined) return found;
   const isLost = lostHosts.some(({ host }) => host.name === name);
   const problem = isLost ? `${name} is marked as gone` : `${spec.name} has no host ${name}`;
-  throw new Failure(
-    `${problem}\n  fix: choose one of ${entries.map(({ host }) => host.name).join(", ")}`,
-  );
+  throw new Failure(problem, `choose one of ${entries.map(({ host }) => host.name).join(", ")}`);
 }

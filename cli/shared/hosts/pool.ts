@@ -1,4 +1,4 @@
-import { asFailure, Failure } from "../terminal/failure";
+import { asFailure, Failure, joinFailures } from "../../../config/failure";
 
 /** How many hosts are asked at the same time: a jump host accepts about ten logins at once. */
 export const loginsAtOnce = 8;
@@ -49,5 +49,5 @@ export async function forAll<T, R>(
   const results = await inPool(hosts, (host) => work(host).catch(asFailure));
   const failures = results.filter((result) => result instanceof Failure);
   if (failures.length === 0) return results as R[];
-  throw new Failure([...new Set(failures.map(({ message }) => message))].join("\n"));
+  throw joinFailures([...new Map(failures.map((failure) => [failure.message, failure])).values()]);
 }

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-import { Failure } from "../terminal/failure";
+import { Failure } from "../../../config/failure";
 import { note } from "../terminal/print";
 
 /** How a run of `ssh` has ended. 255 is its own status for a failed connection. */

@@ -10,12 +10,13 @@ import {
   type Values,
 } from "../../../components/steps/steps";
 import { loginOf } from "../../../config/facts/logins";
+import { Failure } from "../../../config/failure";
 import { missingSshAgent } from "../../../config/sources/sshAgent";
 import type { Stack } from "../project/stack";
-import { Failure, TimedOut, Unreachable } from "../terminal/failure";
 import { endingSignals } from "../terminal/signals";
 import { lockForCommand } from "./commandLock";
 import { attachSsh, runSsh } from "./sshClient";
+import { stackStepFailure } from "./stepFailure";
 
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
 export class StackHosts {
@@ -59,7 +60,7 @@ export class StackHosts {
    *
    * @param timeLimit ends the wait for the host. Default: until the step ends.
    * @returns what it printed.
-   * @throws Failure with the step's message, or Unreachable with ssh's.
+   * @throws Failure with the step's message, or with ssh's.
    */
   async run<S extends Step>(
     host: string,
@@ -69,27 +70,9 @@ export class StackHosts {
   ): Promise<string> {
     const { command, input } = stepCall(this.account(host), step, values);
     if (steps[step].disturbs) await this.clusterLock?.confirm();
-    const args = [...this.access.arguments(host), command];
-    const { code, stdout: printed, stderr } = await runSsh(args, input, timeLimit);
-    const stdout = ownOutput(printed);
-    if (code === 0) return stdout;
-    const message = stderr.trim() || `${step} ended with ${code}`;
-    if (code === 255 && timeLimit?.aborted === true) {
-      const hasBegun = printed !== "";
-      throw new TimedOut(
-        `${host}: ${hasBegun ? "" : "cannot connect by SSH: "}${message}`,
-        hasBegun,
-      );
-    }
-    if (code === 255) throw new Unreachable(`${host}: cannot connect by SSH: ${message}`);
-    // `timeout` finds no such program.
-    if (code === 127)
-      throw new Failure(`${host}: kubeadm-ha is not installed there\n  fix: run \`pulumi up\``);
-    if (message.includes(`/steps/${step}.sh: No such file`))
-      throw new Failure(
-        `${host}: has the scripts of an older kubeadm-ha\n  fix: run \`pulumi up\``,
-      );
-    throw new Failure(message.includes(`${host}: `) ? message : `${host}: ${message}`, stdout);
+    const result = await runSsh([...this.access.arguments(host), command], input, timeLimit);
+    if (result.code !== 0) throw stackStepFailure(host, step, result, timeLimit?.aborted);
+    return ownOutput(result.stdout);
   }
 
   /** Runs a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 
 import { stackTagsIn } from "../../../config/checks/tagProblems";
+import { Failure } from "../../../config/failure";
 import { readLocalFile, resolvePathsFrom } from "../../../config/sources/readLocalFile";
 import { stackFileOf, type StackFile } from "../../../config/sources/stackFile";
 import { parseStackText } from "../../../config/sources/stackText";
-import { Failure } from "../terminal/failure";
 import { fileOfStack, projectAt, type Project } from "./project";
 import { runPulumi } from "./pulumi";
 import { readPulumiYaml } from "./pulumiYaml";

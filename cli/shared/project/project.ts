@@ -3,10 +3,10 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
+import { Failure } from "../../../config/failure";
 import { jsonIn } from "../../../config/json";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { asTree, isTree } from "../../../config/tree";
-import { Failure } from "../terminal/failure";
 import { readPulumiYaml } from "./pulumiYaml";
 
 /** A Pulumi project, as its files describe it. All paths are absolute. */

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 
-import { Failure } from "../terminal/failure";
+import { Failure } from "../../../config/failure";
 
 /**
  * Runs Pulumi's command line without questions.
@@ -23,16 +23,11 @@ export function runPulumi(
       [...args, "--non-interactive"],
       options,
       (error, stdout, stderr) => {
-        if (error === null) resolve(stdout);
-        else if (error.code === "ENOENT")
-          reject(new Failure("pulumi is not installed, or not in $PATH"));
-        else
-          reject(
-            new Failure(
-              stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`,
-              stdout,
-            ),
-          );
+        if (error === null) return resolve(stdout);
+        if (error.code === "ENOENT")
+          return reject(new Failure("pulumi is not installed, or not in $PATH"));
+        const said = stderr.trim().replace(/^error: /, "") || `pulumi ${args[0] ?? ""} failed`;
+        reject(new Failure(said, { printed: stdout }));
       },
     );
     // A command that fails early does not read its input.

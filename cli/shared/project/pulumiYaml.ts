@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 
 import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
 
+import { Failure } from "../../../config/failure";
 import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { unknownTags } from "../../../config/sources/yamlSchemas";
 import { isTree } from "../../../config/tree";
 import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../../../config/yaml";
-import { Failure } from "../terminal/failure";
 import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
 // Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
@@ -70,9 +70,7 @@ export function readPulumiYaml(
   const fault = encodingFault(file, text) ?? goSyntaxFault(text);
   if (fault !== undefined) {
     const line = text.slice(0, fault.offset).split("\n").length;
-    throw new Failure(
-      `Pulumi cannot read ${shown}: ${fault.what} (line ${line})\n  fix: ${fault.fix}`,
-    );
+    throw new Failure(`Pulumi cannot read ${shown}: ${fault.what} (line ${line})`, fault.fix);
   }
   try {
     const top = loadYamlDocuments(text, { schema })[0] ?? {};
@@ -80,7 +78,7 @@ export function readPulumiYaml(
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     if (error instanceof ExcessiveAliases) {
-      throw new Failure(`${shown} cannot be read: ${error.reason}\n  fix: use fewer aliases`);
+      throw new Failure(`${shown} cannot be read: ${error.reason}`, "use fewer aliases");
     }
     // The error's own message quotes the lines around it, which may have a secret.
     const { line = 0, column = 0 } = (error.mark as Partial<typeof error.mark> | undefined) ?? {};
@@ -88,7 +86,8 @@ export function readPulumiYaml(
       invisibleFix(text, line) ??
       "correct that line or the one before; indent with spaces, and write each key once";
     throw new Failure(
-      `${shown} is no valid YAML: ${publicReason(error)} (line ${line + 1}, column ${column + 1})\n  fix: ${fix}`,
+      `${shown} is no valid YAML: ${publicReason(error)} (line ${line + 1}, column ${column + 1})`,
+      fix,
     );
   }
   throw new Failure(`${shown} has a list or a text, but must have keys such as \`config:\``);

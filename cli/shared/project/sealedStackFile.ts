@@ -1,4 +1,5 @@
 import { stackTagsIn } from "../../../config/checks/tagProblems";
+import { Failure } from "../../../config/failure";
 import {
   sealedValue,
   secretKeys,
@@ -7,7 +8,6 @@ import {
 } from "../../../config/sources/stackFile";
 import { parseStackText, settingOf } from "../../../config/sources/stackText";
 import { isTree } from "../../../config/tree";
-import { Failure } from "../terminal/failure";
 import type { Project } from "./project";
 import { readPulumiYaml } from "./pulumiYaml";
 
@@ -26,15 +26,15 @@ export function sealedStackFile(
   const { text, top } = readPulumiYaml(file, fileName);
   const config = top["config"] ?? {};
   if (!isTree(config)) {
-    throw new Failure(
-      `${fileName} has a list or a text below \`config:\`\n  fix: write each setting as \`key: value\`, with a space after the colon`,
-    );
+    throw new Failure(`${fileName} has a list or a text below \`config:\``, {
+      fix: "write each setting as `key: value`, with a space after the colon",
+    });
   }
   const malformed = Object.keys(config).find((key) => !/^[^:]*(:config)?(:[^:]*)?$/.test(key));
   if (malformed !== undefined) {
-    throw new Failure(
-      `${fileName} has the key ${malformed}, which Pulumi cannot read\n  fix: indent the parts of a setting below each other`,
-    );
+    throw new Failure(`${fileName} has the key ${malformed}, which Pulumi cannot read`, {
+      fix: "indent the parts of a setting below each other",
+    });
   }
   const written = new Map([...ownOf(defaultsOf(project), project), ...ownOf(config, project)]);
   const encrypted = new Set<string>();

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 
 import type { ClientAccess } from "../../../components/state/outputs";
+import { Failure } from "../../../config/failure";
 import {
   parseRegistryPasswords,
   type RegistryPasswords,
@@ -19,7 +20,6 @@ import {
   resolveSettings,
   type StackSettings,
 } from "../../../config/sources/stackSettings";
-import { Failure } from "../terminal/failure";
 import { chooseStack, type ChosenStack, type StackOptions } from "./configuration";
 import { runPulumi } from "./pulumi";
 import { clusterIn, type ClusterState, type StateResource } from "./state";
@@ -71,7 +71,7 @@ export async function readStack(
   const state = async (): Promise<ClusterState> => {
     const found = await anyState();
     if (found !== undefined) return found;
-    throw new Failure(`the stack ${name} has no cluster\n  fix: run \`pulumi up\``);
+    throw new Failure(`the stack ${name} has no cluster`, "run `pulumi up`");
   };
   const access = async (): Promise<Access> => {
     const own: Access = outputsOf(await state(), "kubeadm-ha:index:ClusterPki", "pki");
@@ -95,7 +95,7 @@ export async function readStack(
     kubeconfig: async () => {
       const { kubeconfig } = await access();
       if (kubeconfig !== undefined) return kubeconfig;
-      throw new Failure(`the stack ${name} has no kubeconfig yet\n  fix: run \`pulumi up\``);
+      throw new Failure(`the stack ${name} has no kubeconfig yet`, "run `pulumi up`");
     },
     monitoringAccess: async () => (await access()).monitoring,
   };
@@ -139,9 +139,9 @@ async function settingsOf(
       sshPrivateKey: kept("settings").sshPrivateKey,
     };
   }
-  throw new Failure(
-    "this release refuses the settings of the last run\n  fix: `pulumi preview` says why; then run `pulumi up`",
-  );
+  throw new Failure("this release refuses the settings of the last run", {
+    fix: "`pulumi preview` says why; then run `pulumi up`",
+  });
 }
 
 function keptIn(state: ClusterState | undefined): (kind: RecordKind) => Kept {

@@ -1,7 +1,7 @@
 import { newerStateRefusal, type StoredResource } from "../../../components/state/format";
 import { isRemembered, stackState, type StackState } from "../../../components/state/state";
 import { clusterType, nameIn } from "../../../components/state/urns";
-import { Failure } from "../terminal/failure";
+import { Failure } from "../../../config/failure";
 
 /** A resource in Pulumi's state, with its secrets as plain values. */
 export interface StateResource {
@@ -47,7 +47,7 @@ export function clusterIn(exported: string, wanted?: string): ClusterState | und
   if (root === undefined || more.length > 0) {
     const problem = root === undefined ? `no cluster ${wanted ?? ""}` : "several clusters";
     const names = clusters.map(({ urn }) => nameIn(urn)).join(", ");
-    throw new Failure(`the stack has ${problem}\n  fix: choose one of ${names} with --cluster`);
+    throw new Failure(`the stack has ${problem}`, `choose one of ${names} with --cluster`);
   }
   // The state has each parent before its children.
   const own = new Map<string, Exported>([[root.urn, root]]);

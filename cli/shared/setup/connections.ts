@@ -4,10 +4,10 @@ import path from "node:path";
 
 import { sshArguments } from "../../../components/ssh/arguments";
 import type { SshLogin } from "../../../config/facts/logins";
+import { Failure } from "../../../config/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { runSsh, type SshResult } from "../hosts/sshClient";
-import { Failure } from "../terminal/failure";
 import { endingSignals } from "../terminal/signals";
 import { targetText } from "./target";
 
@@ -100,7 +100,7 @@ export function cannotConnect(
 ): Failure {
   const from = bastion === undefined ? "here (--jump names a jump host)" : targetText(bastion);
   const reason = stderr.trim().split(/\r?\n/).join("; ");
-  return new Failure(
-    `${targetText(server)}: cannot connect by SSH: ${reason}\n  fix: check the address and the port, and that the host can be reached from ${from}`,
-  );
+  return new Failure(`${targetText(server)}: cannot connect by SSH: ${reason}`, {
+    fix: `check the address and the port, and that the host can be reached from ${from}`,
+  });
 }

@@ -3,10 +3,10 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 
 import { shellQuote } from "../../../components/text/assignments";
+import { Failure } from "../../../config/failure";
 import { knownHostsName } from "../../../config/sources/knownHosts";
 import { absolutePath } from "../../../config/sources/readLocalFile";
 import { forAll } from "../hosts/pool";
-import { Failure } from "../terminal/failure";
 import { say } from "../terminal/print";
 import { withProgress } from "../terminal/progress";
 import { indentedTable } from "../terminal/table";
@@ -68,15 +68,16 @@ async function checkedKey(
 ): Promise<{ server: Server; key: string; knownIn: string | undefined }> {
   const key = await scan(ed25519);
   if (key === undefined) {
-    throw new Failure(
-      `${targetText(server)}: the host has no ed25519 host key\n  fix: run \`ssh-keygen -A\` there, allow ssh-ed25519 in its sshd_config, and restart its SSH server`,
-    );
+    throw new Failure(`${targetText(server)}: the host has no ed25519 host key`, {
+      fix: "run `ssh-keygen -A` there, allow ssh-ed25519 in its sshd_config, and restart its SSH server",
+    });
   }
   const entries = await entriesOf(server);
   const revoked = entries.find((entry) => entry.isRevoked && entry.key === key);
   if (revoked !== undefined) {
     throw new Failure(
-      `${targetText(server)}: its host key ${fingerprint(key)} is revoked in ${revoked.file}\n  fix: give the host a new key`,
+      `${targetText(server)}: its host key ${fingerprint(key)} is revoked in ${revoked.file}`,
+      "give the host a new key",
     );
   }
   const known = entries.filter(({ isRevoked }) => !isRevoked);
@@ -90,8 +91,8 @@ async function checkedKey(
     return { server, key, knownIn: undefined };
   }
   throw new Failure(
-    `${targetText(server)}: its host key is ${fingerprint(shown)}, but ${other.file} has ${fingerprint(other.key)}\n` +
-      `  fix: check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(other.name)} -f ${shellQuote(other.file)}`,
+    `${targetText(server)}: its host key is ${fingerprint(shown)}, but ${other.file} has ${fingerprint(other.key)}`,
+    `check that it is the right machine. If it was reinstalled: ssh-keygen -R ${shellQuote(other.name)} -f ${shellQuote(other.file)}`,
   );
 }
 

@@ -2,12 +2,12 @@ import { homedir } from "node:os";
 
 import { z } from "zod";
 
+import { Failure } from "../../../config/failure";
 import { localPath } from "../../../config/schema/values";
 import { absolutePath, readLocalFile } from "../../../config/sources/readLocalFile";
 import { shellPath } from "../../../config/sources/shellPath";
 import { mayHaveSshAgent } from "../../../config/sources/sshAgent";
 import { privateKeyFault } from "../../../config/sources/sshPrivateKey";
-import { Failure } from "../terminal/failure";
 import type { Overrides } from "./overrides";
 
 /** The file with a private key; `undefined` for the SSH agent. */
@@ -26,28 +26,31 @@ export function loginKeys(files: readonly string[], overrides: Overrides): Login
   const hasAgent = mayHaveSshAgent();
   if (overrides.get("ssh.agent", z.boolean()) === true) {
     if (hasAgent) return [undefined];
-    throw new Failure(`no SSH agent is running\n  fix: ${addToAgent("KEY")}`);
+    throw new Failure("no SSH agent is running", addToAgent("KEY"));
   }
   const chosen = overrides.get("ssh.privateKeyFile", localPath);
   if (chosen !== undefined) {
     const fault = faultOf(chosen);
     if (fault === undefined) return [portable(chosen)];
-    throw new Failure(
-      fault === "encrypted"
-        ? `${chosen} has a passphrase, which Pulumi cannot ask for\n  fix: ${addToAgent(chosen)}; then use --ssh-agent`
-        : `${chosen} is ${fault}\n  fix: name the file that begins with -----BEGIN … PRIVATE KEY-----`,
-    );
+    if (fault === "encrypted") throw hasPassphrase(chosen, "; then use --ssh-agent");
+    const fix = "name the file that begins with -----BEGIN … PRIVATE KEY-----";
+    throw new Failure(`${chosen} is ${fault}`, fix);
   }
   // The file of a security key only refers to the device, which Pulumi reaches through the agent.
   const usable = files.filter((file) => faultOf(file) === undefined && !file.endsWith("_sk"));
   const keys = [...new Set(usable.map(portable)), ...(hasAgent ? [undefined] : [])];
   if (keys.length > 0) return keys;
   const encrypted = files.find((file) => faultOf(file) === "encrypted");
+  if (encrypted !== undefined) throw hasPassphrase(encrypted);
   throw new Failure(
-    encrypted === undefined
-      ? "there is no SSH key\n  fix: name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`"
-      : `${encrypted} has a passphrase, which Pulumi cannot ask for\n  fix: ${addToAgent(encrypted)}`,
+    "there is no SSH key",
+    "name one with --ssh-key FILE, or create one with `ssh-keygen -t ed25519`, and copy it to each host with `ssh-copy-id`",
   );
+}
+
+function hasPassphrase(file: string, then = ""): Failure {
+  const fix = addToAgent(file) + then;
+  return new Failure(`${file} has a passphrase, which Pulumi cannot ask for`, fix);
 }
 
 /** A key in a message. */

@@ -2,10 +2,10 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import path from "node:path";
 
+import { Failure } from "../../../config/failure";
 import { dnsLabel } from "../../../config/schema/values";
 import { isTree } from "../../../config/tree";
 import { runPulumi } from "../project/pulumi";
-import { Failure } from "../terminal/failure";
 import { proposedStack, type SetupOptions } from "./options";
 import type { Project } from "./project";
 import { checkOf, type Questions } from "./questions";
@@ -49,9 +49,9 @@ export async function planStack(
     checkOf(dnsLabel)(answer) ?? whyTaken(answer, stacks)?.split("\n")[0];
   const reference = stack ?? (await questions.text(question, check)) ?? proposedStack;
   if (!/^(\w[\w.-]*\/){0,2}\w[\w.-]*$/.test(reference)) {
-    throw new Failure(
-      `${JSON.stringify(reference)} is not the name of a stack\n  fix: use one such as prod`,
-    );
+    throw new Failure(`${JSON.stringify(reference)} is not the name of a stack`, {
+      fix: "use one such as prod",
+    });
   }
   const taken = whyTaken(reference, stacks);
   if (taken !== undefined) throw new Failure(taken);
@@ -113,9 +113,9 @@ async function agreeOnLocalState(questions: Questions): Promise<void> {
   const message = "Pulumi is not logged in. Keep its state on this machine, in ~/.pulumi?";
   const flag = "--yes, or run `pulumi login` first";
   if (await questions.confirm({ message, flag, proposal: true }, true)) return;
-  throw new Failure(
-    "Pulumi needs a place for its state; nothing was written\n  fix: run `pulumi login` for Pulumi Cloud, or `pulumi login s3://BUCKET`, and then this command again",
-  );
+  throw new Failure("Pulumi needs a place for its state; nothing was written", {
+    fix: "run `pulumi login` for Pulumi Cloud, or `pulumi login s3://BUCKET`, and then this command again",
+  });
 }
 
 /** The number of resources of each stack. Other folders' projects of the same name have their stacks here, too. */

@@ -1,11 +1,11 @@
 import type { z } from "zod";
 
 import { merge } from "../../../components/text/merge";
+import { Failure } from "../../../config/failure";
 import { secretKeys } from "../../../config/sources/stackFile";
 import { settingOf } from "../../../config/sources/stackText";
 import { droppedTags, quoteAdvice } from "../../../config/sources/yamlTags";
 import { isTree, valueAt, type Tree } from "../../../config/tree";
-import { Failure } from "../terminal/failure";
 import { parseYaml, readUsersFile } from "./usersFile";
 
 /** Keys and indexes that lead to a setting. */
@@ -31,14 +31,15 @@ export class Overrides {
     for (const text of assignments) this.entries.push(parseAssignment(text));
     const secret = secretKeys.find((key) => this.entries.some(([[first]]) => first === key));
     if (secret !== undefined) {
-      throw new Failure(
-        `${secret} is a secret, which would be written in plain text\n  fix: leave it out, and afterwards run \`pulumi config set --secret ${secret}\``,
-      );
+      throw new Failure(`${secret} is a secret, which would be written in plain text`, {
+        fix: `leave it out, and afterwards run \`pulumi config set --secret ${secret}\``,
+      });
     }
     const list = hostLists.find((path) => this.has(path));
     if (list !== undefined) {
       throw new Failure(
-        `the settings have ${list}, but this command makes the lists of hosts itself\n  fix: remove it; --set '${list}[0].zone=a' changes an entry`,
+        `the settings have ${list}, but this command makes the lists of hosts itself`,
+        `remove it; --set '${list}[0].zone=a' changes an entry`,
       );
     }
   }
@@ -101,7 +102,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
     const list = old ?? [];
     const isNew = Array.isArray(list) && key === list.length && !hostLists.includes(place);
     if (!Array.isArray(list) || (key >= list.length && !isNew)) {
-      throw new Failure(`--set: there is no ${place}[${key}]\n  fix: count the entries from 0`);
+      throw new Failure(`--set: there is no ${place}[${key}]`, "count the entries from 0");
     }
     const changed: unknown[] = [...(list as unknown[])];
     changed[key] = withValue(list[key], rest, value, `${place}[${key}]`);
@@ -112,7 +113,7 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
     const fix = Array.isArray(section)
       ? `name an entry: ${place}[0].${key}`
       : `set ${place} itself`;
-    throw new Failure(`--set: ${place} has no keys such as ${key}\n  fix: ${fix}`);
+    throw new Failure(`--set: ${place} has no keys such as ${key}`, fix);
   }
   if (value === null && rest.length === 0) return merge(section, { [key]: null });
   const below = place === "" ? key : `${place}.${key}`;
@@ -123,9 +124,9 @@ function withValue(old: unknown, [key, ...rest]: Path, value: unknown, place: st
 function parseAssignment(text: string): readonly [Path, unknown] {
   const [, path, value] = /^([\w-]+(?:\.[\w/-]+|\[\d+\]|\["[^"]+"\])*)=([^]+)$/.exec(text) ?? [];
   if (path === undefined || value === undefined) {
-    throw new Failure(
-      `--set ${text.split("=")[0] ?? ""}: a path and a value are expected\n  fix: write it like network.cni.mtu=1400, or 'workers[0].labels["example.com/disk"]=ssd'`,
-    );
+    throw new Failure(`--set ${text.split("=")[0] ?? ""}: a path and a value are expected`, {
+      fix: "write it like network.cni.mtu=1400, or 'workers[0].labels[\"example.com/disk\"]=ssd'",
+    });
   }
   const keys = [...path.matchAll(/\[(\d+)\]|\["([^"]+)"\]|[\w/-]+/g)].map(
     ([word, index, quoted]) => (index === undefined ? (quoted ?? word) : Number(index)),
@@ -138,7 +139,8 @@ function parseSettings(text: string, source: string): unknown {
   const [tag] = droppedTags(text);
   if (tag === undefined) return parseYaml(text, source);
   throw new Failure(
-    `${source}: YAML reads the \`!\` in line ${tag.line} as a tag, which would be lost\n  fix: ${quoteAdvice}`,
+    `${source}: YAML reads the \`!\` in line ${tag.line} as a tag, which would be lost`,
+    quoteAdvice,
   );
 }
 
@@ -147,9 +149,7 @@ function settingsIn(file: string): [string, unknown][] {
   const top = parseSettings(readUsersFile(file), file) ?? {};
   const settings = isTree(top) && "config" in top ? (top["config"] ?? {}) : top;
   if (!isTree(settings)) {
-    throw new Failure(
-      `${file} has no settings\n  fix: write them as in a stack file: protect: true`,
-    );
+    throw new Failure(`${file} has no settings`, "write them as in a stack file: protect: true");
   }
   return Object.entries(settings).map(([key, value]) => [
     settingOf(key, "kubeadm-ha") ?? key,

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import { Failure } from "../../../config/failure";
 import { readLocalFile } from "../../../config/sources/readLocalFile";
 import { projectAt } from "../project/project";
 import { readPulumiYaml } from "../project/pulumiYaml";
-import { Failure } from "../terminal/failure";
 import { packageFolder } from "../terminal/packageFolder";
 
 /** The name is part of the identity of all resources. With the same one, a stack can move between a clone and a project. */
@@ -54,7 +54,7 @@ export function findProject(): Project {
     ? "index.cjs"
     : "index.js";
   if (existsSync(main) && readFileSync(main, "utf8") !== program) {
-    throw new Failure(`there is another ${main} here\n  fix: run this command in an empty folder`);
+    throw new Failure(`there is another ${main} here`, "run this command in an empty folder");
   }
   // Pulumi.yaml is the last: a folder that has it counts as a complete project.
   const files = [
@@ -69,16 +69,18 @@ export function findProject(): Project {
 function existingProject(): Project {
   const here = process.cwd();
   const project = existsSync("Pulumi.yaml") ? projectAt(here) : undefined;
-  const fix = "fix: run this command in an empty folder";
+  const fix = "run this command in an empty folder";
   if (project?.stacksFolder !== here || project.programFolder !== here) {
     throw new Failure(
-      `a stack can only be added to a project whose Pulumi.yaml, program and stack files are in one folder\n  ${fix}`,
+      "a stack can only be added to a project whose Pulumi.yaml, program and stack files are in one folder",
+      fix,
     );
   }
   const { name, file, readsStackFile } = project;
   if (readsStackFile === false) {
     throw new Failure(
-      `this project has its cluster's settings in its program, not in a stack file\n  ${fix}`,
+      "this project has its cluster's settings in its program, not in a stack file",
+      fix,
     );
   }
   const hasBackend = "backend" in readPulumiYaml(file, "Pulumi.yaml").top;

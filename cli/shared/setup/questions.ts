@@ -1,7 +1,7 @@
 import type * as clack from "@clack/prompts";
 import type { z } from "zod";
 
-import { Failure } from "../terminal/failure";
+import { Failure } from "../../../config/failure";
 
 /** What all questions have. */
 interface Question<T> {
@@ -104,8 +104,8 @@ async function loadPrompts(): Promise<typeof clack> {
     return await import("@clack/prompts");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_REQUIRE_ESM") throw error;
-    throw new Failure(
-      "questions need Node.js 22.12 or later\n  fix: update Node.js, or answer with options and --yes",
-    );
+    throw new Failure("questions need Node.js 22.12 or later", {
+      fix: "update Node.js, or answer with options and --yes",
+    });
   }
 }

@@ -1,8 +1,9 @@
 import { isBegun, ownOutput } from "../../../components/programs/ownOutput";
 import { stepCall } from "../../../components/programs/stepCommand";
 import type { Step, Values } from "../../../components/steps/steps";
+import { Failure } from "../../../config/failure";
 import type { SshResult } from "../hosts/sshClient";
-import { Failure } from "../terminal/failure";
+import { stepFailure } from "../hosts/stepFailure";
 
 /** A host that is in no stack yet. */
 export interface Shell {
@@ -22,13 +23,13 @@ export async function runAsRoot<S extends Step>(
   const { name, user } = shell;
   const { command, input } = stepCall(shell, step, values);
   // The login user's bash reads the first line, and root's the rest.
-  const { code, stdout, stderr } = await shell.run(`exec ${command}\n${input}`);
-  if (!isBegun(stdout)) {
+  const result = await shell.run(`exec ${command}\n${input}`);
+  if (!isBegun(result.stdout)) {
     throw new Failure(
-      `${name}: user ${user} cannot use sudo without a password: ${stderr.trim()}\n  fix: allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root`,
+      `${name}: user ${user} cannot use sudo without a password: ${result.stderr.trim()}`,
+      "allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root",
     );
   }
-  if (code === 0) return ownOutput(stdout);
-  const message = stderr.trim() || `${step} ended with ${code}`;
-  throw new Failure(message.includes(`${name}: `) ? message : `${name}: ${message}`);
+  if (result.code !== 0) throw stepFailure(name, step, result);
+  return ownOutput(result.stdout);
 }

@@ -4,10 +4,10 @@ import path from "node:path";
 
 import { isMap, isScalar, parseDocument, stringify } from "yaml";
 
+import { Failure } from "../../../config/failure";
 import { without, type Tree } from "../../../config/tree";
 import { documentValue, parseYamlValue } from "../../../config/yamlDocument";
 import { runPulumi } from "../project/pulumi";
-import { Failure } from "../terminal/failure";
 
 /** Entries of a stack's secrets, such as `pki`: by the secret's name, and then by their own. */
 export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -32,7 +32,8 @@ export async function withSecrets(text: string, stack: string, secrets: Secrets)
     const name = keys.includes(key) ? key : key.slice(key.lastIndexOf(":") + 1);
     if (typeof document.getIn(["config", name, "secure"]) === "string") {
       throw new Failure(
-        `the secret ${name} is encrypted as a whole, so no entry can be added; nothing was changed\n  fix: save what \`pulumi config get ${name}\` prints, remove the secret, and set each entry with \`pulumi config set --secret --path\``,
+        `the secret ${name} is encrypted as a whole, so no entry can be added; nothing was changed`,
+        `save what \`pulumi config get ${name}\` prints, remove the secret, and set each entry with \`pulumi config set --secret --path\``,
       );
     }
     for (const [entry, value] of Object.entries(entries)) {

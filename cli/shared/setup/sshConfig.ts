@@ -1,6 +1,6 @@
+import { Failure } from "../../../config/failure";
 import { hostOrAddress, linuxUser } from "../../../config/schema/values";
 import { runSsh } from "../hosts/sshClient";
-import { Failure } from "../terminal/failure";
 import { jumpIn } from "./jumpOption";
 import { targetText, type Target } from "./target";
 

@@ -1,9 +1,9 @@
 import type { SshLogin } from "../../../config/facts/logins";
+import { Failure } from "../../../config/failure";
 import { ssh } from "../../../config/schema/ssh";
 import { linuxUser, localPath, machineAddress, port } from "../../../config/schema/values";
 import { forAll } from "../hosts/pool";
 import type { SshResult } from "../hosts/sshClient";
-import { Failure } from "../terminal/failure";
 import { withProgress } from "../terminal/progress";
 import { cannotConnect, type Access, type Connections } from "./connections";
 import { factsScript, parseFacts, type Facts } from "./facts";
@@ -131,7 +131,7 @@ function withKnownHosts(server: Server, overrides: Overrides): Server {
 function requireDistinct(servers: readonly Server[]): void {
   const names = servers.map(({ host, port }) => targetText({ host, port }));
   const twice = names.find((name, i) => names.indexOf(name) !== i);
-  if (twice !== undefined) throw new Failure(`${twice} is named twice\n  fix: name each host once`);
+  if (twice !== undefined) throw new Failure(`${twice} is named twice`, "name each host once");
 }
 
 /** A stack has one jump host for all hosts. @param jumps each host with its own. */
@@ -140,21 +140,22 @@ async function jumpServerOf(
   jumps: readonly (readonly [Server, Server["jump"]])[],
   overrides: Overrides,
 ): Promise<Server | undefined> {
-  const fix = "fix: name one jump host for all hosts with --jump";
+  const fix = "name one jump host for all hosts with --jump";
   const setting = overrides.get("ssh.bastion", ssh.shape.bastion);
   const user = setting?.user ?? overrides.get("ssh.user", linuxUser) ?? jumps[0]?.[0].user;
   const targets = jumps.flatMap(([server, own]) => {
     const target = named ?? (setting && { ...setting, user }) ?? own;
     if (typeof target !== "string") return target ?? [];
     throw new Failure(
-      `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host\n  ${fix}`,
+      `${targetText(server)}: Pulumi cannot follow its ${target}, only a single jump host`,
+      fix,
     );
   });
   const [target, ...others] = new Map(targets.map((one) => [targetText(one), one])).values();
   if (target === undefined) return undefined;
   if (others.length > 0) {
     const all = [target, ...others].map(targetText).join(", ");
-    throw new Failure(`the hosts have different jump hosts: ${all}\n  ${fix}`);
+    throw new Failure(`the hosts have different jump hosts: ${all}`, fix);
   }
   return withKnownHosts(await resolveTarget(target), overrides);
 }
@@ -198,7 +199,8 @@ function refusal(login: SshLogin, keys: readonly LoginKey[], { stderr }: SshResu
       ? "name the user (USER@ADDRESS, or --set ssh.user=USER), choose a key with --ssh-key or --ssh-agent, or add the key with `ssh-copy-id`; all hosts and the jump host must accept the same key"
       : `others can read ${open}, so ssh ignores it; run \`chmod 600\` on it`;
   return new Failure(
-    `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}\n  fix: ${fix}`,
+    `${targetText(login)}: the login is refused with ${keys.map(keyText).join(", and with ")}`,
+    fix,
   );
 }
 
@@ -208,7 +210,8 @@ function factsOf(login: SshLogin, result: SshResult, virtualIp: string | undefin
   // Images of clouds answer root with the name of the right user.
   const said = facts.hostname === "" ? `${result.stdout}${result.stderr}` : result.stderr;
   throw new Failure(
-    `${targetText(login)}: the host names no IPv4 address${said.trim() && `; it says: ${said.trim()}`}\n  fix: check that this user can run bash there, and that \`ip -4 address\` shows one`,
+    `${targetText(login)}: the host names no IPv4 address${said.trim() && `; it says: ${said.trim()}`}`,
+    "check that this user can run bash there, and that `ip -4 address` shows one",
   );
 }
 

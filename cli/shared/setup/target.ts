@@ -1,5 +1,5 @@
 import type { Role } from "../../../config/facts/topology";
-import { Failure } from "../terminal/failure";
+import { Failure } from "../../../config/failure";
 
 /** An SSH server as the user names it. The host may be an alias of ssh's configuration. */
 export interface Target {
@@ -39,7 +39,7 @@ export function parseTarget(text: string): Target {
   const fix = /[{,]/.test(text)
     ? "write each host as an argument of its own; not every shell expands { }"
     : "write [USER@]ADDRESS[:PORT], such as admin@192.168.1.11; IPv6 is not supported";
-  throw new Failure(`${JSON.stringify(text)} is not a host\n  fix: ${fix}`);
+  throw new Failure(`${JSON.stringify(text)} is not a host`, fix);
 }
 
 /** A server in a message. */

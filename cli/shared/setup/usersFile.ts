@@ -1,8 +1,8 @@
 import { parseAllDocuments } from "yaml";
 
+import { Failure } from "../../../config/failure";
 import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalFile";
 import { documentValue } from "../../../config/yamlDocument";
-import { Failure } from "../terminal/failure";
 
 /** The text of a file that an option names. @throws Failure */
 export function readUsersFile(file: string): string {
@@ -35,5 +35,5 @@ export function parseYamlDocuments(text: string, source: string): unknown[] {
 export function parseYaml(text: string, source: string): unknown {
   const [value = null, ...more] = parseYamlDocuments(text, source);
   if (more.length === 0) return value;
-  throw new Failure(`${source} has several YAML documents\n  fix: remove the lines \`---\``);
+  throw new Failure(`${source} has several YAML documents`, "remove the lines `---`");
 }

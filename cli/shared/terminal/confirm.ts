@@ -5,8 +5,8 @@ import type { Readable, Writable } from "node:stream";
 import { Option } from "commander";
 
 import { endpointText } from "../../../config/facts/topology";
+import { Failure } from "../../../config/failure";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { Failure } from "./failure";
 
 /** Where the user reads and types. */
 export interface Terminal {
@@ -45,7 +45,7 @@ export async function confirm(
   if (yes === true) return;
   if (input.isTTY !== true) {
     if (withoutTerminal === "go on") return;
-    throw new Failure("there is no terminal to ask on; nothing was changed\n  fix: add --yes");
+    throw new Failure("there is no terminal to ask on; nothing was changed", "add --yes");
   }
   const name =
     typeof cluster === "string" ? cluster : `${cluster.name}, https://${endpointText(cluster)}`;

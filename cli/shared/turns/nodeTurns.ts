@@ -10,7 +10,6 @@ import type { TurnKind } from "../../../components/steps/turn";
 import type { HostSpec, Spec } from "../../../config/schema/spec";
 import { onFirst } from "../hosts/firstHost";
 import type { StackHosts } from "../hosts/stackHosts";
-import { Unreachable } from "../terminal/failure";
 import type { TurnPreview, TurnQuestion } from "./preview";
 
 /** Takes the nodes of a stack out of service and back for a command, with the same steps as a run. */
@@ -68,7 +67,7 @@ export class NodeTurns {
       .filter(({ maintenance }) => !maintenance)
       .toSorted((a, b) => Number(a.name === values.NODE) - Number(b.name === values.NODE));
     const run = ({ name }: HostSpec): Promise<string> => this.hosts.run(name, step, values);
-    const { printed } = await onFirst(planes, run, Unreachable);
+    const { printed } = await onFirst(planes, run, ({ isUnreachable }) => isUnreachable);
     for (const warning of warningsIn(printed)) this.print(`warning: ${warning}`);
     return printed;
   }

@@ -1,8 +1,8 @@
 import { Option, type Command } from "commander";
 
 import type { TurnRules } from "../../../components/render/turns/rules";
+import { Failure } from "../../../config/failure";
 import { namespacedName } from "../../../config/schema/rollout";
-import { Failure } from "../terminal/failure";
 import { note } from "../terminal/print";
 
 /** The options with which a command goes on although applications are interrupted. */
@@ -47,9 +47,9 @@ export function withDryRunOptions(command: Command, help: string): Command {
 function parseApplications(text: string, earlier: readonly string[] = []): string[] {
   const names = text.split(",");
   if (names.every((name) => namespacedName.safeParse(name).success)) return [...earlier, ...names];
-  throw new Failure(
-    `--may-interrupt ${text}: must be a namespace and a name\n  fix: write it like default/shop,db/postgres`,
-  );
+  throw new Failure(`--may-interrupt ${text}: must be a namespace and a name`, {
+    fix: "write it like default/shop,db/postgres",
+  });
 }
 
 /** The rules with what the command line adds to them. */

@@ -1,6 +1,6 @@
 // What a plan says of charts beside their objects: their hooks, and where Helm could give another result.
 import type { KnownChart } from "../../../config/charts/renderCharts";
-import type { Objection } from "../../../config/failure";
+import { splitFix, type Objection } from "../../../config/failure";
 import type { ListedObject } from "../../../config/sources/addonContents";
 import { uninstallEvents, type Addon } from "../../../config/sources/addons";
 import { removedReleases } from "../../render/addons/due";
@@ -37,10 +37,7 @@ export function chartWarnings(situation: Situation): Objection[] {
   const cautions = changedCharts(situation).flatMap(({ chart }) => chart.cautions);
   const skipped = removedCharts(situation).filter(({ runs }) => !runs);
   return [
-    ...cautions.map((text) => {
-      const [problem = "", fix = ""] = text.split("\n  fix: ");
-      return { problem, fix };
-    }),
+    ...cautions.map(splitFix).map(({ problem, fix = "" }) => ({ problem, fix })),
     ...skipped.map(({ name, titles }) => ({
       problem: `the removal of the chart ${name} skips its uninstall hooks, which Helm would run: ${titles}`,
       fix: "to run them, keep the add-on for one more run, with `uninstallHooks: true` below `chart`, and then remove it",

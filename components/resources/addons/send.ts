@@ -6,7 +6,9 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { loginOf } from "../../../config/facts/logins";
+import { failureText } from "../../../config/failure";
 import { isMocked } from "../../engine/isMocked";
+import { runError } from "../../engine/plainError";
 import { settle } from "../../engine/settle";
 import { asRoot } from "../../programs/stepCommand";
 import { mustApplyManifests } from "../../render/addons/due";
@@ -31,9 +33,9 @@ export function requireSshForAddons(state: StackState, config: ClusterConfig): v
   if (isMocked() || pulumi.runtime.isDryRun()) return;
   const fault = mustApplyManifests(state, config.spec, summariesOf(config)) && sshClientFault();
   if (!fault) return;
-  throw new pulumi.RunError(
-    `this run must send the manifests of add-ons or metrics-server with \`ssh\`, but ${fault.problem}; nothing was changed\n` +
-      `  fix: ${fault.fix}, then run \`pulumi up\` again`,
+  throw runError(
+    `this run must send the manifests of add-ons or metrics-server with \`ssh\`, but ${fault.problem}; nothing was changed`,
+    `${fault.fix}, then run \`pulumi up\` again`,
   );
 }
 
@@ -69,7 +71,7 @@ async function send(config: ClusterConfig, host: string, delivery: string): Prom
         fix: `see that \`kubeadm-ha ssh ${host}\` works`,
       };
       const text = `${host}: the add-ons' manifests cannot be sent, and no add-on was changed: ${problem}`;
-      reject(new Error(`${text}\n  fix: ${fix}, then run \`pulumi up\` again`));
+      reject(new Error(failureText(text, `${fix}, then run \`pulumi up\` again`)));
     });
     child.stdin?.on("error", () => undefined).end(`${receiver}\n${delivery}\n`);
   }).finally(() => access.remove());

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { HostEntry } from "../../../config/facts/topology";
 import { runStep, type StepOptions } from "../../engine/command";
+import { runError } from "../../engine/plainError";
 import type { StackState } from "../../state/state";
 import type { Host } from "../hosts/host";
 import type { Authority } from "../pki/certificates";
@@ -93,8 +94,8 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
 function refuseMaintenance(hosts: readonly Host[]): void {
   const away = hosts.find(({ mode }) => mode === "maintenance");
   if (away === undefined) return;
-  throw new pulumi.RunError(
-    `etcd's CA cannot be replaced while ${away.name} is in maintenance, because that host would be cut off from etcd\n` +
-      `  fix: bring ${away.name} back and remove \`maintenance: true\`, or switch it off for good and set \`gone: true\``,
+  throw runError(
+    `etcd's CA cannot be replaced while ${away.name} is in maintenance, because that host would be cut off from etcd`,
+    `bring ${away.name} back and remove \`maintenance: true\`, or switch it off for good and set \`gone: true\``,
   );
 }

@@ -8,8 +8,9 @@ import { withPinnedKeys } from "../../../config/sources/settingsRecord";
 import { machineInput, type StepTarget } from "../../engine/command";
 import { connectionOf } from "../../engine/connection";
 import { hostKeyFile, readHostKey } from "../../engine/hostCommands";
-import { settle } from "../../engine/settle";
 import { wordFor } from "../../engine/placeholders";
+import { runError } from "../../engine/plainError";
+import { settle } from "../../engine/settle";
 import type { StackState } from "../../state/state";
 import { targetOf } from "./hostArgs";
 import { Settings } from "./settings";
@@ -78,9 +79,9 @@ async function trusted(
   const hostKey = /^ssh-ed25519 [A-Za-z0-9+/=]+/m.exec(known?.value ?? "")?.[0];
   if (hostKey !== undefined && !(await isOfFormerMachine(read, target)))
     return { ...login, hostKey };
-  throw new pulumi.RunError(
-    `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed\n` +
-      "  fix: run `pulumi up` without --target, or set the host's `hostKey`",
+  throw runError(
+    `${target.host.name}: its host key could not be read from ${hostKeyFile}; nothing was changed`,
+    "run `pulumi up` without --target, or set the host's `hostKey`",
   );
 }
 

@@ -1,10 +1,10 @@
 // Encryption at rest with a generated key (docs/configure/encryption-at-rest.md).
 import type { remote } from "@pulumi/command";
-import * as pulumi from "@pulumi/pulumi";
 
 import { ownArguments } from "../../../config/profile/withProfile";
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
+import { runError } from "../../engine/plainError";
 import { encryptionArgument } from "../../render/kubernetes/encryption";
 import type { StackState } from "../../state/state";
 import type { Host } from "../hosts/host";
@@ -25,9 +25,9 @@ export function encryptsSecrets(state: StackState, spec: Spec, hasKey = false): 
   if (spec.profile !== "hardened" && !continues) return false;
   const away = spec.controlPlanes.find(({ maintenance }) => maintenance);
   if (away === undefined) return true;
-  throw new pulumi.RunError(
-    `profile: Secrets cannot be encrypted while ${away.name} is in maintenance, because its API server could not read them; nothing was changed\n` +
-      `  fix: remove \`maintenance: true\` from ${away.name}, or set the profile later`,
+  throw runError(
+    `profile: Secrets cannot be encrypted while ${away.name} is in maintenance, because its API server could not read them; nothing was changed`,
+    `remove \`maintenance: true\` from ${away.name}, or set the profile later`,
   );
 }
 

@@ -1,7 +1,6 @@
-import * as pulumi from "@pulumi/pulumi";
-
 import type { GivenKeys } from "../../../config/clusterConfig";
 import type { Spec } from "../../../config/schema/spec";
+import { runError } from "../../engine/plainError";
 import type { StackState } from "../../state/state";
 
 /**
@@ -22,9 +21,9 @@ export function adoptedId(
   }
   const kept = identity["clusterId"];
   if (wanted === undefined || wanted === kept) return kept;
-  throw new pulumi.RunError(
-    `adopt: this stack already has a cluster, and can take no other over; nothing was changed\n` +
-      `  fix: ${kept === undefined ? "remove the section adopt" : `set adopt.clusterId back to ${kept}`}, or use a new stack`,
+  throw runError(
+    "adopt: this stack already has a cluster, and can take no other over; nothing was changed",
+    `${kept === undefined ? "remove the section adopt" : `set adopt.clusterId back to ${kept}`}, or use a new stack`,
   );
 }
 
@@ -38,8 +37,8 @@ function requireKeys({ etcd }: Spec, keys: GivenKeys): void {
   ] as const;
   const missing = needed.filter((name) => !keys.has(name)).map((name) => `${name}.key`);
   if (missing.length === 0) return;
-  throw new pulumi.RunError(
-    `adopt: the secret pki lacks keys of the running cluster: ${missing.join(", ")}; nothing was changed\n` +
-      "  fix: let `kubeadm-ha adopt` write this section, which also stores the keys",
+  throw runError(
+    `adopt: the secret pki lacks keys of the running cluster: ${missing.join(", ")}; nothing was changed`,
+    "let `kubeadm-ha adopt` write this section, which also stores the keys",
   );
 }

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import type { OwnKeyName } from "../../../config/sources/ownKeys";
+import { runError } from "../../engine/plainError";
 import type { FormerKeys } from "../../plan/keys/inputs";
 import { keyChangeOf, type KeyChange } from "../../plan/keys/keyChange";
 import {
@@ -66,9 +67,9 @@ function refuseLostRecord(stack: StackState, recorded: KeyState | undefined): vo
     Number(stack.applied(step)?.KEYS_STAGE ?? 0),
   );
   if (Math.max(...stages) <= (recorded?.stage ?? 0)) return;
-  throw new pulumi.RunError(
-    `The keys of the cluster ${stack.cluster} were replaced or extended, but the state has lost its record of that, probably in a run of an older kubeadm-ha; nothing was changed\n` +
-      "  fix: import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/operate/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
+  throw runError(
+    `The keys of the cluster ${stack.cluster} were replaced or extended, but the state has lost its record of that, probably in a run of an older kubeadm-ha; nothing was changed`,
+    "import a state from before that run with `pulumi stack import`, or rebuild the state from the hosts (kubeadm-ha/docs/operate/updating.md#older-versions). Do not run `pulumi destroy`, which would erase the cluster",
   );
 }
 

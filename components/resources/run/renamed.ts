@@ -1,7 +1,6 @@
-import * as pulumi from "@pulumi/pulumi";
-
 import { isReplaced, recordOf, type RecordedMachine } from "../../../config/sources/settingsRecord";
 import type { StackSettings } from "../../../config/sources/stackSettings";
+import { runError } from "../../engine/plainError";
 import type { StackState } from "../../state/state";
 
 /**
@@ -21,10 +20,10 @@ export function refuseRenamedCluster(state: StackState, settings: StackSettings)
       claimed.some((former) => isSame(former, machine)),
     );
     if (shared === undefined) continue;
-    throw new pulumi.RunError(
+    throw runError(
       `The cluster ${state.cluster} is new, but its host ${shared.name} belongs to the cluster ${former} of this stack. ` +
-        "A cluster's component cannot be renamed, not even with aliases; nothing was changed\n" +
-        `  fix: call the component ${former} again; to erase ${former} and create a new cluster on its hosts, remove ${former} in a run of its own first`,
+        "A cluster's component cannot be renamed, not even with aliases; nothing was changed",
+      `call the component ${former} again; to erase ${former} and create a new cluster on its hosts, remove ${former} in a run of its own first`,
     );
   }
 }

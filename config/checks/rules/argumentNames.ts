@@ -19,9 +19,8 @@ export function argumentNameProblems({ kubernetes }: Settings<"kubernetes">): Pr
   const { settings } = readKubernetes(kubernetes);
   const context = { version: kubernetes.version, allowed: kubernetes.allowUnknownKeys ?? [] };
   const check = (list: NameList, parent: string, name: string): Problem[] => {
-    const path = `kubernetes.${parent}.${name}`;
-    const message = nameProblem(list, name, path, context);
-    return message === undefined ? [] : [{ path, message }];
+    const problem = nameProblem(list, name, `kubernetes.${parent}.${name}`, context);
+    return problem === undefined ? [] : [problem];
   };
   const checkArguments = (list: NameList, parent: string, component: unknown): Problem[] =>
     argumentsOf(component).flatMap(([name, value]) => [

@@ -1,6 +1,7 @@
 // The user's commands in `kubernetes.rollout.beforeNode` and `afterNode`. Bash parses them here, and never runs them.
 import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 
+import { failureText } from "../../failure";
 import { invisibleIn, retype, withoutInvisible } from "../../sources/invisibleCharacters";
 import type { Problem } from "../problem";
 import type { Settings } from "./rule";
@@ -24,7 +25,7 @@ export function hookProblems(settings: Settings<"kubernetes">): Problem[] {
 export function hookWarnings(settings: Settings<"kubernetes">): string[] {
   return findingsOf(settings)
     .filter(({ isCertain }) => !isCertain)
-    .map(({ path, what, fix }) => `${path}: ${what}.\n  fix: ${fix}`);
+    .map(({ path, what, fix }) => failureText(`${path}: ${what}.`, fix));
 }
 
 /** The rules run several times for one stack file, and each script costs a process. */

@@ -4,6 +4,7 @@ import { kubeadmApi } from "../../facts/versions";
 import { valueAt, without, type Tree } from "../../tree";
 import type { Spec } from "../spec";
 import type { Fragment } from "./keyTable";
+import type { Report } from "./readArguments";
 import { readFragment, withoutIndexes } from "./readFragment";
 import { secondsOf } from "./scalars";
 
@@ -104,7 +105,8 @@ function reader(
   allowed: readonly string[] = [],
 ): { read: (fragment: Fragment, input: Tree) => Tree; problems: readonly Problem[] } {
   const problems: Problem[] = [];
-  const report = (path: string, message: string): void => void problems.push({ path, message });
+  const report: Report = (path, message, code) =>
+    void problems.push({ path, message, ...(code && { code }) });
   const context = { version, allowed: allowed.map(withoutIndexes), report };
   return { read: (fragment, input) => readFragment(fragment, input, context), problems };
 }

@@ -1,6 +1,7 @@
 import { minor as minorOf } from "semver";
 
 import { nearestKey } from "../../checks/nearestKey";
+import type { Problem } from "../../checks/problem";
 import { supportedMinors } from "../../facts/versions";
 import names from "./names.json";
 
@@ -35,7 +36,7 @@ export function nameProblem(
   name: string,
   path: string,
   { version, allowed }: { readonly version: string; readonly allowed: readonly string[] },
-): string | undefined {
+): Problem | undefined {
   if (allowed.includes(path)) return undefined;
   const known: Readonly<Record<string, string>> = names[list];
   const problemOf = (one: string): string | undefined =>
@@ -44,7 +45,7 @@ export function nameProblem(
   const plain = list === "etcd" || list === "featureGates" ? name : name.replaceAll("_", "-");
   if (Object.hasOwn(known, plain)) {
     const problem = problemOf(plain);
-    return problem && `Kubernetes has this ${problem}`;
+    return problem === undefined ? undefined : { path, message: `Kubernetes has this ${problem}` };
   }
   const nearest = nearestKey(
     name,
@@ -53,5 +54,6 @@ export function nameProblem(
   const advice = nearest
     ? `did you mean ${nearest}?`
     : `if your version has it, add its path to kubernetes.allowUnknownKeys`;
-  return `unknown ${list === "featureGates" ? "feature gate" : "argument"}; ${advice}`;
+  const message = `unknown ${list === "featureGates" ? "feature gate" : "argument"}; ${advice}`;
+  return { path, message, code: "unknown-name" };
 }

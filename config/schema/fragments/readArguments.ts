@@ -3,7 +3,7 @@ import { isTree } from "../../tree";
 import { commaAdvice, readText, wrong } from "./scalars";
 
 /** Takes note of a problem at a path of the stack file. */
-export type Report = (path: string, message: string) => void;
+export type Report = (path: string, message: string, code?: "unknown-key") => void;
 
 interface Argument {
   readonly name: string;

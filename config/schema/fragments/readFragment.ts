@@ -22,6 +22,8 @@ const containerdTopLevel = [
   ...["disabled_plugins", "required_plugins", "grpc", "ttrpc", "debug", "metrics", "cgroup"],
   ...["timeouts", "stream_processors"],
 ];
+const onlyCriSection =
+  "has no effect here: containerd.settings is only the CRI plugin's section of config.toml; put other settings into a file in /etc/containerd/conf.d/ on the nodes";
 
 /**
  * Checks a part of another program's configuration against that program's keys, and returns it as the program reads it. What was
@@ -67,7 +69,9 @@ function readObject(input: Tree, key: Key, path: string, context: Context): Tree
     if (isAllowed(inner, context)) return [[name, value]];
     if (child === undefined) {
       const known = [...key.children].filter(([, one]) => exists(one)).map(([one]) => one);
-      context.report(inner, unknownKey(name, value, known, path));
+      const isTopLevel = path === "containerd.settings" && containerdTopLevel.includes(name);
+      if (isTopLevel) context.report(inner, onlyCriSection);
+      else context.report(inner, unknownKey(name, value, known, path), "unknown-key");
     } else if (value !== null && !(isTree(value) && Object.keys(value).length === 0)) {
       context.report(inner, `Kubernetes has this ${versionProblem(child.minors, context.version)}`);
     }
@@ -93,7 +97,7 @@ function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
   const [entry, limits] = [entryOf(key), limitedMaps[key.path]];
   const readEntry = (name: string, value: unknown, inner: string): unknown => {
     if (limits && !limits.keys.includes(name) && !isAllowed(inner, context)) {
-      return valueOf({ problem: unknownKey(name, value, limits.keys, path) }, inner, context);
+      return void context.report(inner, unknownKey(name, value, limits.keys, path), "unknown-key");
     }
     if (value === null && ["object", "any"].includes(entry.type)) return value;
     if (entry.type !== "text") return read(value, entry, inner, context);
@@ -108,9 +112,6 @@ function readMap(input: Tree, key: Key, path: string, context: Context): Tree {
 }
 
 function unknownKey(name: string, value: unknown, known: readonly string[], path: string): string {
-  if (path === "containerd.settings" && containerdTopLevel.includes(name)) {
-    return "has no effect here: containerd.settings is only the CRI plugin's section of config.toml; put other settings into a file in /etc/containerd/conf.d/ on the nodes";
-  }
   const [place, ...otherPlaces] = placesOf(name);
   const nearest = nearestKey(name, known);
   if (place && otherPlaces.length === 0 && nearest?.toLowerCase() !== name.toLowerCase()) {

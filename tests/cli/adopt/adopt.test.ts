@@ -6,7 +6,7 @@ import { createCommand } from "../../../cli/commands/adopt/command";
 import { describeEtcd } from "../../../cli/commands/adopt/etcd/describe";
 import { describeNodes } from "../../../cli/commands/adopt/nodes/describe";
 import { adoptOwnCluster } from "../../../cli/commands/adopt/own/adoptOwnCluster";
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { unknownMinor } from "../../../config/facts/versions";
 import { ecdsaKey, entriesOf, issue, openssl, rsaKey } from "../../support/companyPki";
 import { hostKey, World } from "../init/world";
@@ -101,9 +101,8 @@ describe("the stack file", () => {
     expect(stackFile()).toMatch(/# kubeadm's clusterName[^]*\nencryptionsalt: v1:salt\n$/);
     expect(stackFile() + world.read("calls")).not.toContain("-----");
     const preflight = world.read("hosts/192.168.1.21-22/script");
-    expect(preflight).toContain(
-      `CLUSTER_ID='${written.adopt.clusterId}'\nADOPT='12e4567890123421'`,
-    );
+    expect(preflight).toContain(`CLUSTER_ID='${written.adopt.clusterId}'`);
+    expect(preflight).toContain("ADOPT='12e4567890123421'");
   });
 
   it.each([

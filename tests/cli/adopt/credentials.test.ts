@@ -1,5 +1,5 @@
 import { describeCredentials } from "../../../cli/commands/adopt/credentials";
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { issue } from "../../support/companyPki";
 
 async function found(user: string, get = async () => ({})) {
@@ -27,7 +27,7 @@ it.each([
 });
 
 it("only notes what cannot be read", async () => {
-  const get = () => Promise.reject(new Failure("cp1: no answer\n  fix: wait"));
+  const get = () => Promise.reject(new Failure("cp1: no answer", "wait"));
   expect(await found("client-certificate-data: AAAA", get)).toMatchObject([
     { kind: "note", what: expect.stringMatching(/^not checked: .*\(cp1: no answer\)$/) },
     { kind: "note", what: expect.stringContaining("could not be read") },

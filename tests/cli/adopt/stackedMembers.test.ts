@@ -1,5 +1,5 @@
 import { describeStackedMembers } from "../../../cli/commands/adopt/stackedMembers";
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 
 const member = (n: number, more = {}) => ({
   ID: `1366803315117190170${n}`,

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { findDrift, type Drift } from "../../../cli/commands/drift/findDrift";
 import { repairCommand } from "../../../cli/commands/drift/repair";
 import { report } from "../../../cli/commands/drift/report";
-import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { StateResource } from "../../../cli/shared/project/state";
 import type { SpecInput } from "../../../config/schema/spec";
 import { plan, standardInput } from "../../support/product";
@@ -185,7 +185,9 @@ it("says what it could not check, and reports the other hosts' drift", async () 
       .filter(({ name }) => !["prod-etcd3-prepare", "prod-cp2-join"].includes(name))
       .map((one) => (one.name === "prod-etcd1-prepare" ? older(one) : one)),
     settings: { ...external, workers: [] },
-    answers: { lb1: new Unreachable("lb1: cannot connect by SSH: timed out") },
+    answers: {
+      lb1: new Failure("cannot connect by SSH: timed out", { host: "lb1", code: "unreachable" }),
+    },
     lines: { "cp1-update": changed("/var/lib/kubelet/config.yaml"), "cp2-update": null },
   });
   expect(notClean(drift)).toEqual([
@@ -197,6 +199,15 @@ it("says what it could not check, and reports the other hosts' drift", async () 
     ["w1", "incomplete", containing("no run has removed it")],
   ]);
   expect([drift.state, replaced(drift)]).toEqual(["incomplete", ["cp1-update"]]);
+});
+
+it("knows by a failure's code, and not by its words, that the scripts are gone", async () => {
+  const lb1 = new Failure("other words", { host: "lb1", code: "not-installed" });
+  const lb2 = new Failure("kubeadm-ha is not installed there", { host: "lb2" });
+  expect(notClean(await look({ answers: { lb1, lb2 } }))).toEqual([
+    ["lb1", "incomplete", containing("scripts are gone")],
+    ["lb2", "incomplete", "kubeadm-ha is not installed there"],
+  ]);
 });
 
 it("asks only the named hosts, and refuses an unknown name", async () => {
@@ -227,7 +238,11 @@ To repair it, run:
 
   it.each<[string, Situation, string[]]>([
     ["is in maintenance", { answers: { cp1: "maintenance\n" } }, ["cp2"]],
-    ["is unreachable", { answers: { cp1: new Unreachable("cp1: timed out") } }, ["cp2"]],
+    [
+      "is unreachable",
+      { answers: { cp1: new Failure("timed out", { host: "cp1", code: "unreachable" }) } },
+      ["cp2"],
+    ],
     ["does not reach the API", { objects: { cp1: silent("cp1") } }, ["cp1", "cp2"]],
   ])("are compared on the next control plane if the first %s", async (_, situation, hosts) => {
     expect((await look(situation)).objects).toMatchObject({ state: "clean", compared: 1 });
@@ -246,7 +261,9 @@ To repair it, run:
   });
 
   it("are incomplete without a control plane, and skipped if all are in maintenance", async () => {
-    const down = await look({ answers: { cp1: "maintenance\n", cp2: new Unreachable("no") } });
+    const down = await look({
+      answers: { cp1: "maintenance\n", cp2: new Failure("no", { code: "unreachable" }) },
+    });
     expect(down.objects).toMatchObject({ state: "incomplete", reason: containing("no control") });
     const away = await look({ answers: { cp1: "maintenance\n", cp2: "maintenance\n" } });
     expect([away.state, away.objects?.state, askedForObjects]).toEqual(["clean", "skipped", []]);

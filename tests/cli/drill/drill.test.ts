@@ -1,4 +1,4 @@
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import {
   faults,
   planFault,

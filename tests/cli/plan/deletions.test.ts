@@ -1,7 +1,7 @@
 // `kubeadm-ha plan` against what the engine's preview would delete. The deleted resources are those that the product registers.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { plansOf } from "../../../cli/commands/plan/command";
 import type { PreviewStep } from "../../../cli/commands/plan/preview";
 import { runPulumi } from "../../../cli/shared/project/pulumi";
@@ -36,7 +36,7 @@ function previewing(plans: object[], printed: object | string, fails = false): v
     for (const plan of plans)
       appendFileSync(variables![planFileVariable]!, `${JSON.stringify(plan)}\n`);
     const text = typeof printed === "string" ? printed : JSON.stringify(printed);
-    if (fails) throw new Failure("pulumi preview failed", text);
+    if (fails) throw new Failure("pulumi preview failed", { printed: text });
     return text;
   });
 }

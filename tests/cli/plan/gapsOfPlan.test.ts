@@ -1,4 +1,4 @@
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { findGaps, type Site } from "../../../cli/shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../../cli/shared/gaps/ofPlan";
 import { imagesIn } from "../../../cli/shared/downloads/imagesIn";

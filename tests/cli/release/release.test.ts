@@ -1,4 +1,4 @@
-import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { hostsToRelease, refuseRunUnderWay } from "../../../cli/commands/release/hosts";
 import { Release } from "../../../cli/commands/release/release";
 import { releasePlan, stackAdvice } from "../../../cli/commands/release/texts";
@@ -78,7 +78,7 @@ describe("a release", () => {
     const run = (host: string, _: string, { ACTION }: any) => {
       calls.push(`${ACTION} ${host}`);
       if (!failing.includes(`${ACTION} ${host}`)) return Promise.resolve("");
-      return Promise.reject(new Unreachable(`${host}: no answer`));
+      return Promise.reject(new Failure("no answer", { host, code: "unreachable" }));
     };
     return { calls, release: new Release(spec, released, { run }, () => undefined) };
   }

@@ -1,4 +1,4 @@
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
 import type { StackSettings } from "../../../config/sources/stackSettings";

@@ -1,7 +1,7 @@
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { newerPatchOf, observe } from "../../../cli/commands/status/observe";
-import type { StepParameters } from "../../../components/steps/steps";
+import type { Values } from "../../../components/steps/steps";
 import type { SpecInput } from "../../../config/schema/spec";
 import { specOf } from "../../support/spec";
 import { hosts, stackFile } from "../../support/stackFile";
@@ -27,7 +27,7 @@ describe("observe", () => {
         },
       ),
     );
-    const run = jest.fn((name: string, _: string, parameters: StepParameters["observe"]) =>
+    const run = jest.fn((name: string, _: string, parameters: Values<"observe">) =>
       name === "node3"
         ? Promise.reject(new Failure("node3: no answer"))
         : Promise.resolve(`{"apiServerReady":true}\n{"newestBackup":${parameters.PARTS.length}}\n`),

@@ -1,4 +1,4 @@
-import { Failure, TimedOut } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { HostFacts } from "../../../cli/commands/status/facts";
 import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
@@ -14,8 +14,9 @@ const planes = ["cp1", "cp2", "cp3"];
 const healthy = (): ObservedCluster => new ObservedCluster(file);
 const slowPlanes = (...readings: (keyof HostFacts)[]): ObservedCluster =>
   planes.reduce((cluster, name) => cluster.slow(name, ...readings), healthy());
-const silent = (name: string) => new TimedOut(`${name}: cannot connect by SSH: no answer`, false);
-const busy = (name: string) => new TimedOut(`${name}: no answer`, true);
+const silent = (name: string) =>
+  new Failure("cannot connect by SSH: no answer", { host: name, code: "silent" });
+const busy = (name: string) => new Failure("no answer", { host: name, code: "slow" });
 
 beforeEach(() => jest.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("fetch failed")));
 afterEach(() => jest.restoreAllMocks());

@@ -1,4 +1,5 @@
-import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { stackStepFailure } from "../../../cli/shared/hosts/stepFailure";
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import { metricsOf } from "../../../cli/commands/status/metrics";
 import { picture } from "../../../cli/commands/status/picture";
@@ -17,9 +18,12 @@ const run = (kind: string, result: string): object => ({
   result,
   endTime: new Date().toISOString(),
 });
+const failing = (host: string, stderr: string): Failure =>
+  stackStepFailure(host, "probe", { code: 1, stdout: "", stderr });
 const noStep = (host: string): Failure =>
-  new Failure(
-    `${host}: /usr/local/lib/kubeadm-ha/scripts/load.sh: line 4: /usr/local/lib/kubeadm-ha/scripts/steps/probe.sh: No such file or directory`,
+  failing(
+    host,
+    `/usr/local/lib/kubeadm-ha/scripts/load.sh: line 4: /usr/local/lib/kubeadm-ha/scripts/steps/probe.sh: No such file or directory`,
   );
 
 let cluster: ObservedCluster;
@@ -142,7 +146,10 @@ describe("the probe", () => {
 
   it("moves on from control planes that cannot make it", async () => {
     onProbe = (host) =>
-      ({ cp1: new Unreachable("cp1: cannot connect by SSH"), cp2: noStep(host) })[host] ?? "";
+      ({
+        cp1: new Failure("cannot connect by SSH", { host: "cp1", code: "unreachable" }),
+        cp2: noStep(host),
+      })[host] ?? "";
     expect((await look({ probe: true })).probe).toMatchObject({ host: "cp3", failure: null });
   });
 
@@ -151,7 +158,7 @@ describe("the probe", () => {
     "sudo-rs: interactive authentication is required",
     "sudo: I'm sorry admin. I'm afraid I can't do that",
   ])("advises a newer sudo rule after: %s", async (words) => {
-    onProbe = (host) => new Failure(`${host}: ${words}`);
+    onProbe = (host) => failing(host, words);
     await expect(look({ probe: true })).rejects.toThrow(/or sudo refuses it\n.*update its rule/);
   });
 
@@ -165,7 +172,7 @@ describe("the probe", () => {
   });
 
   it("does not pass if no control plane can be reached", async () => {
-    onProbe = (host) => new Unreachable(`${host}: cannot connect by SSH`);
+    onProbe = (host) => new Failure("cannot connect by SSH", { host, code: "unreachable" });
     await expect(requireProof(spec, hosts, () => undefined)).rejects.toThrow(
       "no control plane can run the test pods\n  cp1: cannot connect",
     );

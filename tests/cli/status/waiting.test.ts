@@ -1,4 +1,4 @@
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
 import type { HostFacts, WaitingFacts } from "../../../cli/commands/status/facts";
 import { metricsOf } from "../../../cli/commands/status/metrics";

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:f
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure, Unreachable } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { collect } from "../../../cli/commands/support/collect";
 import { sectionsIn } from "../../../cli/shared/hosts/sections";
 import { backupSettings } from "../../../components/render/etcd/backup";
@@ -43,7 +43,8 @@ afterAll(() => {
 });
 
 async function inspect(host: string, step: string): Promise<string> {
-  if (host === "cp1") throw new Unreachable("cp1: cannot connect by SSH: no answer");
+  if (host === "cp1")
+    throw new Failure("cannot connect by SSH: no answer", { host: "cp1", code: "unreachable" });
   if (step === "describe-cluster") return `\u001enodes.txt\nasked on ${host}\n`;
   return `from .bashrc\n\u001elogs/steps.log\n${host} tried ${password} and ${word} at /mnt/backups\n`;
 }

@@ -1,7 +1,7 @@
 // The commands that give nodes turns, or preview them, from their command lines to the hosts' steps.
 import { appendFileSync } from "node:fs";
 
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { gapsOf } from "../../../cli/shared/gaps/ofPlan";
 import { createCommand as maintenance } from "../../../cli/commands/maintenance/command";
 import { createCommand as plan } from "../../../cli/commands/plan/command";

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { dump } from "js-yaml";
 import { z } from "zod";
 
-import { Failure } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import type { Project } from "../../../cli/shared/project/project";
 import { validateFile } from "../../../cli/commands/validate/validateFile";
 import { specSchema } from "../../../config/schema/spec";

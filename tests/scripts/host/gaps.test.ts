@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { findGaps, merged, type Site } from "../../../cli/shared/gaps/gaps";
 import { gapLines } from "../../../cli/shared/gaps/ofPlan";
-import { Unreachable } from "../../../cli/shared/terminal/failure";
+import { Failure } from "../../../config/failure";
 import { programOf } from "../../../components/programs/bundle";
 import { assignments } from "../../../components/text/assignments";
 import { makeRegistryCertificates } from "../../../lab/mirror/privateRegistry";
@@ -99,7 +99,8 @@ afterAll(() => {
 const readRoute = async (host: string, _: string, parameters: any): Promise<string> => {
   const { QUESTION, ITEMS } = parameters;
   questions.push(`${host} ${QUESTION}`);
-  if (says[host] === "down") throw new Unreachable(`${host}: cannot connect by SSH: timed out`);
+  if (says[host] === "down")
+    throw new Failure("cannot connect by SSH: timed out", { host, code: "unreachable" });
   if (QUESTION === "host") return `${says[host] ?? ""}\narchitecture amd64`;
   if (QUESTION !== "http") return "";
   const local = ITEMS.replaceAll(/^https:\/\/(?!127\.0\.0\.1:)[^/]+/gm, `https://${closed}`);

@@ -10,8 +10,8 @@ import { addressIn } from "../../../../config/schema/values";
 import { certificatesIn } from "../../../../config/sources/pem";
 import { valueAt, type Tree } from "../../../../config/tree";
 import { sectionsIn } from "../../../shared/hosts/sections";
+import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
-import type { Report } from "./findings";
 import { filled } from "./settings";
 import type { Component } from "./staticPod";
 

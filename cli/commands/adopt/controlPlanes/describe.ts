@@ -2,11 +2,11 @@ import type { KubeadmCluster } from "../../../../components/render/kubernetes/ku
 import { merge } from "../../../../components/text/merge";
 import { valueAt, type Tree } from "../../../../config/tree";
 import type { Describer, Description } from "../description";
+import { Findings, type Report } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { certificateNameSettings, reportRenewals } from "./certificates";
 import { encryptionKeys } from "./encryption";
 import { moveFiles, reportMovedFiles, StackFiles } from "./files";
-import { Findings, type Report } from "./findings";
 import { imageSettings, withRenderedImage } from "./images";
 import { intentOf, withDerivedProbes } from "./intent";
 import { readPlanes, type Plane, type Planes } from "./planes";

@@ -9,7 +9,7 @@ import {
   encryptionFile,
 } from "../../../../config/sources/controlPlaneFiles";
 import { encryptionKeyFile, encryptionKeyIn } from "../../../../config/sources/encryptionKey";
-import type { Report } from "./findings";
+import type { Report } from "../findings";
 import { flagOf, type StaticPod } from "./staticPod";
 
 /**

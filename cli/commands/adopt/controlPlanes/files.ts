@@ -5,8 +5,8 @@ import {
   controlPlaneFilesPath,
   encryptionFile,
 } from "../../../../config/sources/controlPlaneFiles";
+import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
-import type { Report } from "./findings";
 import type { Intent } from "./intent";
 import { filesInFlag, filesInText, pathsIn, type Mention } from "./namedFiles";
 import { isPublicFile } from "./secrets";

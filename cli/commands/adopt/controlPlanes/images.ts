@@ -2,7 +2,7 @@ import { coerce } from "semver";
 
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import type { Tree } from "../../../../config/tree";
-import type { Report } from "./findings";
+import type { Report } from "../findings";
 import { changed, type Intent } from "./intent";
 import { containerOf, type StaticPod } from "./staticPod";
 

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 
 import { merge } from "../../../../components/text/merge";
 import type { Tree } from "../../../../config/tree";
+import type { Report } from "../findings";
 import { editRecord, joinControlPlane, removeNode } from "../fixes";
-import type { Report } from "./findings";
 import {
   containerOf,
   flagOf,

@@ -2,13 +2,13 @@ import { minor, valid } from "semver";
 
 import type { KubeadmCluster } from "../../../../components/render/kubernetes/kubeadmCluster";
 import { staticPods } from "../../../../config/facts/ownSettings";
+import { asFailure, failureText } from "../../../../config/failure";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
-import { Failure, Unreachable } from "../../../shared/terminal/failure";
+import type { Findings, Report } from "../findings";
 import { installCommand } from "../fixes";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { isStacked } from "../record";
 import { certificatesOf, type Certified } from "./certificates";
-import type { Findings, Report } from "./findings";
 import { frameOf, Renderer, type Rendering } from "./rendering";
 import { runningManifests, type Manifest } from "./running";
 import { flagOf, type Component } from "./staticPod";
@@ -68,8 +68,9 @@ async function readPlane(
   const fix = `run \`${installCommand(version, "kubeadm")}\` there`;
   const renderer = new Renderer(host, frame);
   const plain = await renderer.render({}).catch((error: unknown) => {
-    if (!(error instanceof Failure) || error instanceof Unreachable) throw error;
-    report("obstacle", error.message.replace(`${host.name}: `, ""), `correct that, or ${fix}`);
+    const failure = asFailure(error);
+    if (failure.isUnreachable) throw failure;
+    report("obstacle", failureText(failure.problem, failure.fix), `correct that, or ${fix}`);
   });
   if (plain === undefined) return undefined;
   const installed = plain.kubeadmVersion;

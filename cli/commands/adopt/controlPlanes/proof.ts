@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import { staticPods } from "../../../../config/facts/ownSettings";
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
-import type { Report } from "./findings";
+import type { Report } from "../findings";
 import type { Intent } from "./intent";
 import type { Rendering } from "./rendering";
 import type { Manifest } from "./running";

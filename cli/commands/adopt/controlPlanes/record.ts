@@ -7,9 +7,9 @@ import { secondsOf } from "../../../../config/schema/fragments/scalars";
 import { kubernetes } from "../../../../config/schema/kubernetes";
 import type { Spec } from "../../../../config/schema/spec";
 import { isTree, valueAt, without, type Tree } from "../../../../config/tree";
+import type { Report } from "../findings";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
-import type { Report } from "./findings";
 import { containerOf, hostMountsOf, treeAt, type StaticPod } from "./staticPod";
 
 type Certificates = Spec["kubernetes"]["certificates"];

@@ -3,12 +3,12 @@ import type { KubeadmCluster } from "../../../../components/render/kubernetes/ku
 import { podPatches } from "../../../../components/render/kubernetes/ownSettings";
 import { specOfHost, type OwnSettings } from "../../../../config/facts/ownSettings";
 import { kubeadmApi, kubeadmValidityHours } from "../../../../config/facts/versions";
+import { Failure } from "../../../../config/failure";
 import { readKubernetes } from "../../../../config/schema/fragments/fragments";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
 import { network } from "../../../../config/schema/network";
 import type { Tree } from "../../../../config/tree";
 import { sectionsIn } from "../../../shared/hosts/sections";
-import { Failure } from "../../../shared/terminal/failure";
 import { ipv4SubnetIn, ipv6AddressIn, ipv6SubnetIn, isDualStack } from "../dualStack";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { endpointIn, textAt } from "../record";

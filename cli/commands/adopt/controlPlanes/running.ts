@@ -2,8 +2,8 @@ import { posix } from "node:path";
 
 import { manifestsFolder } from "../../../../config/facts/staticPods";
 import { valueAt } from "../../../../config/tree";
+import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
-import type { Report } from "./findings";
 import { podIn, staticPodIn, type Component, type StaticPod } from "./staticPod";
 
 /** A static pod with the text of its manifest. */

@@ -1,7 +1,7 @@
 import { isTree } from "../../../../config/tree";
 import { redactor } from "../../../shared/secrets/redact";
+import type { Report } from "../findings";
 import type { Edit } from "./edits";
-import type { Report } from "./findings";
 import type { Extra, PodEdit } from "./settings";
 
 const redact = redactor([]);

@@ -2,8 +2,8 @@ import { posix } from "node:path";
 
 import { controlPlaneFilesPath } from "../../../../config/sources/controlPlaneFiles";
 import { valueAt } from "../../../../config/tree";
+import type { Report } from "../findings";
 import type { Moved } from "./files";
-import type { Report } from "./findings";
 import { changed, type Intent } from "./intent";
 import { pathsIn } from "./namedFiles";
 import {

@@ -2,11 +2,12 @@
 import type { X509Certificate } from "node:crypto";
 import { posix } from "node:path";
 
+import { Failure } from "../../../../config/failure";
 import { certificatesIn, privateKeyIn, privateKeyText } from "../../../../config/sources/pem";
 import { forAll } from "../../../shared/hosts/pool";
 import { readUsersFile } from "../../../shared/setup/usersFile";
-import { Failure } from "../../../shared/terminal/failure";
 import type { Description, Finding } from "../description";
+import { loss } from "../findings";
 import type { Client } from "./clients";
 import type { Member } from "./member";
 import { pathIn } from "./service";
@@ -48,12 +49,13 @@ export async function describeAuthority(
       : givenKey(authority, keyFile);
   const findings = members
     .filter(({ trusted }) => trusted.flat().some((one) => !isSame(one, authority)))
-    .map(({ host }): Finding => ({
-      kind: "loss",
-      hosts: [host.name],
-      what: "etcd accepts the clients of further CAs, and will only accept those of its own",
-      fix: "give these clients certificates of etcd's own CA",
-    }));
+    .map(({ host }): Finding =>
+      loss(
+        "etcd accepts the clients of further CAs, and will only accept those of its own",
+        "give these clients certificates of etcd's own CA",
+        [host.name],
+      ),
+    );
   return {
     secrets: { pki: { "etcd/ca.crt": authority.toString(), "etcd/ca.key": key } },
     findings,
@@ -86,9 +88,9 @@ function givenKey(authority: X509Certificate, file: string): string {
     "mistake" in parsed
       ? parsed.mistake.split("; ")
       : [`is not the key of etcd's CA, ${authority.subject.replaceAll("\n", ", ")}`];
-  throw new Failure(
-    `--etcd-ca-key: ${file} ${mistake}\n  fix: name the CA's key, in PEM and without a passphrase`,
-  );
+  throw new Failure(`--etcd-ca-key: ${file} ${mistake}`, {
+    fix: "name the CA's key, in PEM and without a passphrase",
+  });
 }
 
 /** Looks for the names that openssl's and cfssl's guides give it, beside each copy of the certificate. */

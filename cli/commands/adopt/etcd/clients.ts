@@ -1,9 +1,9 @@
 // How the API servers use an external etcd.
 import { isIPv4 } from "node:net";
 
+import { Failure } from "../../../../config/failure";
 import { httpsAddress } from "../../../../config/schema/values";
 import { forAll } from "../../../shared/hosts/pool";
-import { Failure } from "../../../shared/terminal/failure";
 import { flagOf, onHost, staticPodIn } from "../controlPlanes/staticPod";
 import type { FoundHost } from "../foundCluster";
 
@@ -37,16 +37,17 @@ async function readClient(host: FoundHost): Promise<Client> {
   const fits = (url: string): boolean => httpsAddress.safeParse(url).success;
   if (pod === undefined || endpoints.length === 0 || !endpoints.every(fits)) {
     throw new Failure(
-      `${host.name}: the API server's --etcd-servers are not all like https://HOST:PORT, with an IPv4 address or a name\n  fix: let etcd serve TLS at such addresses, and put them into ${manifest}`,
+      `${host.name}: the API server's --etcd-servers are not all like https://HOST:PORT, with an IPv4 address or a name`,
+      `let etcd serve TLS at such addresses, and put them into ${manifest}`,
     );
   }
   const read = async (flag: string): Promise<HostFile> => {
     const path = onHost(pod, flagOf(pod, flag) ?? "")?.path ?? "";
     const text = (await host.readFiles([path])).get(path);
     if (text !== undefined) return { path, text };
-    throw new Failure(
-      `${host.name}: the API server has no file of the host as its --${flag}\n  fix: give it etcd's CA, and a client certificate with its key, in ${manifest}`,
-    );
+    throw new Failure(`${host.name}: the API server has no file of the host as its --${flag}`, {
+      fix: `give it etcd's CA, and a client certificate with its key, in ${manifest}`,
+    });
   };
   const [authorities, certificate, key] = await Promise.all([
     read("etcd-cafile"),

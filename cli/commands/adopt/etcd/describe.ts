@@ -3,11 +3,11 @@ import { z } from "zod";
 import { etcdReleases } from "../../../../components/render/hosts/packages";
 import { etcdPorts } from "../../../../config/facts/ports";
 import { etcdAccessFiles, externalEtcdFiles } from "../../../../config/facts/topology";
+import { Failure } from "../../../../config/failure";
 import type { Tree } from "../../../../config/tree";
 import type { Overrides } from "../../../shared/setup/overrides";
-import { Failure } from "../../../shared/terminal/failure";
 import type { Description, Finding } from "../description";
-import { obstacle, obstacleOf } from "../findings";
+import { obstacle, obstacleOf, restart } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { isStacked } from "../record";
 import { describeAuthority } from "./authority";
@@ -39,9 +39,9 @@ export async function describeEtcd(
   const wanted = choices.overrides.get("etcd.topology", z.string());
   const isLeftAlone = isStacked(cluster.configuration) || wanted === "existing";
   if (isLeftAlone && choices.caKeyFile !== undefined) {
-    throw new Failure(
-      "--etcd-ca-key is only for an external etcd that kubeadm-ha is to manage\n  fix: leave it out",
-    );
+    throw new Failure("--etcd-ca-key is only for an external etcd that kubeadm-ha is to manage", {
+      fix: "leave it out",
+    });
   }
   if (isStacked(cluster.configuration)) return { settings: {}, findings: [] };
   const clients = await readClients(cluster.controlPlanes);
@@ -51,13 +51,13 @@ export async function describeEtcd(
   } catch (error) {
     if (!(error instanceof Unmanageable)) {
       const { what, fix } = obstacleOf(error);
-      throw new Failure(`etcd cannot be taken over: ${what}\n  fix: ${fix}; or ${keepIt}`);
+      throw new Failure(`etcd cannot be taken over: ${what}`, `${fix}; or ${keepIt}`);
     }
     const why = `because kubeadm-ha cannot manage it:${error.reasons.map((one) => `\n- ${one}`).join("")}`;
     if (wanted !== undefined || choices.overrides.has("etcd")) {
-      throw new Failure(
-        `etcd cannot be taken over, ${why}\n  fix: change that, or ${keepIt}, and without other settings of etcd`,
-      );
+      throw new Failure(`etcd cannot be taken over, ${why}`, {
+        fix: `change that, or ${keepIt}, and without other settings of etcd`,
+      });
     }
     const fix =
       "if kubeadm-ha is to manage it, change that and run this command again; etcd.topology cannot change after `pulumi up`";
@@ -78,7 +78,6 @@ async function asOurs(
   const endpoints = hosts.map(({ address }) => `https://${address}:${etcdPorts.clients}`).sort();
   const download = `curl -fLo etcd-SHA256SUMS ${etcdReleases}/v${version}/SHA256SUMS`;
   const checksums = obstacle(
-    [],
     `kubeadm-ha installs etcd ${version} from its release, and needs that release's checksums`,
     `run \`${download}\`, and add --set etcd.checksumsFile=etcd-SHA256SUMS; or ${keepIt}`,
   );
@@ -88,11 +87,10 @@ async function asOurs(
     findings: [
       ...(overrides.has("etcd.checksumsFile") ? [] : [checksums]),
       ...[...authority.findings, ...findings],
-      {
-        kind: "restart",
-        hosts: hosts.map(({ name }) => name),
-        what: `etcd, as our service${pause}`,
-      },
+      restart(
+        `etcd, as our service${pause}`,
+        hosts.map(({ name }) => name),
+      ),
       ...members.flatMap(changesOf),
       ...restartsOf(clients, endpoints),
       note(
@@ -167,11 +165,12 @@ function restartsOf(clients: readonly Client[], endpoints: readonly string[]): F
         [...one.endpoints, one.authorities.path, one.certificate.path, one.key.path].join(" ") !==
         wanted,
     )
-    .map(({ host }) => ({
-      kind: "restart",
-      hosts: [host.name],
-      what: `kube-apiserver, to reach etcd at ${endpoints.join(", ")} with the files at kubeadm's paths`,
-    }));
+    .map(({ host }) =>
+      restart(
+        `kube-apiserver, to reach etcd at ${endpoints.join(", ")} with the files at kubeadm's paths`,
+        [host.name],
+      ),
+    );
 }
 
 function note(hosts: readonly string[], what: string): Finding {

@@ -3,9 +3,9 @@ import { lt } from "semver";
 
 import { badEtcdRelease, lowestEtcdVersion } from "../../../../config/facts/etcdReleases";
 import { etcdPorts } from "../../../../config/facts/ports";
+import { Failure } from "../../../../config/failure";
 import { machineAddress } from "../../../../config/schema/values";
 import { sectionsIn } from "../../../shared/hosts/sections";
-import { Failure } from "../../../shared/terminal/failure";
 import { obstacleOf } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { addressesBehind, endpointsOf, type Client } from "./clients";
@@ -82,7 +82,7 @@ async function readMembers(
       const { what, fix } = obstacleOf(error);
       const other =
         "for another login, name the member by its address: --ssh ADDRESS=[USER@]HOST[:PORT]";
-      throw new Failure(`${what}\n  fix: ${fix}; ${other}`);
+      throw new Failure(what, `${fix}; ${other}`);
     });
   const results = await Promise.allSettled(hosts.map(readMember));
   refuseFor(
@@ -116,9 +116,9 @@ async function ask({ host, service }: Member): Promise<ReadonlyMap<string, strin
       `${host.name} does not use one CA for its clients, its peers and itself`,
   ]);
   if (!status.includes("Status: false")) {
-    throw new Failure(
-      `${host.name}: etcd does not answer: ${status.trim().split("\n").at(-1)}\n  fix: make all its members healthy`,
-    );
+    throw new Failure(`${host.name}: etcd does not answer: ${status.trim().split("\n").at(-1)}`, {
+      fix: "make all its members healthy",
+    });
   }
   return answers;
 }
@@ -149,9 +149,9 @@ function healthyVersions(
     ...(answers.get("alarms")?.match(/alarm:\w+/g) ?? []).map((one) => `it has the ${one}`),
   ];
   if (faults.length === 0) return [...new Set(entries.map(versionOf))];
-  throw new Failure(
-    `etcd is not healthy: ${[...new Set(faults)].join(", ")}\n  fix: repair that; the members must also reach each other's port ${etcdPorts.clients}`,
-  );
+  throw new Failure(`etcd is not healthy: ${[...new Set(faults)].join(", ")}`, {
+    fix: `repair that; the members must also reach each other's port ${etcdPorts.clients}`,
+  });
 }
 
 function versionReasons(versions: readonly string[], kubernetes: string): string[] {

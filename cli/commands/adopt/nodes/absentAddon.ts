@@ -1,7 +1,7 @@
 import { kubeadmApi } from "../../../../config/facts/versions";
 import type { Description } from "../description";
+import { note } from "../findings";
 import type { FoundCluster } from "../foundCluster";
-import { about, note } from "./remarks";
 
 /** kubeadm's add-ons, by their keys in its ClusterConfiguration. */
 const names = { proxy: "kube-proxy", dns: "CoreDNS" };
@@ -15,5 +15,5 @@ export function describeAbsent(addon: keyof typeof names, { version }: FoundClus
     `the cluster stays without kubeadm's ${names[addon]}`,
     `from Kubernetes 1.31 on, say so with kubernetes.cluster.${addon}.disabled`,
   );
-  return { settings: {}, findings: about([], [remark]) };
+  return { settings: {}, findings: [remark] };
 }

@@ -1,5 +1,5 @@
 import type { Finding } from "../description";
-import { obstacle, unchecked } from "../findings";
+import { note, obstacle, unchecked } from "../findings";
 import type { FoundHost } from "../foundCluster";
 
 const subject = "whether the API accepts kubeadm-ha's test pods";
@@ -17,18 +17,15 @@ export async function admissionFindings(host: FoundHost, image: string): Promise
   if (result === "") return [];
   if (result === "refused") {
     return [
-      {
-        kind: "note",
-        hosts: [],
-        what: `admission refuses kubeadm-ha's test pods, so no run will check that pods start and have a network: ${said}`,
-        fix: "let that policy leave out what has the label app.kubernetes.io/name=kubeadm-ha-verify in kube-system",
-      },
+      note(
+        `admission refuses kubeadm-ha's test pods, so no run will check that pods start and have a network: ${said}`,
+        "let that policy leave out what has the label app.kubernetes.io/name=kubeadm-ha-verify in kube-system",
+      ),
     ];
   }
   if (!said.includes("failed calling webhook")) return [unchecked(subject, said.slice(0, 300))];
   return [
     obstacle(
-      [],
       `a webhook that must admit kubeadm-ha's test pods does not answer: ${said.slice(0, 600)}`,
       "find it with `kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations`; repair it, or exempt the namespace kube-system in its namespaceSelector with `kubectl edit`",
     ),

@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 
 import { mirror } from "../../../../config/schema/mirror";
 import type { Description } from "../description";
+import { about, note } from "../findings";
 import { filesIn, linesOf, type Inventory } from "./inventory";
-import { about, note } from "./remarks";
 
 const keyFile = "apt-mirror.asc";
 

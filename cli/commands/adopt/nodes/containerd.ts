@@ -7,12 +7,13 @@ import {
   sandboxImagePlaceholder,
 } from "../../../../components/render/kubernetes/containerd";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import type { Finding } from "../description";
+import { loss, naming, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { readDump, tomlTree, type Dump } from "./containerdDump";
 import { filesIn, linesOf, type Inventory } from "./inventory";
-import { isAmong, isAt, isZero, pathOf, treeOf, type Leaf } from "./leaves";
-import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+import { isAmong, isAt, isZero, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
 
 const file = "/etc/containerd/config.toml";
 const dropIns = "/etc/containerd/conf.d";
@@ -84,7 +85,7 @@ export async function dropInObstacles(
   inventory: Inventory,
   leaves: readonly Leaf[],
   cluster: FoundCluster,
-): Promise<Remark[]> {
+): Promise<Finding[]> {
   if (filesIn(inventory, dropIns).length === 0) return [];
   const rendered = (config: typeof containerdConfig): string =>
     config(treeOf(leaves)).replace(sandboxImagePlaceholder, () => pauseImageOf(cluster));
@@ -178,13 +179,13 @@ function folderOf(
   };
 }
 
-function serviceRemarks(inventory: Inventory, now: Dump): Remark[] {
+function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
   const [, ...args] = linesOf(inventory.part("containerd-command"));
   const drivers = inventory.facts("driver");
   const isSystemd =
     valueIn(now.cri, driver) === true && (drivers.length === 0 || drivers.includes("systemd"));
   const [, other = file] = /(?:^| )--?(?:c|config)[ =](\S+)/.exec(args.join(" ")) ?? [];
-  const checks: readonly (readonly [boolean, Remark])[] = [
+  const checks: readonly (readonly [boolean, Finding])[] = [
     [
       !isSystemd,
       obstacle(
@@ -216,7 +217,7 @@ function serviceRemarks(inventory: Inventory, now: Dump): Remark[] {
   return checks.flatMap(([holds, remark]) => (holds ? [remark] : []));
 }
 
-function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): Remark[] {
+function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): Finding[] {
   const asleep = kept.filter((leaf) => !isAmong(leaf, [...now.cri, ...now.others]));
   return [
     ...naming(filesIn(inventory, dropIns), (list) =>
@@ -232,7 +233,7 @@ function dropInRemarks(inventory: Inventory, now: Dump, kept: readonly Leaf[]): 
 }
 
 /** About the settings outside the CRI's section, of which the preparation only keeps `root`. */
-function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Remark[] {
+function otherRemarks(inventory: Inventory, leaves: readonly Leaf[]): Finding[] {
   const root = tomlTree(inventory.files.get(file) ?? "")?.["root"];
   const isRoot = (leaf: Leaf): boolean => isAmong(leaf, [{ keys: ["root"], value: root }]);
   // Debian's file has it. Only `ctr install` puts anything there.

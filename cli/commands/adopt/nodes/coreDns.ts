@@ -1,11 +1,11 @@
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { kubeadmApi } from "../../../../config/facts/versions";
 import { listAt, valueAt, type Tree } from "../../../../config/tree";
-import type { Description } from "../description";
+import type { Description, Finding } from "../description";
+import { loss, note, restart } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import { describeAbsent } from "./absentAddon";
-import { about, loss, note, type Remark } from "./remarks";
 
 /** The step `addons` leaves CoreDNS and its Corefile alone as long as it has the image that kubeadm wants. */
 export async function describeCoreDns(cluster: FoundCluster): Promise<Description> {
@@ -29,12 +29,10 @@ export async function describeCoreDns(cluster: FoundCluster): Promise<Descriptio
   );
   return {
     settings: isSet ? { kubernetes: { cluster: { dns } } } : {},
-    findings: about(
-      [],
+    findings:
       dns === undefined
-        ? [replaced, { kind: "restart", what: "CoreDNS, one pod after the other" }]
+        ? [replaced, restart("CoreDNS, one pod after the other")]
         : [...("imageTag" in dns ? [pinned] : []), ...(await spreading(cluster))],
-    ),
   };
 }
 
@@ -55,13 +53,13 @@ function settingsFor(
 }
 
 /** See `spread_coredns` in components/scripts/cluster/steps/reconcile-members.sh. */
-async function spreading(cluster: FoundCluster): Promise<Remark[]> {
+async function spreading(cluster: FoundCluster): Promise<Finding[]> {
   const pods = await cluster.get(
     "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns",
   );
   const nodes = listAt(pods, "items").flatMap((pod) => textAt(pod, "spec.nodeName") || []);
   const hasOthers = cluster.controlPlanes.length + cluster.workers.length > 1;
   return hasOthers && nodes.length > 1 && new Set(nodes).size === 1
-    ? [{ kind: "restart", what: `one pod of CoreDNS, because all of them are on ${nodes[0]}` }]
+    ? [restart(`one pod of CoreDNS, because all of them are on ${nodes[0]}`)]
     : [];
 }

@@ -2,9 +2,9 @@ import { minor } from "semver";
 
 import { listAt, type Tree } from "../../../../config/tree";
 import { forAll } from "../../../shared/hosts/pool";
-import type { Describer, Description } from "../description";
+import type { Describer, Description, Finding } from "../description";
 import { isDualStack } from "../dualStack";
-import { merged } from "../findings";
+import { about, merged, naming, note, restart } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { admissionFindings } from "./admission";
 import { describeAptSources } from "./aptSources";
@@ -20,7 +20,6 @@ import { readMetadata } from "./metadata";
 import { describePackages } from "./packages";
 import { accepted, type Accepted } from "./refused";
 import { describeRegistries } from "./registries";
-import { about, naming, note, type Remark } from "./remarks";
 import { withoutRuntimeSpec } from "./runtimeSpec";
 import { preparationRemarks, systemRemarks } from "./system";
 
@@ -43,7 +42,7 @@ interface ReadNode extends Readonly<Record<Key, Accepted>> {
   readonly inventory: Inventory;
   readonly containerd: Containerd & { readonly openFiles?: number };
   readonly metadata: Tree;
-  readonly remarks: readonly Remark[];
+  readonly remarks: readonly Finding[];
 }
 
 /** Describes the kubelets, containerd, their packages, the Nodes, kube-proxy and CoreDNS. */
@@ -53,10 +52,7 @@ export const describeNodes: Describer = async (cluster) => {
   const keepsV1 =
     minor(cluster.version) >= 35 && inventories.some((one) => one.facts("cgroup").includes("v1"));
   const nodes = await forAll(inventories, (one) => readNode(one, cluster, keepsV1));
-  const restart: Remark = {
-    kind: "restart",
-    what: "the kubelet and containerd, one node after the other; containers keep running",
-  };
+  const services = "the kubelet and containerd, one node after the other; containers keep running";
   const addons = [await describeKubeProxy(cluster), await describeCoreDns(cluster)];
   const ofAddons = addons.map(({ settings }) => settings);
   const [first] = nodes;
@@ -65,11 +61,11 @@ export const describeNodes: Describer = async (cluster) => {
     {
       settings: keepsV1 ? { kubernetes: { ignorePreflightErrors: ["SystemVerification"] } } : {},
       findings: [
-        ...about(
+        restart(
+          services,
           hosts.map(({ name }) => name),
-          [restart],
         ),
-        ...about([], preparationRemarks),
+        ...preparationRemarks,
         ...nodes.flatMap(({ inventory, containerd }) =>
           about([inventory.host.name], imageRemarks(inventory, containerd, cluster, ofAddons)),
         ),
@@ -121,7 +117,7 @@ async function readNode(
 }
 
 /** About settings that are not enough for a machine that replaces this one. */
-function machineRemarks(leaves: readonly Leaf[]): Remark[] {
+function machineRemarks(leaves: readonly Leaf[]): Finding[] {
   const paths = leaves.flatMap(({ value }) =>
     typeof value === "string" && /^\/./.test(value) && value !== "/etc/resolv.conf" ? [value] : [],
   );

@@ -1,11 +1,12 @@
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { valueAt, type Tree } from "../../../../config/tree";
+import type { Finding } from "../description";
+import { naming, note, obstacle } from "../findings";
 import type { FoundCluster } from "../foundCluster";
 import { isStacked } from "../record";
 import type { Containerd } from "./containerd";
 import { linesOf, type Inventory } from "./inventory";
 import { pathOf } from "./leaves";
-import { naming, note, obstacle, type Remark } from "./remarks";
 
 /**
  * The preparation pulls kubeadm's missing images with ctr, which lacks some of the kubelet's ways to a registry.
@@ -17,7 +18,7 @@ export function imageRemarks(
   containerd: Containerd,
   cluster: FoundCluster,
   addons: readonly Tree[],
-): Remark[] {
+): Finding[] {
   const [proxies, logins] = [inventory.facts("proxy"), inventory.facts("logins")];
   const unused = [
     ...(proxies.includes("containerd") && !proxies.includes("host")

@@ -3,7 +3,8 @@ import { minor } from "semver";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
 import { apiServerPort } from "../../../../config/facts/ports";
 import { isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
-import type { Description } from "../description";
+import type { Description, Finding } from "../description";
+import { loss, naming, obstacle, restart } from "../findings";
 import { editRecord } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
@@ -11,7 +12,6 @@ import { describeAbsent } from "./absentAddon";
 import { editsOf } from "./kubeProxyPod";
 import { isAmong, isAt, isZero, leavesOf, pathOf, treeOf, type Leaf } from "./leaves";
 import { accepted } from "./refused";
-import { about, loss, naming, obstacle, type Remark } from "./remarks";
 import { yamlTree } from "./yamlTree";
 
 /** The settings for which 0 or false is not the same as no value. */
@@ -27,7 +27,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
       "kube-proxy runs, although the ConfigMap kubeadm-config has proxy.disabled",
       `if it is kubeadm's, remove that key with ${editRecord}; otherwise give your DaemonSet another name`,
     );
-    return { settings: {}, findings: about([], [disabled]) };
+    return { settings: {}, findings: [disabled] };
   }
   const map = await cluster.get("/api/v1/namespaces/kube-system/configmaps/kube-proxy");
   const data = isTree(map?.["data"]) ? map["data"] : {};
@@ -37,7 +37,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
       "kube-proxy is not kubeadm's: the ConfigMap kube-proxy has no config.conf in YAML",
       "install kubeadm's (kubeadm init phase addon kube-proxy), or give your DaemonSet another name",
     );
-    return { settings: {}, findings: about([], [foreign]) };
+    return { settings: {}, findings: [foreign] };
   }
   const usual = leavesOf(kubeadmDefaults(cluster));
   const own = leavesOf(found).filter((leaf) => !isUnset(leaf) && !isAmong(leaf, usual));
@@ -62,10 +62,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
     podSubnet !== "" && isZero(found["clusterCIDR"])
       ? `because it gets the clusterCIDR ${podSubnet}`
       : "if kubeadm writes its edited objects differently";
-  const restart: Remark = {
-    kind: "restart",
-    what: `kube-proxy, ${reason}; its rules stay in the meantime`,
-  };
+  const restarted = restart(`kube-proxy, ${reason}; its rules stay in the meantime`);
   const isEdited = losses.length > 0 || [map, daemons].some(hasOtherAuthor);
   return {
     settings: {
@@ -74,7 +71,7 @@ export async function describeKubeProxy(cluster: FoundCluster): Promise<Descript
         ...(unknown.length > 0 && { allowUnknownKeys: unknown }),
       },
     },
-    findings: about([], [...losses, ...(isEdited ? [restart] : [])]),
+    findings: [...losses, ...(isEdited ? [restarted] : [])],
   };
 }
 
@@ -95,7 +92,7 @@ function isUnset(leaf: Leaf): boolean {
   return isZero(leaf.value) && !optional.test(pathOf(leaf)) && !isAt(leaf, "featureGates");
 }
 
-function mapLosses({ configuration }: FoundCluster, data: Tree, found: Tree): Remark[] {
+function mapLosses({ configuration }: FoundCluster, data: Tree, found: Tree): Finding[] {
   const kubeconfig = yamlTree(String(data["kubeconfig.conf"]));
   const server = textAt(listAt(kubeconfig, "clusters")[0], "cluster.server");
   const endpoint = textAt(configuration, "controlPlaneEndpoint");

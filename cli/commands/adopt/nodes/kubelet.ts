@@ -1,14 +1,15 @@
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { addressIn, cidr } from "../../../../config/schema/values";
 import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import type { Finding } from "../description";
 import { ipv4SubnetIn } from "../dualStack";
+import { loss, naming, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
 import type { FoundCluster } from "../foundCluster";
 import { textAt } from "../record";
 import type { Inventory } from "./inventory";
 import { argumentsOf, thresholdArguments } from "./kubeletArguments";
-import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf } from "./leaves";
-import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+import { isAmong, isAt, isZero, leavesOf, pathOf, type Leaf, type Reading } from "./leaves";
 import { yamlTree } from "./yamlTree";
 
 const file = "/var/lib/kubelet/config.yaml";
@@ -103,7 +104,7 @@ function thresholds(args: ReadonlyMap<string, string>): Tree {
   return { ...tree, ...emptied(tree) };
 }
 
-function obstacles(found: Tree, args: ReadonlyMap<string, string>): Remark[] {
+function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const driver = args.get("cgroup-driver") ?? textAt(found, "cgroupDriver");
   const socket =
     args.get("container-runtime-endpoint") ?? textAt(found, "containerRuntimeEndpoint");
@@ -140,7 +141,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Remark[] {
   ];
 }
 
-function remarks(found: Tree, args: ReadonlyMap<string, string>): Remark[] {
+function remarks(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
   const forSwap = [
     ...(found["failSwapOn"] === false || args.has("fail-swap-on") ? ["failSwapOn"] : []),
     ...(textAt(found, "memorySwap.swapBehavior") === "" ? [] : ["memorySwap"]),

@@ -1,11 +1,13 @@
 import { canonicalList } from "../../../../config/schema/ipv6";
 import { kubernetes } from "../../../../config/schema/kubernetes";
 import { listAt } from "../../../../config/tree";
+import type { Finding } from "../description";
 import { ipv6AddressIn } from "../dualStack";
+import { loss, naming, note, obstacle } from "../findings";
 import { setKubeletArgument } from "../fixes";
 import { textAt } from "../record";
 import { linesOf, type Inventory } from "./inventory";
-import { loss, naming, note, obstacle, type Reading, type Remark } from "./remarks";
+import type { Reading } from "./leaves";
 
 const kubeadmFile = "/var/lib/kubelet/kubeadm-flags.env";
 const usersFile = "/etc/default/kubelet";
@@ -76,7 +78,7 @@ export function readKubeletArguments(inventory: Inventory, isDualStack = false):
   };
 }
 
-function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Remark[] {
+function obstacles(inventory: Inventory, all: ReadonlyMap<string, string>): Finding[] {
   if (running(inventory).size === 0) {
     return [obstacle("the kubelet does not run as the service kubelet", "systemctl start kubelet")];
   }
@@ -120,7 +122,7 @@ function addressRemarks(
   { host }: Inventory,
   all: ReadonlyMap<string, string>,
   families: number,
-): Remark[] {
+): Finding[] {
   const internal = listAt(host.node, "status.addresses").filter(
     (one) => textAt(one, "type") === "InternalIP",
   );
@@ -135,7 +137,7 @@ function addressRemarks(
 }
 
 /** About files that were edited after the kubelet's last start. */
-function pendingRemarks(inventory: Inventory): Remark[] {
+function pendingRemarks(inventory: Inventory): Finding[] {
   const now = running(inventory);
   const waiting = [...argumentsIn(inventory, kubeadmFile, usersFile).keys()].filter(
     (name) => now.size > 0 && !now.has(name),
@@ -145,7 +147,7 @@ function pendingRemarks(inventory: Inventory): Remark[] {
   );
 }
 
-function variableRemarks(inventory: Inventory, isReplaced: boolean): Remark[] {
+function variableRemarks(inventory: Inventory, isReplaced: boolean): Finding[] {
   const names = [...variablesIn(inventory, usersFile).keys()];
   const fix = "move them to a drop-in of the service kubelet: systemctl edit kubelet";
   return naming(

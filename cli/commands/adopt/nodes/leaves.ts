@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { isTree, type Tree } from "../../../../config/tree";
+import type { Finding } from "../description";
 
 /** One setting. Its keys may have dots, as `memory.available` does. A list is a single value. */
 export interface Leaf {
@@ -54,4 +55,10 @@ export function isZero(value: unknown): boolean {
 /** The settings that all of these lists have. */
 export function commonOf([first = [], ...others]: readonly (readonly Leaf[])[]): Leaf[] {
   return first.filter((leaf) => others.every((leaves) => isAmong(leaf, leaves)));
+}
+
+/** The settings of one program, and what the user has to know about them. */
+export interface Reading {
+  readonly leaves: readonly Leaf[];
+  readonly remarks: readonly Finding[];
 }

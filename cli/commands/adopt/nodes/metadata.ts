@@ -1,8 +1,9 @@
 import { zoneLabel } from "../../../../config/facts/pools";
 import { asTree, listAt, valueAt, type Tree } from "../../../../config/tree";
+import type { Finding } from "../description";
+import { naming, note } from "../findings";
 import type { FoundNode } from "../foundCluster";
 import { textAt } from "../record";
-import { naming, note, type Remark } from "./remarks";
 
 const role = "node-role.kubernetes.io/control-plane";
 const excluding = "node.kubernetes.io/exclude-from-external-load-balancers";
@@ -18,7 +19,7 @@ const ofStates =
   /^(node\.kubernetes\.io|node\.cloudprovider\.kubernetes\.io|node\.cilium\.io|node\.cluster\.x-k8s\.io|karpenter\.sh|weave\.works)\/|ClusterAutoscaler$|not-ready$/;
 
 /** The keys of a node's entry that give a new machine this Node's labels and taints. */
-export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly Remark[] } {
+export function readMetadata(host: FoundNode): { entry: Tree; remarks: readonly Finding[] } {
   const { node } = host;
   const isControlPlane = host.role === "control-plane";
   const allTaints = listAt(node, "spec.taints").map((taint) => ({

@@ -1,9 +1,9 @@
 import { basename } from "node:path/posix";
 
-import type { Description } from "../description";
+import type { Description, Finding } from "../description";
+import { about, naming, note, obstacle } from "../findings";
 import { converting, whileDrained } from "../fixes";
 import { linesOf, type Inventory } from "./inventory";
-import { about, naming, note, obstacle, type Remark } from "./remarks";
 
 const runtimes = ["containerd", "containerd.io"];
 
@@ -25,7 +25,7 @@ export function describePackages(nodes: readonly Inventory[]): Description {
   };
 }
 
-function remarksOf(node: Inventory): Remark[] {
+function remarksOf(node: Inventory): Finding[] {
   const packages = node.facts("package").map((name) => name.replace(/\.io$/, ""));
   const running = ["kubelet", "containerd"].flatMap((name) =>
     linesOf(node.part(`${name}-command`)).slice(0, 1),

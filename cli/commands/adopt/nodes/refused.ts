@@ -7,8 +7,8 @@ import {
 } from "../../../../config/checks/rules/fragments";
 import { withoutIndexes } from "../../../../config/schema/fragments/readFragment";
 import { containerd, kubernetes } from "../../../../config/schema/kubernetes";
-import { isAt, pathOf, treeOf, type Leaf } from "./leaves";
-import { loss, type Reading } from "./remarks";
+import { loss } from "../findings";
+import { isAt, pathOf, treeOf, type Leaf, type Reading } from "./leaves";
 
 /** The settings that take another program's configuration, each with the name of that program. */
 const programs = {
@@ -58,11 +58,9 @@ export function accepted(
  * Kubernetes' programs do not start with an unknown argument or feature gate, and containerd has listed its keys itself. An unknown key
  * in a file of Kubernetes is different: the program ignores it, and kubeadm would refuse it.
  */
-function isKnownToProgram({ path, message }: Problem): boolean {
+function isKnownToProgram({ path, code }: Problem): boolean {
   if (!/^[\w.[\]/-]+$/.test(path)) return false;
-  return path.startsWith("containerd.")
-    ? message.startsWith("unknown key")
-    : /^unknown (argument|feature gate)/.test(message);
+  return code === (path.startsWith("containerd.") ? "unknown-key" : "unknown-name");
 }
 
 function problemsOf(

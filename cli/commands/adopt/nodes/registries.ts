@@ -7,12 +7,12 @@ import { hostOf, splitUrl } from "../../../../config/facts/registries";
 import { registries as schema } from "../../../../config/schema/registries";
 import { asTree, isTree, listAt, valueAt, type Tree } from "../../../../config/tree";
 import type { Description } from "../description";
+import { about, loss, naming, note, obstacle } from "../findings";
 import { textAt } from "../record";
 import type { Containerd } from "./containerd";
 import { anyRegistry, mirrorsAt, mirrorsInFile } from "./hostsFile";
 import { filesIn, type Inventory } from "./inventory";
 import { leavesOf, pathOf, treeOf } from "./leaves";
-import { about, loss, naming, note, obstacle } from "./remarks";
 
 /** How a node reaches a registry, as far as `registries` can say it. */
 interface Access {
@@ -89,7 +89,7 @@ export async function describeRegistries(
   );
   return {
     ...settingsOf(common),
-    findings: [...findings, ...about([], [...rewritten, ...limited])],
+    findings: [...findings, ...[...rewritten, ...limited]],
   };
 }
 

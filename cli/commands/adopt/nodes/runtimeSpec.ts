@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from "node:util";
 import { jsonIn } from "../../../../config/json";
 import { containerd } from "../../../../config/schema/kubernetes";
 import { isTree, listAt, valueAt, without, type Tree } from "../../../../config/tree";
+import { note } from "../findings";
 import type { Containerd } from "./containerd";
 import type { Inventory } from "./inventory";
 import { pathOf } from "./leaves";
-import { note } from "./remarks";
 
 const setting = "containerd.runtimes.runc.base_runtime_spec";
 

@@ -1,8 +1,9 @@
+import type { Finding } from "../description";
+import { loss, naming, note } from "../findings";
 import type { Inventory } from "./inventory";
-import { loss, naming, note, type Remark } from "./remarks";
 
 /** What the preparation changes on every node (components/scripts/host/steps/prepare-node.sh). */
-export const preparationRemarks: readonly Remark[] = [
+export const preparationRemarks: readonly Finding[] = [
   note(
     "each node gets kubeadm-ha's scripts, timers and systemd drop-ins, and packages that they need, such as jq; kubeadm, kubelet and kubectl are put on hold",
   ),
@@ -18,7 +19,7 @@ export const preparationRemarks: readonly Remark[] = [
 ];
 
 /** What the preparation changes on this node only, and what a machine that replaces it would lack. */
-export function systemRemarks(inventory: Inventory): Remark[] {
+export function systemRemarks(inventory: Inventory): Finding[] {
   return [
     ...naming(inventory.facts("swap"), (list) =>
       loss(
@@ -36,7 +37,7 @@ export function systemRemarks(inventory: Inventory): Remark[] {
   ];
 }
 
-function proxyRemarks(users: readonly string[]): Remark[] {
+function proxyRemarks(users: readonly string[]): Finding[] {
   if (users.length === 0) return [];
   if (users.length === 2) {
     return [

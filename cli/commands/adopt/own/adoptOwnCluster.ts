@@ -3,17 +3,12 @@ import { writeFileSync } from "node:fs";
 import { isMap, isScalar, parseDocument, Scalar } from "yaml";
 
 import { hostEntriesOf } from "../../../../config/facts/topology";
-import type { StackFile } from "../../../../config/sources/stackFile";
-import {
-  InvalidStackFile,
-  resolveSettings,
-  type StackSettings,
-} from "../../../../config/sources/stackSettings";
+import { Failure } from "../../../../config/failure";
+import { resolveSettings, type StackSettings } from "../../../../config/sources/stackSettings";
 import { settingOf } from "../../../../config/sources/stackText";
 import { readConfiguration } from "../../../shared/project/configuration";
 import type { StackOptions } from "../../../shared/project/stack";
 import { withSecrets, type Secrets } from "../../../shared/setup/secrets";
-import { Failure } from "../../../shared/terminal/failure";
 import { say } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";
 import type { Finding } from "../description";
@@ -48,7 +43,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
       ? await readFormerState(reference)
       : undefined;
   const { stackFile, text } = await readConfiguration(name, ["--stack", reference], fileName);
-  const settings = validated(stackFile);
+  const settings = resolveSettings(stackFile);
   refuseMaintenance(settings);
 
   const { sshPrivateKey } = stackFile;
@@ -57,8 +52,8 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   const clusterId = clusterIdOf(hosts);
   if (clusterId === undefined || !hosts.some(({ texts }) => texts.has("pki/ca.key"))) {
     throw new Failure(
-      `no control plane of ${fileName} has the keys of a cluster of kubeadm-ha; nothing was changed\n` +
-        "  fix: check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",
+      `no control plane of ${fileName} has the keys of a cluster of kubeadm-ha; nothing was changed`,
+      "check their addresses. A cluster that kubeadm-ha has released or not created needs `kubeadm-ha adopt ADDRESS --stack NEW-NAME`",
     );
   }
   const given = JSON.parse(stackFile.pki ?? "{}") as Readonly<Record<string, string>>;
@@ -76,7 +71,7 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
     const heading = `${fileName} does not fit the cluster; nothing was changed:`;
     throw new Failure([heading, ...obstacles.flatMap(linesOf)].join("\n"));
   }
-  validated({
+  resolveSettings({
     ...stackFile,
     values: { ...stackFile.values, adopt: { ...settings.spec.adopt, clusterId } },
     pki: JSON.stringify({ ...given, ...keys.added }),
@@ -94,21 +89,13 @@ export async function adoptOwnCluster(options: OwnClusterOptions): Promise<void>
   sayNext(stack, former !== undefined);
 }
 
-function validated(file: StackFile): StackSettings {
-  try {
-    return resolveSettings(file);
-  } catch (error) {
-    throw error instanceof InvalidStackFile ? new Failure(error.message) : error;
-  }
-}
-
 /** Such a host keeps what the state has of it, and this state has nothing. */
 function refuseMaintenance({ spec }: StackSettings): void {
   const names = hostEntriesOf(spec).flatMap(({ host }) => (host.maintenance ? host.name : []));
   if (names.length === 0) return;
   throw new Failure(
-    `a state cannot be rebuilt while hosts are in maintenance: ${names.join(", ")}; nothing was changed\n` +
-      "  fix: bring them back and remove `maintenance: true`, or switch them off for good and set `gone: true` instead",
+    `a state cannot be rebuilt while hosts are in maintenance: ${names.join(", ")}; nothing was changed`,
+    "bring them back and remove `maintenance: true`, or switch them off for good and set `gone: true` instead",
   );
 }
 

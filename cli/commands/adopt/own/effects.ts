@@ -12,6 +12,7 @@ import type { Spec } from "../../../../config/schema/spec";
 import { encryptionFile } from "../../../../config/sources/controlPlaneFiles";
 import type { StackSettings } from "../../../../config/sources/stackSettings";
 import type { Finding } from "../description";
+import { note, restart } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 import type { Keys } from "./keys";
 
@@ -52,9 +53,7 @@ export function effectsOf(
       "restart",
       "the API server, twice, which begins to encrypt Secrets",
     ),
-    ...(spec.metricsServer
-      ? [{ kind: "restart", hosts: [], what: "metrics-server, with a new certificate" } as const]
-      : []),
+    ...(spec.metricsServer ? [restart("metrics-server, with a new certificate")] : []),
     ...on(
       reloads ? loadBalancerHostsOf(spec).map(({ name }) => name) : [],
       "note",
@@ -88,7 +87,7 @@ function etcdCaEffects(spec: Spec): Finding[] {
   return [
     ...inTurn(etcdHostsOf(spec), 3, "etcd, twice, for its new CA"),
     ...inTurn(spec.controlPlanes, 2, "the API server, for etcd's new CA"),
-    { kind: "note", hosts: [], what },
+    note(what),
   ];
 }
 
@@ -118,18 +117,16 @@ function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   );
 }
 
-function effectOf(running: string, wanted: string): Omit<Finding, "hosts"> {
+function effectOf(running: string, wanted: string): Finding {
   if (minor(wanted) < minor(running)) {
-    return {
-      kind: "note",
-      what: `the kubelet has ${running} and cannot go back to ${wanted}, so the run will be refused`,
-      fix: `set kubernetes.version, and the pool's kubeletVersion if there is one, to ${running} or later`,
-    };
+    return note(
+      `the kubelet has ${running} and cannot go back to ${wanted}, so the run will be refused`,
+      `set kubernetes.version, and the pool's kubeletVersion if there is one, to ${running} or later`,
+    );
   }
   const drain = minor(wanted) === minor(running) ? "" : ", after a drain";
   return {
-    kind: "restart",
-    what: `the kubelet, which changes from ${running} to ${wanted}${drain}`,
+    ...restart(`the kubelet, which changes from ${running} to ${wanted}${drain}`),
     fix: `if these workers were held back, first give their pool \`kubeletVersion: ${running}\``,
   };
 }

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 import { isOfFirstFormat } from "../../../../components/state/urns";
+import { Failure } from "../../../../config/failure";
 import {
   fileOfStack,
   projectAt,
@@ -14,7 +15,6 @@ import { runPulumi } from "../../../shared/project/pulumi";
 import { readPulumiYaml } from "../../../shared/project/pulumiYaml";
 import type { StackOptions } from "../../../shared/project/stack";
 import { refuseNewerState } from "../../../shared/project/state";
-import { Failure } from "../../../shared/terminal/failure";
 
 /** A stack that has a stack file, and perhaps no state. */
 export interface LostStack {
@@ -34,14 +34,14 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
   const project = projectAt(process.cwd());
   const otherwise = "to take over a cluster that kubeadm-ha has not created, name a control plane";
   if (project === undefined) {
-    throw new Failure(
-      `there is no Pulumi.yaml in this folder or above\n  fix: run this command in the project of the stack whose state is lost; ${otherwise}`,
-    );
+    throw new Failure("there is no Pulumi.yaml in this folder or above", {
+      fix: `run this command in the project of the stack whose state is lost; ${otherwise}`,
+    });
   }
   if (project.readsStackFile === false) {
-    throw new Failure(
-      'the program does not take its cluster from a stack file\n  fix: pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/lost-state.md, "Without a copy"',
-    );
+    throw new Failure("the program does not take its cluster from a stack file", {
+      fix: 'pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/lost-state.md, "Without a copy"',
+    });
   }
   const all = stacksOf(project);
   const reference =
@@ -55,7 +55,7 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
     return { project, reference, name, fileName };
   const problem = reference === undefined ? "no stack is selected" : `there is no ${fileName}`;
   const fix = all.length > 0 ? `choose one of ${all.join(", ")} with --stack` : "put its file here";
-  throw new Failure(`${problem}\n  fix: to rebuild a stack's state, ${fix}; ${otherwise}`);
+  throw new Failure(problem, `to rebuild a stack's state, ${fix}; ${otherwise}`);
 }
 
 /**
@@ -80,8 +80,8 @@ export async function ensureEmptyStack(stack: LostStack): Promise<"empty" | "fir
   const { length } = resources.filter(({ type }) => !/^pulumi:/.test(type));
   if (length === 0) return "empty";
   throw new Failure(
-    `the stack ${reference} has a state with ${length} resources; nothing was changed\n` +
-      "  fix: if `pulumi up` works, there is nothing to rebuild. If the state is of no use, as that of a run whose hosts have all refused it,\n" +
+    `the stack ${reference} has a state with ${length} resources; nothing was changed`,
+    "if `pulumi up` works, there is nothing to rebuild. If the state is of no use, as that of a run whose hosts have all refused it,\n" +
       "  save it and remove it, which touches no host, and then run this command again:\n" +
       `    pulumi stack export --stack ${reference} --file former-state.json\n` +
       `    pulumi stack rm ${reference} --force --preserve-config`,

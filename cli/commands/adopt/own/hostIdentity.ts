@@ -1,10 +1,10 @@
 import { hostEntriesOf, type HostEntry } from "../../../../config/facts/topology";
+import { asFailure, Failure } from "../../../../config/failure";
 import { filesOf, ownKeyNames } from "../../../../config/sources/ownKeys";
 import { forAll } from "../../../shared/hosts/pool";
 import { sectionsIn } from "../../../shared/hosts/sections";
 import { StackHosts } from "../../../shared/hosts/stackHosts";
 import type { Stack } from "../../../shared/project/stack";
-import { Failure, Unreachable } from "../../../shared/terminal/failure";
 
 /** Whose a host is. */
 export interface Marker {
@@ -41,10 +41,10 @@ export function readIdentities(
     const printed = await hosts
       .run(name, "read-identity", parameters, AbortSignal.timeout(timeLimit))
       .catch((error: unknown) => {
-        if (!(error instanceof Unreachable)) throw error;
-        throw new Failure(
-          `${error.message}\n  fix: start the host, or correct its entry; if it is lost for good, set \`gone: true\` there`,
-        );
+        if (!asFailure(error).isUnreachable) throw error;
+        throw new Failure(asFailure(error).message, {
+          fix: "start the host, or correct its entry; if it is lost for good, set `gone: true` there",
+        });
       });
     const texts = sectionsIn(printed);
     return { ...entry, marker: markerIn(texts.get("marker")), texts };

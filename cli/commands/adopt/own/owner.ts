@@ -3,6 +3,7 @@ import { restoreId } from "../../../../components/state/restoreProgress";
 import { firstControlPlaneOf, hostEntriesOf } from "../../../../config/facts/topology";
 import type { StackSettings } from "../../../../config/sources/stackSettings";
 import type { Finding } from "../description";
+import { note } from "../findings";
 import type { HostIdentity } from "./hostIdentity";
 
 /** The id in the marker of the first control plane that has one; `undefined` if none has. */
@@ -95,7 +96,7 @@ function memberFindings(
   const recorded = recordedIn(hosts, record);
   if (recorded.size === 0) {
     const what = `the cluster's list of ${kind}s cannot be read; \`pulumi up\` removes every ${kind} that the stack file lacks`;
-    return [{ kind: "note", hosts: [], what }];
+    return [note(what)];
   }
   const entries = [...hostEntriesOf(spec), ...lostHosts].map(({ host }) => host);
   return [...recorded].flatMap(([name, { address, generation }]): Finding[] => {

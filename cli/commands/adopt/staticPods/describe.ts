@@ -9,9 +9,9 @@ import {
 } from "../../../../config/facts/staticPods";
 import type { StaticPodSpec } from "../../../../config/schema/staticPods";
 import { valueAt } from "../../../../config/tree";
-import { Findings } from "../controlPlanes/findings";
 import { filled } from "../controlPlanes/settings";
 import type { Describer } from "../description";
+import { Findings } from "../findings";
 import type { FoundCluster, FoundHost } from "../foundCluster";
 import { endpointIn } from "../record";
 import { readPods, stillYours, type FoundPod } from "./read";

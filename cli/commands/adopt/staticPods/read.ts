@@ -15,8 +15,8 @@ import {
 } from "../../../../config/facts/staticPods";
 import { staticPods } from "../../../../config/schema/staticPods";
 import { valueAt } from "../../../../config/tree";
-import type { Report } from "../controlPlanes/findings";
 import { podIn } from "../controlPlanes/staticPod";
+import type { Report } from "../findings";
 import type { FoundHost } from "../foundCluster";
 
 /** One of the user's static pods, as a host has it. */

@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import { inPool, Pool } from "../../../shared/hosts/pool";
-import { Failure } from "../../../shared/terminal/failure";
 
 /** How many images are copied at a time. skopeo copies up to six layers of each at once. */
 const width = 4;

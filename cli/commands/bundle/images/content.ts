@@ -4,8 +4,8 @@ import path from "node:path";
 
 import { z } from "zod";
 
+import { Failure } from "../../../../config/failure";
 import { ociDigestOf } from "../../../../config/sha256";
-import { Failure } from "../../../shared/terminal/failure";
 
 const platform = z.object({
   os: z.string(),
@@ -42,9 +42,9 @@ export function parseManifest(text: string): ImageManifest {
   try {
     return manifest.parse(JSON.parse(text));
   } catch {
-    throw new Failure(
-      "the manifest has neither OCI's format nor Docker's schema 2\n  fix: use a newer build of the image",
-    );
+    throw new Failure("the manifest has neither OCI's format nor Docker's schema 2", {
+      fix: "use a newer build of the image",
+    });
   }
 }
 

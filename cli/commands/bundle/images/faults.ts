@@ -1,5 +1,5 @@
 // Turns skopeo's errors into causes and fixes.
-import { Failure } from "../../../shared/terminal/failure";
+import { Failure } from "../../../../config/failure";
 
 /** What skopeo says for each kind of fault. The first match counts. */
 const signs = {
@@ -20,10 +20,11 @@ type Kind = keyof typeof signs;
 /** skopeo has failed. The message is the same for all images with the same cause. */
 export class RegistryFault extends Failure {
   constructor(
-    message: string,
     readonly kind: Kind | undefined,
+    problem: string,
+    fix?: string,
   ) {
-    super(message);
+    super(problem, fix);
   }
 }
 
@@ -37,16 +38,33 @@ export function faultOf(said: string, host: string, isMirror: boolean): Registry
   const kind = (Object.keys(signs) as Kind[]).find((one) => signs[one].test(said));
   const last = said.split(": ").at(-1);
   const again = "and run the command again";
-  const texts: Record<Kind, string> = {
-    certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(said)?.[1]})\n  fix: give ${host} an entry in \`registries\` with its \`caFile\`; the certificate must be valid, and have this name`,
-    plainHttp: `${host} does not use TLS\n  fix: ${isMirror ? "begin the mirror's URL with http://" : "give it `insecure = true` in ~/.config/containers/registries.conf"}`,
-    unreachable: `${host} cannot be reached (${last})\n  fix: check the name, the network and HTTPS_PROXY, ${again}`,
-    limited: `${host} has had too many requests\n  fix: wait, or log in with \`skopeo login ${host}\`, ${again}`,
-    full: `no space left on device ${isMirror ? `or in the quota of ${host}` : "for the bundle"}\n  fix: make room, ${again}`,
-    refused: `${host} refuses the login, or wants one${isMirror ? " that may push" : ", or has no such image"}\n  fix: check the image's path, and the \`username\` of ${host} in \`registries\` with its password in \`registryPasswords\`; without those, run \`skopeo login ${host}\``,
-    missing: `${host} has no such ${isMirror ? "project or repository\n  fix: create it there, or correct the mirror's URL" : "image\n  fix: correct the name, the tag or the digest"}`,
-    readOnly: `${host} is read-only\n  fix: allow pushes there; a mirror that serve.sh has set up gets its images from the serve.sh of the new bundle`,
-    broken: `${host} has an internal error${isMirror ? ", as a registry does whose disk is full" : ""}\n  fix: check the registry's disk and its log, ${again}`,
+  const problems: Record<Kind, string> = {
+    certificate: `the certificate of ${host} is not trusted (${/x509: (.*)/.exec(said)?.[1]})`,
+    plainHttp: `${host} does not use TLS`,
+    unreachable: `${host} cannot be reached (${last})`,
+    limited: `${host} has had too many requests`,
+    full: `no space left on device ${isMirror ? `or in the quota of ${host}` : "for the bundle"}`,
+    refused: `${host} refuses the login, or wants one${isMirror ? " that may push" : ", or has no such image"}`,
+    missing: `${host} has no such ${isMirror ? "project or repository" : "image"}`,
+    readOnly: `${host} is read-only`,
+    broken: `${host} has an internal error${isMirror ? ", as a registry does whose disk is full" : ""}`,
   };
-  return new RegistryFault(kind === undefined ? `skopeo says: ${said}` : texts[kind], kind);
+  const fixes: Record<Kind, string> = {
+    certificate: `give ${host} an entry in \`registries\` with its \`caFile\`; the certificate must be valid, and have this name`,
+    plainHttp: isMirror
+      ? "begin the mirror's URL with http://"
+      : "give it `insecure = true` in ~/.config/containers/registries.conf",
+    unreachable: `check the name, the network and HTTPS_PROXY, ${again}`,
+    limited: `wait, or log in with \`skopeo login ${host}\`, ${again}`,
+    full: `make room, ${again}`,
+    refused: `check the image's path, and the \`username\` of ${host} in \`registries\` with its password in \`registryPasswords\`; without those, run \`skopeo login ${host}\``,
+    missing: isMirror
+      ? "create it there, or correct the mirror's URL"
+      : "correct the name, the tag or the digest",
+    readOnly:
+      "allow pushes there; a mirror that serve.sh has set up gets its images from the serve.sh of the new bundle",
+    broken: `check the registry's disk and its log, ${again}`,
+  };
+  if (kind === undefined) return new RegistryFault(kind, `skopeo says: ${said}`);
+  return new RegistryFault(kind, problems[kind], fixes[kind]);
 }

@@ -4,9 +4,9 @@ import path from "node:path";
 
 import type { Logins } from "../../../../config/charts/download";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
+import { Failure } from "../../../../config/failure";
 import { ociDigestOf } from "../../../../config/sha256";
 import { isReference, parseReference } from "../../../shared/downloads/reference";
-import { Failure } from "../../../shared/terminal/failure";
 import { warn } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";
 import { layout, type BundledImage } from "../manifest";
@@ -39,8 +39,7 @@ export function gatherImages(
       const { digest } = previous.find((image) => image.source === source) ?? {};
       if (!(error instanceof RegistryFault) || digest === undefined) throw error;
       if (readCopy(path.join(folder, folderOf(digest)), digest) === undefined) throw error;
-      const [cause] = error.message.split("\n");
-      warn(`the bundle keeps its earlier ${source}, because ${cause}`);
+      warn(`the bundle keeps its earlier ${source}, because ${error.problem}`);
       return digest;
     };
 
@@ -53,7 +52,8 @@ export function gatherImages(
       const other = names.get(name) ?? { source, digest };
       if (other.digest !== digest) {
         throw new Failure(
-          `${other.source} is another image, but a mirror would have both as ${name}\n  fix: refer to one of them by its digest`,
+          `${other.source} is another image, but a mirror would have both as ${name}`,
+          "refer to one of them by its digest",
         );
       }
       names.set(name, other);
@@ -104,9 +104,9 @@ async function digestToCopy(
   architectures: readonly Architecture[],
 ): Promise<string> {
   if (!isReference(source)) {
-    throw new Failure(
-      "this is no reference to an image\n  fix: write [REGISTRY/]PATH[:TAG][@sha256:DIGEST], with the path in lowercase",
-    );
+    throw new Failure("this is no reference to an image", {
+      fix: "write [REGISTRY/]PATH[:TAG][@sha256:DIGEST], with the path in lowercase",
+    });
   }
   const { registry, path: repository, tag = "latest", digest } = parseReference(source);
   if (digest !== undefined) return digest;
@@ -128,7 +128,8 @@ function requireArchitectures(platforms: readonly string[], wanted: readonly str
   const missing = wanted.filter((one) => !platforms.includes(`linux/${one}`));
   if (missing.length === 0) return;
   throw new Failure(
-    `there is no build for ${missing.join(" and ")}, only for ${platforms.join(", ") || "no platform"}\n  fix: use an image that has one, or correct --architecture`,
+    `there is no build for ${missing.join(" and ")}, only for ${platforms.join(", ") || "no platform"}`,
+    "use an image that has one, or correct --architecture",
   );
 }
 
@@ -145,9 +146,9 @@ async function download(skopeo: Skopeo, source: string, digest: string, to: stri
     await withProgress(`downloading ${source}`, skopeo.copy(image, partial));
     const copy = readCopy(partial, digest);
     if (copy === undefined) {
-      throw new Failure(
-        "skopeo's copy is no whole image with the origin's digest\n  fix: use skopeo 1.6 or later, and an image in OCI's format or Docker's schema 2",
-      );
+      throw new Failure("skopeo's copy is no whole image with the origin's digest", {
+        fix: "use skopeo 1.6 or later, and an image in OCI's format or Docker's schema 2",
+      });
     }
     await remove(to);
     await rename(partial, to);

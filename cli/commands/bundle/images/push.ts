@@ -2,10 +2,10 @@
 import path from "node:path";
 
 import { apiOf, hostOf, splitUrl, type ImageSources } from "../../../../config/facts/registries";
+import { Failure } from "../../../../config/failure";
 import { ociDigestOf } from "../../../../config/sha256";
 import type { RegistryPasswords } from "../../../../config/sources/registryPasswords";
 import { firstMirrorOf, parseReference } from "../../../shared/downloads/reference";
-import { Failure } from "../../../shared/terminal/failure";
 import { note } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";
 import type { BundledImage } from "../manifest";
@@ -38,15 +38,15 @@ export function pushImages(
 function targetOf(image: BundledImage, sources: ImageSources): Remote {
   const url = firstMirrorOf(parseReference(image.source).registry, sources);
   if (url === undefined) {
-    throw new Failure(
-      "the stack file names no mirror\n  fix: set `mirror.images`, or the `mirrors` of the image's registry in `registries`",
-    );
+    throw new Failure("the stack file names no mirror", {
+      fix: "set `mirror.images`, or the `mirrors` of the image's registry in `registries`",
+    });
   }
   const [, api] = splitUrl(apiOf(url));
   if (!`${api}/`.startsWith("/v2/")) {
-    throw new Failure(
-      `skopeo cannot push to ${url}, because the path does not begin with /v2\n  fix: for the push, name the registry's own host or port in the stack file`,
-    );
+    throw new Failure(`skopeo cannot push to ${url}, because the path does not begin with /v2`, {
+      fix: "for the push, name the registry's own host or port in the stack file",
+    });
   }
   const isPlainHttp = url.startsWith("http:");
   const host = hostOf(url);
@@ -68,7 +68,7 @@ async function push(
 ): Promise<boolean> {
   const copy = readCopy(from, digest);
   if (copy === undefined) {
-    throw new Failure("the bundle's copy is damaged\n  fix: run `kubeadm-ha bundle check`");
+    throw new Failure("the bundle's copy is damaged", "run `kubeadm-ha bundle check`");
   }
   const present = await skopeo.inspect(target).catch((error: unknown) => {
     // Some registries refuse to speak of a repository that does not exist yet.
@@ -87,7 +87,8 @@ async function push(
     const lost = platformsOf(described).filter((one) => !copy.platforms.includes(one));
     if (lost.length > 0) {
       throw new Failure(
-        `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}\n  fix: create the bundle with --architecture amd64 --architecture arm64, or delete the tag in the registry`,
+        `${target.host} has another image under this tag, which stays because the bundle's lacks ${lost.join(", ")}`,
+        "create the bundle with --architecture amd64 --architecture arm64, or delete the tag in the registry",
       );
     }
   }
@@ -99,9 +100,9 @@ async function push(
   };
   await withProgress(`pushing ${source}`, upload());
   if (ociDigestOf(await skopeo.inspect(target)) !== digest) {
-    throw new Failure(
-      `${target.host} has another digest than the bundle after the push\n  fix: use skopeo 1.6 or later, and a registry that stores manifests unchanged`,
-    );
+    throw new Failure(`${target.host} has another digest than the bundle after the push`, {
+      fix: "use skopeo 1.6 or later, and a registry that stores manifests unchanged",
+    });
   }
   if (present !== undefined) {
     note(`${target.host}/${target.name} was ${ociDigestOf(present)} before`);

@@ -4,8 +4,8 @@ import path from "node:path";
 
 import type { Logins } from "../../../../config/charts/download";
 import { entryFor, originOf } from "../../../../config/facts/registries";
+import { Failure } from "../../../../config/failure";
 import { readCaFile } from "../../../../config/sources/caFile";
-import { Failure } from "../../../shared/terminal/failure";
 import { endingSignals } from "../../../shared/terminal/signals";
 import { run } from "../programs";
 import { faultOf, type RegistryFault } from "./faults";

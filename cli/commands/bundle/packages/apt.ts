@@ -5,10 +5,10 @@ import path from "node:path";
 
 import { keyringProgram } from "../../../../components/programs/bundle";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
+import { Failure } from "../../../../config/failure";
 import { sha256Of } from "../../../../config/sha256";
-import { Failure } from "../../../shared/terminal/failure";
 import { withProgress } from "../../../shared/terminal/progress";
-import { isDiskFull, ProgramFailed, run } from "../programs";
+import { isDiskFull, isProgramFailure, run } from "../programs";
 
 /** A repository of packages. */
 export interface Source {
@@ -172,8 +172,8 @@ const knownFixes: readonly (readonly [RegExp, string])[] = [
 /** Puts a cause and a fix around what apt has said. A full disk stays as it is, because the fix would be wrong. */
 function explained(what: string, fix: string): (error: unknown) => never {
   return (error) => {
-    if (!(error instanceof ProgramFailed) || isDiskFull(error)) throw error;
+    if (!isProgramFailure(error) || isDiskFull(error)) throw error;
     const advice = knownFixes.find(([said]) => said.test(error.message))?.[1] ?? fix;
-    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}\n  fix: ${advice}`);
+    throw new Failure(`${what}:\n${error.message.replace(/^/gm, "  ")}`, advice);
   };
 }

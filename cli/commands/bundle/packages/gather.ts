@@ -4,9 +4,9 @@ import path from "node:path";
 
 import { kubernetesPackages } from "../../../../components/render/hosts/packages";
 import { writeToCache } from "../../../../config/charts/cache";
+import { Failure } from "../../../../config/failure";
 import { sha256Of } from "../../../../config/sha256";
 import { readLocalFile } from "../../../../config/sources/readLocalFile";
-import { Failure } from "../../../shared/terminal/failure";
 import { note } from "../../../shared/terminal/print";
 import { withProgress } from "../../../shared/terminal/progress";
 import { sha256OfFile } from "../files";
@@ -79,7 +79,7 @@ export async function gatherPackages(
 function groupsOf({ names, kubernetes, kubelets }: WantedPackages): string[][] {
   const wrong = names.find((name) => !/^[a-z\d][a-z\d+.-]*[a-z\d+]$/.test(name));
   if (wrong !== undefined) {
-    throw new Failure(`"${wrong}" is no name of a package\n  fix: give the name without a version`);
+    throw new Failure(`"${wrong}" is no name of a package`, "give the name without a version");
   }
   return [
     [...new Set(names)].sort(),

@@ -1,6 +1,6 @@
 // Asks apt which packages a system without any package would install.
-import { Failure } from "../../../shared/terminal/failure";
-import { isDiskFull, ProgramFailed } from "../programs";
+import { Failure } from "../../../../config/failure";
+import { isDiskFull, isProgramFailure } from "../programs";
 import type { Apt } from "./apt";
 
 /** A package as its origin's signed index describes it. */
@@ -69,13 +69,13 @@ async function addClosure(apt: Apt, wanted: readonly string[], urls: Urls): Prom
 }
 
 function unavailable(wanted: string, error: unknown): unknown {
-  if (!(error instanceof ProgramFailed) || isDiskFull(error)) return error;
+  if (!isProgramFailure(error) || isDiskFull(error)) return error;
   const unmet = error.printed.match(/^ .*(Depends|Conflicts|Breaks): .*/gm) ?? [];
   const said = [error.message, ...unmet].join("\n").replace(/^ */gm, "  ");
   const name = wanted.replace(/=(.*?)(-\*)?$/, " $1");
-  return new Failure(
-    `the package ${name} is not available:\n${said}\n  fix: check its name and its version, and that it exists for this system and architecture`,
-  );
+  return new Failure(`the package ${name} is not available:\n${said}`, {
+    fix: "check its name and its version, and that it exists for this system and architecture",
+  });
 }
 
 /** Reads lines like `'URL' NAME_VERSION_ARCHITECTURE.deb SIZE DIGEST`. */

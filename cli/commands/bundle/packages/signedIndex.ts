@@ -6,7 +6,7 @@ import path from "node:path";
 import { sha256Of } from "../../../../config/sha256";
 import { readLocalFile } from "../../../../config/sources/readLocalFile";
 import { layout, type BundledRepository } from "../manifest";
-import { ProgramFailed, run } from "../programs";
+import { isProgramFailure, run } from "../programs";
 
 /** The name of an index, and its key. */
 export type Index = Pick<BundledRepository, "suite" | "fingerprint">;
@@ -35,7 +35,7 @@ export async function hasIndex(
       await gpg(["--verify"], signed);
       return true;
     } catch (error) {
-      if (error instanceof ProgramFailed) return false;
+      if (isProgramFailure(error)) return false;
       throw error;
     }
   });

@@ -5,7 +5,7 @@ import { minor } from "semver";
 
 import { kubernetesRepository } from "../../../../components/render/hosts/apt";
 import type { Architecture } from "../../../../config/facts/etcdReleases";
-import { Failure } from "../../../shared/terminal/failure";
+import { Failure } from "../../../../config/failure";
 import type { Source } from "./apt";
 
 const codenames = new Map([
@@ -41,16 +41,16 @@ export function sourcesOf(wanted: WantedPackages, architecture: Architecture): S
   const { system, names, kubernetes, kubelets } = wanted;
   const codename = codenames.get(system);
   if (codename === undefined) {
-    throw new Failure(`${system} is no supported system\n  fix: use one of ${systems.join(", ")}`);
+    throw new Failure(`${system} is no supported system`, `use one of ${systems.join(", ")}`);
   }
   const id = system.startsWith("debian") ? "debian" : "ubuntu";
   const key = keyringOf(id, wanted.keyring);
   const copy = wanted.archive?.replace(/\/+$/, "");
   // The manifest has the URL of each package.
   if (copy !== undefined && !/^https?:\/\/[^\s@#]+$/.test(copy)) {
-    throw new Failure(
-      "the archive's URL cannot be used\n  fix: give an http or https URL without a login",
-    );
+    throw new Failure("the archive's URL cannot be used", {
+      fix: "give an http or https URL without a login",
+    });
   }
   const ubuntu =
     architecture === "amd64" ? "archive.ubuntu.com/ubuntu" : "ports.ubuntu.com/ubuntu-ports";
@@ -91,5 +91,5 @@ function keyringOf(id: "debian" | "ubuntu", given: string | undefined): string {
     given === undefined
       ? `run ${install}, or copy that file from a host and name it with --keyring`
       : "correct --keyring";
-  throw new Failure(`the archive's keyring ${file} does not exist\n  fix: ${fix}`);
+  throw new Failure(`the archive's keyring ${file} does not exist`, fix);
 }

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
+import { Failure } from "../../../../config/failure";
 import { machineAddress } from "../../../../config/schema/values";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
 import { isTree, type Tree } from "../../../../config/tree";
 import { targetIn, type Target, type WantedHost } from "../../../shared/setup/target";
-import { Failure } from "../../../shared/terminal/failure";
 
 /** What another tool's file says. */
 export interface HostList {
@@ -52,7 +52,8 @@ export class Section {
     const text = isPlain ? String(value).trim() : "";
     if (isPlain && !/\{\{|\$[{\w]/.test(text)) return text;
     throw new Failure(
-      `${this.place}: ${this.prefix}${key} is not a plain value, and init evaluates no templates or variables\n  fix: write the value itself, in a copy of the file`,
+      `${this.place}: ${this.prefix}${key} is not a plain value, and init evaluates no templates or variables`,
+      "write the value itself, in a copy of the file",
     );
   }
 

@@ -1,6 +1,6 @@
+import { Failure } from "../../../../config/failure";
 import { isTree } from "../../../../config/tree";
 import { parseYamlDocuments, readUsersFile } from "../../../shared/setup/usersFile";
-import { Failure } from "../../../shared/terminal/failure";
 import type { HostList } from "./hostList";
 import { iniInventory } from "./iniInventory";
 import { k0sctlHosts } from "./k0sctl";
@@ -53,7 +53,7 @@ function withOddControlPlanes({ hosts, left }: HostList, count: number): HostLis
 
 function read(text: string, file: string): HostList {
   if (text.startsWith("$ANSIBLE_VAULT")) {
-    throw new Failure(`${file} is encrypted\n  fix: use what \`ansible-vault view\` prints`);
+    throw new Failure(`${file} is encrypted`, "use what `ansible-vault view` prints");
   }
   const first = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
   const isYaml =

@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import { wordsOf } from "../../../shared/setup/words";
-import { Failure } from "../../../shared/terminal/failure";
 import { Inventory } from "./inventory";
 
 /**

@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import type { Tree } from "../../../../config/tree";
-import { Failure } from "../../../shared/terminal/failure";
 
 interface Group {
   readonly hosts: Set<string>;
@@ -134,9 +134,7 @@ function expand(pattern: string, place: string): string[] {
   const endings = expand(after, place);
   const length = Math.floor((to - from) / Number(step)) + 1;
   if (last === "" || length < 1 || length * endings.length > mostHosts) {
-    throw new Failure(
-      `${place}: [${range}] is not a range of hosts\n  fix: write it like node[1:3]`,
-    );
+    throw new Failure(`${place}: [${range}] is not a range of hosts`, "write it like node[1:3]");
   }
   return Array.from({ length }, (_, i) => from + i * Number(step))
     .map((one) => (isLetters ? String.fromCharCode(one) : String(one).padStart(first.length, "0")))

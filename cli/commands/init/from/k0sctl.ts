@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import type { Target, WantedHost } from "../../../shared/setup/target";
-import { Failure } from "../../../shared/terminal/failure";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** The hosts of a k0sctl.yaml. */

@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import type { WantedHost } from "../../../shared/setup/target";
-import { Failure } from "../../../shared/terminal/failure";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 
 /** The hosts of a KubeOne manifest. */
@@ -8,9 +8,9 @@ export function kubeOneHosts(manifest: unknown, file: string): HostList {
   top.use("apiVersion", "kind");
   const controlPlanes = top.section("controlPlane").list("hosts");
   if (controlPlanes.length === 0) {
-    throw new Failure(
-      `${file} has no controlPlane.hosts\n  fix: if KubeOne gets them from Terraform, use what \`kubeone config dump --manifest ${file} --tfjson tf.json\` prints`,
-    );
+    throw new Failure(`${file} has no controlPlane.hosts`, {
+      fix: `if KubeOne gets them from Terraform, use what \`kubeone config dump --manifest ${file} --tfjson tf.json\` prints`,
+    });
   }
   const hosts = [
     ...controlPlanes.map((entry): WantedHost => {

@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 
+import { Failure, failureText } from "../../../../config/failure";
 import { absolutePath } from "../../../../config/sources/readLocalFile";
 import type { Tree } from "../../../../config/tree";
 import { jumpInArguments } from "../../../shared/setup/jumpOption";
 import type { Target, WantedHost } from "../../../shared/setup/target";
-import { Failure } from "../../../shared/terminal/failure";
 import { keyFileFrom, lineAbout, Section, type HostList } from "./hostList";
 import type { Inventory } from "./inventory";
 
@@ -25,7 +25,7 @@ export function kubesprayHosts(inventory: Inventory, file: string): HostList {
     throw new Failure(
       warnings.length > 0
         ? [problem, ...warnings].join("\n")
-        : `${problem}\n  fix: name a kubespray inventory, a k0sctl.yaml or a KubeOne manifest`,
+        : failureText(problem, "name a kubespray inventory, a k0sctl.yaml or a KubeOne manifest"),
     );
   }
   const variables = inventory.variables();

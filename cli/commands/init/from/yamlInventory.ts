@@ -1,5 +1,5 @@
+import { Failure } from "../../../../config/failure";
 import { isTree, type Tree } from "../../../../config/tree";
-import { Failure } from "../../../shared/terminal/failure";
 import { Inventory } from "./inventory";
 
 /** Reads an inventory in Ansible's YAML format. @param groups the file's content. */
@@ -18,7 +18,8 @@ export function yamlInventory(groups: Tree, file: string): Inventory {
     const [other] = Object.keys(others);
     if (other !== undefined) {
       throw new Failure(
-        `${file}: ${path} has the key ${other}, but a group has only hosts, children and vars\n  fix: check its indentation`,
+        `${file}: ${path} has the key ${other}, but a group has only hosts, children and vars`,
+        "check its indentation",
       );
     }
     inventory.addVariables(group, treeOf(vars, `${path}.vars`));

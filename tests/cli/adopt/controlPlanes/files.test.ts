@@ -1,6 +1,6 @@
 import { encryptionKeys } from "../../../../cli/commands/adopt/controlPlanes/encryption";
 import { StackFiles } from "../../../../cli/commands/adopt/controlPlanes/files";
-import { Findings } from "../../../../cli/commands/adopt/controlPlanes/findings";
+import { Findings } from "../../../../cli/commands/adopt/findings";
 import { filesInFlag, filesInText } from "../../../../cli/commands/adopt/controlPlanes/namedFiles";
 import { isPublicFile, reportSecrets } from "../../../../cli/commands/adopt/controlPlanes/secrets";
 import {

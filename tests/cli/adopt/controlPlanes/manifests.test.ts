@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Findings } from "../../../../cli/commands/adopt/controlPlanes/findings";
+import { Findings } from "../../../../cli/commands/adopt/findings";
 import {
   imageSettings,
   withRenderedImage,

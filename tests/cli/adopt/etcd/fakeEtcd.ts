@@ -5,7 +5,7 @@ import type {
   FoundHost,
   FoundNode,
 } from "../../../../cli/commands/adopt/foundCluster";
-import { Failure } from "../../../../cli/shared/terminal/failure";
+import { Failure } from "../../../../config/failure";
 import { Overrides } from "../../../../cli/shared/setup/overrides";
 import { issue, type Issued } from "../../../support/companyPki";
 
@@ -129,7 +129,7 @@ spec:
   private reach(host: Pick<FoundHost, "name" | "address" | "role">): FoundHost {
     const member = this.members.find(({ address }) => address === host.address);
     if (member?.isReachable !== true)
-      throw new Failure(`cannot connect to ${host.address}\n  fix: check it`);
+      throw new Failure(`cannot connect to ${host.address}`, "check it");
     this.reached.push(host.name);
     return {
       ...host,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 
 import { ensureEmptyStack, findStack } from "../../../../cli/commands/adopt/own/emptyStack";
-import { Failure } from "../../../../cli/shared/terminal/failure";
+import { Failure } from "../../../../config/failure";
 import { runPulumi } from "../../../../cli/shared/project/pulumi";
 
 jest.mock("../../../../cli/shared/project/pulumi");

@@ -62,7 +62,7 @@ async function adopt(
     const answer = command === "stack" ? { deployment: { resources } } : Object.fromEntries(values);
     return Promise.resolve(JSON.stringify(answer));
   });
-  jest.spyOn(StackHosts.prototype, "inspect").mockImplementation((name) => {
+  jest.spyOn(StackHosts.prototype, "run").mockImplementation((name) => {
     const role = roles[name.replace(/\d+$/, "") as keyof typeof roles];
     const files = Object.entries({ ...ofHosts, "etcd/ca.crt": etcdCa["etcd/ca.crt"] });
     const sections = {

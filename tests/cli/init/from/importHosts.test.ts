@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-import { Failure } from "../../../../cli/shared/terminal/failure";
+import { Failure } from "../../../../config/failure";
 import { importHosts } from "../../../../cli/commands/init/from/importHosts";
 import { targetText } from "../../../../cli/shared/setup/target";
 

@@ -1,0 +1,50 @@
+// The only place that reads what ssh, sudo and bash say about a step. Callers decide by the failure's code.
+import { ownOutput } from "../../../components/programs/ownOutput";
+import type { Step } from "../../../components/steps/steps";
+import { Failure, splitFix } from "../../../config/failure";
+import type { SshResult } from "./sshClient";
+
+/** How sudo and sudo-rs, which Ubuntu 26.04 has, refuse a command. */
+const sudoRefusal =
+  /a password is required|is not allowed to execute|interactive authentication is required|I'm afraid I can't do that/;
+
+/** Why a step has failed on a host of a stack. @param isLate whether the caller's time limit is over. */
+export function stackStepFailure(
+  host: string,
+  step: Step,
+  result: SshResult,
+  isLate = false,
+): Failure {
+  const said = reasonIn(step, result);
+  if (result.code === 255) {
+    if (isLate && result.stdout !== "") return new Failure(said, { host, code: "slow" });
+    const code = isLate ? "silent" : "unreachable";
+    return new Failure(`cannot connect by SSH: ${said}`, { host, code });
+  }
+  const fix = "run `pulumi up`";
+  // `timeout` finds no such program.
+  if (result.code === 127)
+    return new Failure("kubeadm-ha is not installed there", { host, fix, code: "not-installed" });
+  if (!said.includes(`/steps/${step}.sh: No such file`)) return stepFailure(host, step, result);
+  const code = "older-scripts";
+  return new Failure("has the scripts of an older kubeadm-ha", { host, fix, code });
+}
+
+/** The failure that a step or sudo has printed. The messages of steps begin with `host: step: `. */
+export function stepFailure(host: string, step: Step, result: SshResult): Failure {
+  const said = reasonIn(step, result);
+  const prefix = `${host}: `;
+  const { problem, fix } = splitFix(said.startsWith(prefix) ? said.slice(prefix.length) : said);
+  const isOfSudo = !said.includes(`${prefix}${step}: `) && sudoRefusal.test(said);
+  return new Failure(problem, {
+    // If another program has spoken before the step, the problem already names the host.
+    host: said.indexOf(prefix) > 0 ? undefined : host,
+    fix,
+    code: isOfSudo ? "sudo-refused" : undefined,
+    printed: ownOutput(result.stdout),
+  });
+}
+
+function reasonIn(step: Step, { code, stderr }: SshResult): string {
+  return stderr.trim() || `${step} ended with ${code}`;
+}

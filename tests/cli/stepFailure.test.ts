@@ -1,0 +1,26 @@
+import { obstacleOf } from "../../cli/commands/adopt/findings";
+import { stackStepFailure } from "../../cli/shared/hosts/stepFailure";
+
+const failing = (code: number, stderr: string) =>
+  stackStepFailure("cp1", "probe", { code, stdout: "", stderr });
+
+it.each([
+  [255, "Connection refused", "unreachable"],
+  [127, "timeout: failed to run command", "not-installed"],
+  [1, "load.sh: line 5: /x/steps/probe.sh: No such file or directory", "older-scripts"],
+  [1, "sudo: a password is required", "sudo-refused"],
+  [1, "cp1: probe: a pod says that a password is required", undefined],
+])("the status %s with `%s` has the code %s", (status, stderr, code) => {
+  expect(failing(status, stderr).code).toBe(code);
+});
+
+it("a step's message is read into its parts, which adopt takes as they are", () => {
+  const failure = failing(1, "cp1: probe: no DNS\n  fix: look at CoreDNS\n");
+  expect(failure).toMatchObject({ host: "cp1", problem: "probe: no DNS", fix: "look at CoreDNS" });
+  expect(obstacleOf(failure)).toMatchObject({ what: "cp1: probe: no DNS", fix: "look at CoreDNS" });
+});
+
+it("a message keeps what another program has printed before the step", () => {
+  const said = "sudo: unable to resolve host\ncp1: probe: no DNS\n  fix: look at CoreDNS";
+  expect(failing(1, said).message).toBe(said);
+});
