@@ -4,13 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { hasEntries } from "../config/facts/ownSettings";
 import type { ControlPlaneSpec } from "../config/schema/spec";
 import { runStep, type After, type StepInputs } from "./engine/command";
-import { outputOf } from "./engine/printed";
 import { digestOf } from "./engine/placeholders";
+import { outputOf } from "./engine/printed";
 import { controlPlaneUpdate, type ControlPlaneUpdate } from "./render/kubernetes/updateParameters";
 import type { Host } from "./resources/hosts/host";
-import { Turns } from "./resources/hosts/turns";
 import type { Foundation } from "./resources/kubernetes/cluster";
 import { afterMaintenance, joinCluster, type JoinedNode } from "./resources/kubernetes/join";
+import type { Turns } from "./resources/kubernetes/turns";
 
 /** What all control planes of a cluster have in common. */
 export interface ControlPlaneSettings {
@@ -62,28 +62,16 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
    * the node serves again. On a host that is not a member yet it does nothing.
    */
   update(turns: Turns, after: After): remote.Command {
-    const etcdJoins = this.cluster.etcd?.joined ?? [];
-    return turns.take(this.host, "update", [...after, ...etcdJoins], (dependsOn) =>
-      this.runUpdate(dependsOn),
-    );
-  }
-
-  private runUpdate(dependsOn: After): remote.Command {
     const { host, cluster } = this;
-    const { parameters, runsAgainFor } = this.builtUpdate();
-    this.updated = runStep(
-      `${host.resourceName}-update`,
-      "update-control-plane",
-      host.target,
-      parameters,
-      {
+    return turns.take(host, "update", [...after, ...(cluster.etcd?.joined ?? [])], (dependsOn) => {
+      this.updated = runStep(host, "update-control-plane", {
+        ...this.builtUpdate(),
         parent: cluster.beforeJoins,
-        runsAgainFor,
         dependsOn,
         publicOutput: cluster.kubeadm.verifiesKubelets,
-      },
-    );
-    return this.updated;
+      });
+      return this.updated;
+    });
   }
 
   /**
@@ -95,13 +83,13 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   applyOwnSettings(uid: pulumi.Input<string>, after: remote.Command): remote.Command | undefined {
     const { host, cluster, spec } = this;
     if (!hasEntries(spec.cluster) && !hasEntries(spec.patches)) return undefined;
-    return runStep(
-      `${host.resourceName}-own-settings`,
-      "update-control-plane",
-      host.target,
-      this.builtUpdate().parameters,
-      { parent: cluster.afterJoins, runsAgainFor: { JOINED_AS: uid }, dependsOn: [after] },
-    );
+    return runStep(host, "update-control-plane", {
+      resource: "own-settings",
+      parameters: this.builtUpdate().parameters,
+      parent: cluster.afterJoins,
+      runsAgainFor: { JOINED_AS: uid },
+      dependsOn: [after],
+    });
   }
 
   /**
@@ -111,17 +99,13 @@ export class ControlPlaneNode extends pulumi.ComponentResource {
   verifyKubelets(turns: Turns, after: remote.Command): remote.Command {
     const { host, cluster, updated } = this;
     return turns.take(host, "verify-kubelets", [after], (dependsOn) =>
-      runStep(
-        `${host.resourceName}-verify-kubelets`,
-        "update-control-plane",
-        host.target,
-        { ...this.builtUpdate().parameters, VERIFY_KUBELETS: "now" },
-        {
-          parent: cluster.afterJoins,
-          runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
-          dependsOn,
-        },
-      ),
+      runStep(host, "update-control-plane", {
+        resource: "verify-kubelets",
+        parameters: { ...this.builtUpdate().parameters, VERIFY_KUBELETS: "now" },
+        parent: cluster.afterJoins,
+        runsAgainFor: { POSTPONED: updated ? outputOf(updated) : "" },
+        dependsOn,
+      }),
     );
   }
 

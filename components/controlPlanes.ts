@@ -6,12 +6,12 @@ import { ControlPlaneNode, type ControlPlaneSettings } from "./controlPlaneNode"
 import { existingEtcdParameters } from "./render/etcd/existingEtcd";
 import { shownFiles } from "./render/kubernetes/controlPlaneFiles";
 import { firstAvailable } from "./resources/hosts/host";
-import { Turns } from "./resources/hosts/turns";
 import type { Cluster, Foundation } from "./resources/kubernetes/cluster";
 import { beginEncryption } from "./resources/kubernetes/encryption";
 import { installIntermediateEtcd } from "./resources/kubernetes/intermediateEtcd";
 import type { JoinedNode } from "./resources/kubernetes/join";
-import { kubeadmRenewal } from "./resources/pki/renewal";
+import { Turns } from "./resources/kubernetes/turns";
+import { kubeadmRenewal } from "./resources/pki/certificates";
 import type { Run } from "./resources/run/beginRun";
 
 /** The control planes of a cluster, and the order in which they change. */

@@ -5,6 +5,7 @@ import { ControlPlanes } from "./controlPlanes";
 import { createExternalEtcd } from "./etcdCluster";
 import { createLoadBalancers } from "./loadBalancer";
 import { applyManifests } from "./resources/addons/manifests";
+import { scheduleBackups } from "./resources/etcd/etcdBackups";
 import { installClusterNetwork } from "./resources/kubernetes/clusterNetwork";
 import { encryptOlderSecrets } from "./resources/kubernetes/encryption";
 import { leaveEndpoint, prepareEndpoint, publishEndpoint } from "./resources/kubernetes/endpoint";
@@ -14,7 +15,7 @@ import { checkMembers, checkRestoredPods, reconcileMembers } from "./resources/k
 import { restoreCluster } from "./resources/kubernetes/restore";
 import { protectCluster, verifyCluster } from "./resources/kubernetes/verify";
 import { beginRun, createKeys, foundationOf, prepareHosts } from "./resources/run/beginRun";
-import { endRun, scheduleBackups, type Created } from "./resources/run/endRun";
+import { endRun, type Created } from "./resources/run/endRun";
 import type { StackState } from "./state/state";
 import { addWorkers } from "./workerNode";
 
@@ -62,7 +63,7 @@ export async function createCluster(
   // The run proves that the cluster works, and that it has backups.
   const verified = verifyCluster(cluster, members, [settled, kubelets], etcdReconciled);
   const balancersVerified = balancers.verify(joined, verified);
-  const backups = scheduleBackups(run, etcd?.members ?? joined, verified);
+  const backups = scheduleBackups(cluster, etcd?.members ?? joined, verified);
   const encrypted = encryptOlderSecrets(cluster, verified);
   protectCluster(cluster, verified);
 

@@ -5,8 +5,8 @@ import { etcdChecksumsOf } from "../config/checks/localFileProblems";
 import { etcdVersionOf } from "../config/facts/topology";
 import type { ExternalEtcdSpec, Spec } from "../config/schema/spec";
 import { runStep, type After, type StepInputs } from "./engine/command";
-import { joinedAs, outputOf } from "./engine/printed";
 import { digestOf } from "./engine/placeholders";
+import { joinedAs, outputOf } from "./engine/printed";
 import { memberParameters } from "./render/etcd/parameters";
 import { etcdDownload, proxyExceptions } from "./render/hosts/preparation";
 import { keysParameters } from "./render/keys/parameters";
@@ -61,7 +61,7 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   private readonly intermediate: IntermediateEtcd | undefined;
 
   constructor(
-    private readonly name: `${string}-etcd`,
+    private readonly name: string,
     private readonly args: EtcdClusterArgs,
     opts: pulumi.ComponentResourceOptions,
   ) {
@@ -89,10 +89,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const restored = this.restore(members, initialized);
     this.membersChecked = this.checkMembers(first, [initialized, restored]);
     const joins: EtcdMember[] = [];
-    const ready = members.reduce(
-      (previous, member) => this.installIntermediate(member, previous),
-      this.membersChecked,
-    );
+    let ready = this.membersChecked;
+    for (const member of members) ready = this.installIntermediate(member, ready);
     for (const member of members) joins.push(this.join(member, joins.at(-1)?.joined ?? ready));
     this.members = joins;
     this.registerOutputs();
@@ -114,34 +112,23 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
    */
   reconcileMembers(after: readonly remote.Command[]): remote.Command {
     const first = firstAvailable(this.members).host;
-    return runStep(
-      `${this.name}-reconcile-members`,
-      "reconcile-etcd-members",
-      first.target,
-      {
+    const members = this.members.map(({ host: { name, address, mode }, joined }) => {
+      return { name, address, id: joinedAs(joined), mode };
+    });
+    return runStep(first.forCluster, "reconcile-etcd-members", {
+      parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
-        MEMBERS: pulumi
-          .output(
-            this.members.map(({ host: { name, address, mode }, joined }) => ({
-              name,
-              address,
-              id: joinedAs(joined),
-              mode,
-            })),
-          )
-          .apply(joinedEtcdLines),
+        MEMBERS: pulumi.output(members).apply(joinedEtcdLines),
       },
-      {
-        parent: this,
-        dependsOn: [...this.joined, ...after],
-        publicOutput: true,
-        runsAgainFor: {
-          // Hosts that joined or were removed in a failed run change nothing else here if the stack file is as it was before.
-          CHECKED: this.membersChecked.stdout,
-          RESTORED: this.restoreId,
-        },
+      parent: this,
+      dependsOn: [...this.joined, ...after],
+      publicOutput: true,
+      runsAgainFor: {
+        // Hosts that joined or were removed in a failed run change nothing else here if the stack file is as it was before.
+        CHECKED: this.membersChecked.stdout,
+        RESTORED: this.restoreId,
       },
-    );
+    });
   }
 
   private installSecrets(host: Host): HostWithSecrets {
@@ -162,14 +149,14 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
   }
 
   private initializeOn({ host, secretsInstalled }: HostWithSecrets): remote.Command {
-    const name = `${this.name}-init` as const;
-    // A cluster is initialized or taken over once, whatever changes later.
-    const once = { parent: this, dependsOn: [secretsInstalled], options: { ignoreChanges: ["*"] } };
-    const member = this.member(host);
-    if (this.args.spec.adopt === undefined) {
-      return runStep(name, "init-etcd", host.target, member, once);
-    }
-    return runStep(name, "take-over-etcd", host.target, member, once);
+    const step = this.args.spec.adopt === undefined ? "init-etcd" : "take-over-etcd";
+    return runStep(host.forCluster, step, {
+      parameters: this.member(host),
+      parent: this,
+      dependsOn: [secretsInstalled],
+      // A cluster is initialized or taken over once, whatever changes later.
+      options: { ignoreChanges: ["*"] },
+    });
   }
 
   private restore(
@@ -182,11 +169,8 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const restore = prepareRestore(name, args.spec.restore, members, options);
     if (restore === undefined) return undefined;
     const { host } = restore.member;
-    return runStep(
-      `${name}-restore`,
-      "restore-etcd",
-      host.target,
-      {
+    return runStep(host.forCluster, "restore-etcd", {
+      parameters: {
         ...this.member(host),
         MEMBERS: this.wanted(),
         FROM: restore.from,
@@ -194,16 +178,14 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         ...args.pki.restoredKeys(),
         ADOPTED: yesIf(args.pki.isAdopted),
       },
-      { parent: this, dependsOn: restore.prepared },
-    );
+      parent: this,
+      dependsOn: restore.prepared,
+    });
   }
 
   private checkMembers({ host, secretsInstalled }: HostWithSecrets, after: After): remote.Command {
-    return runStep(
-      `${this.name}-check-members`,
-      "check-etcd-members",
-      host.target,
-      {
+    return runStep(host.forCluster, "check-etcd-members", {
+      parameters: {
         CLUSTER_ID: this.args.pki.clusterId,
         ETCD_VERSION: this.version,
         // The step creates a snapshot before this version changes.
@@ -211,13 +193,11 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
         MEMBERS: this.wanted(),
         INTERMEDIATE_ETCD: this.intermediate?.release,
       },
-      {
-        parent: this,
-        runsAgainFor: { RESTORED: this.restoreId },
-        dependsOn: [secretsInstalled, ...after],
-        publicOutput: true,
-      },
-    );
+      parent: this,
+      runsAgainFor: { RESTORED: this.restoreId },
+      dependsOn: [secretsInstalled, ...after],
+      publicOutput: true,
+    });
   }
 
   /** Gives a member the release that it must run before the wanted one. @returns `previous` if it needs none. */
@@ -228,40 +208,34 @@ export class EtcdCluster extends pulumi.ComponentResource implements ExternalEtc
     const { intermediate } = this;
     if (!intermediate?.hosts.includes(host.name)) return previous;
     const { spec } = this.args;
-    return runStep(
-      `${host.resourceName}-intermediate-etcd`,
-      "join-etcd",
-      host.target,
-      {
+    return runStep(host, "join-etcd", {
+      resource: "intermediate-etcd",
+      parameters: {
         ...this.member(host),
         INTERMEDIATE_ETCD: intermediate.release,
         ...etcdDownload(spec, etcdChecksumsOf(spec, intermediate.release)),
         PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
       },
-      { parent: this, dependsOn: [secretsInstalled, previous] },
-    );
+      parent: this,
+      dependsOn: [secretsInstalled, previous],
+    });
   }
 
   private join({ host, secretsInstalled }: HostWithSecrets, previous: remote.Command): EtcdMember {
-    const joined = runStep(
-      `${host.resourceName}-join`,
-      "join-etcd",
-      host.target,
-      this.member(host),
-      {
-        parent: this,
-        runsAgainFor: {
-          // Members get renewed certificates one after the other.
-          CERTIFICATES: this.pki
-            .memberCertificates(host.name)
-            .apply((certificates) => certificates.map((pem) => digestOf(pem)).join(" ")),
-          RESTORED: this.restoreId,
-          ...keysParameters(this.args.pki.keys),
-        },
-        dependsOn: [secretsInstalled, previous],
-        publicOutput: true,
+    const joined = runStep(host, "join-etcd", {
+      parameters: this.member(host),
+      parent: this,
+      runsAgainFor: {
+        // Members get renewed certificates one after the other.
+        CERTIFICATES: this.pki
+          .memberCertificates(host.name)
+          .apply((certificates) => certificates.map((pem) => digestOf(pem)).join(" ")),
+        RESTORED: this.restoreId,
+        ...keysParameters(this.args.pki.keys),
       },
-    );
+      dependsOn: [secretsInstalled, previous],
+      publicOutput: true,
+    });
     return { host, joined };
   }
 

@@ -59,20 +59,15 @@ export class LoadBalancer extends pulumi.ComponentResource {
     if (balancer === undefined) return [];
     const after = loadBalancerOnControlPlanes(this.args.spec) ? [verified] : [];
     return this.hosts.map((host) =>
-      runStep(
-        `${host.resourceName}-verify`,
-        "verify-load-balancer",
-        host.target,
-        loadBalancerVerification(balancer, this.args.spec),
-        {
-          parent: this,
-          runsAgainFor: {
-            JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((all) => all.join(" ")),
-          },
-          dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...after],
-          publicOutput: true,
+      runStep(host, "verify-load-balancer", {
+        parameters: loadBalancerVerification(balancer, this.args.spec),
+        parent: this,
+        runsAgainFor: {
+          JOINED: pulumi.all(controlPlanes.map(({ uid }) => uid)).apply((all) => all.join(" ")),
         },
-      ),
+        dependsOn: [...this.configured, ...controlPlanes.map(({ joined }) => joined), ...after],
+        publicOutput: true,
+      }),
     );
   }
 
@@ -83,10 +78,9 @@ export class LoadBalancer extends pulumi.ComponentResource {
     const newHosts = this.hosts.filter((host) => !formerHosts.includes(host));
     const configured: remote.Command[] = [];
     for (const host of [...formerHosts, ...newHosts]) {
-      const name = `${host.resourceName}-configure` as const;
       const parameters = balancerParameters(balancer, spec, host, pki);
       const options = { parent: this, dependsOn: [host.prepared, configured.at(-1)] };
-      configured.push(runStep(name, "configure-load-balancer", host.target, parameters, options));
+      configured.push(runStep(host, "configure-load-balancer", { parameters, ...options }));
     }
     return configured;
   }

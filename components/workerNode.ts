@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 
 import type { NodeSpec } from "../config/schema/spec";
 import { inBatches } from "./engine/batches";
-import { runStep, type After } from "./engine/command";
+import { runStep } from "./engine/command";
 import { workerUpdate } from "./render/kubernetes/updateParameters";
 import { rolloutOrder } from "./render/turns/order";
 import type { Host } from "./resources/hosts/host";
@@ -52,17 +52,11 @@ export class WorkerNode extends pulumi.ComponentResource implements JoinedNode {
     );
     this.joined = joined;
     this.uid = uid;
-    this.updated = cluster.turns.take(host, "update", [joined, ...updatesAfter], (after) =>
-      this.update(cluster, after),
+    const update = workerUpdate(cluster.settings, spec, cluster.pki.keys);
+    this.updated = cluster.turns.take(host, "update", [joined, ...updatesAfter], (dependsOn) =>
+      runStep(host, "update-worker", { ...update, parent: this, dependsOn }),
     );
     this.registerOutputs();
-  }
-
-  private update({ settings, pki }: Cluster, dependsOn: After): remote.Command {
-    const { resourceName, target } = this.host;
-    const { parameters, runsAgainFor } = workerUpdate(settings, this.spec, pki.keys);
-    const options = { parent: this, runsAgainFor, dependsOn };
-    return runStep(`${resourceName}-update`, "update-worker", target, parameters, options);
   }
 }
 

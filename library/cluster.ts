@@ -2,9 +2,9 @@ import * as pulumi from "@pulumi/pulumi";
 
 import { createCluster } from "../components/createCluster";
 import { clusterOptions } from "../components/engine/clusterOptions";
+import { withoutPlaceholders } from "../components/engine/placeholders";
 import { throwPlainly } from "../components/engine/plainError";
 import { readState } from "../components/engine/readState";
-import { withoutPlaceholders } from "../components/engine/placeholders";
 import { addressesOf, inventoryOf, type Addresses } from "../components/resources/hosts/inventory";
 import type { Created } from "../components/resources/run/endRun";
 import type { ClientAccess, Health, Inventory, NodeAddress } from "../components/state/outputs";

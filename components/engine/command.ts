@@ -66,10 +66,25 @@ export interface StepOptions {
   readonly options?: pulumi.CustomResourceOptions;
 }
 
-/** The options of a step that has other reasons to run than its parameters. */
-export interface RepeatedStepOptions<S extends Step> extends StepOptions {
+/** Where a step runs: a `Host`, or its `forCluster`. */
+export interface StepSite {
+  /** What the logical name of the step's Command begins with. */
+  readonly resourceName: string;
+  readonly target: StepTarget;
+}
+
+/** What one Command of a step gets. */
+export interface StepArgs<S extends Step> extends StepOptions {
+  /** What the Command's logical name ends with. Default: the first of `StepDefinition.resources`. */
+  readonly resource?: CommandName<S>;
+  readonly parameters: StepInputs<S>;
   /** See `StepDefinition.runsAgainFor`. */
   readonly runsAgainFor?: Partial<Record<TriggerName<S>, pulumi.Input<string | undefined>>>;
+}
+
+/** The logical name of a step's Command. */
+export function nameOf({ resourceName }: StepSite, step: Step, resource?: string): string {
+  return `${resourceName}-${resource ?? steps[step].resources?.[0] ?? step}`;
 }
 
 /** The steps that {@link runStep} can run. The others have their own functions in hostCommands.ts and preparation.ts. */
@@ -80,18 +95,17 @@ type OrdinaryStep = Exclude<
 
 /** Runs a step whenever one of its parameters or the connection changes. */
 export function runStep<S extends OrdinaryStep>(
-  name: NoInfer<CommandName<S>>,
+  site: StepSite,
   step: S,
-  target: StepTarget,
-  parameters: StepInputs<S>,
-  options: RepeatedStepOptions<S>,
+  { resource, parameters, runsAgainFor, ...options }: NoInfer<StepArgs<S>>,
 ): remote.Command {
+  const { target } = site;
+  const { roles } = steps[step];
   const { user } = target.host.login;
-  const values = { HOST_NAME: target.host.name, ...parameters, ...options.runsAgainFor };
-  const isInstalled = steps[step].roles !== undefined;
-  return command(name, step, target, options, {
-    create: isInstalled ? installedStep(step, user) : broughtStep(step, user),
-    stdin: standardInput(step, target, values, { after: isInstalled ? "" : programOf(step) }),
+  const values = { ...parameters, ...runsAgainFor };
+  return command(nameOf(site, step, resource), step, target, options, {
+    create: roles ? installedStep(step, user) : broughtStep(step, user),
+    stdin: standardInput(step, target, values, { after: roles ? "" : programOf(step) }),
   });
 }
 
@@ -180,7 +194,8 @@ export function standardInput(
   values: object,
   { before = "", after = "" }: { before?: string; after?: pulumi.Input<string> } = {},
 ): pulumi.Output<string> {
+  const named = step === "claim" ? values : { ...values, HOST_NAME: target.host.name };
   return pulumi
-    .all([pulumi.output(values), after])
+    .all([pulumi.output(named), after])
     .apply(([known, end]) => before + machineInput(target) + stepInput(step, known) + end);
 }

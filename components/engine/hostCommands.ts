@@ -8,10 +8,11 @@ import { broughtStep, installedStep, withSudo } from "../programs/stepCommand";
 import {
   command,
   machineInput,
+  nameOf,
   standardInput,
-  type RepeatedStepOptions,
-  type StepInputs,
+  type StepArgs,
   type StepOptions,
+  type StepSite,
   type StepTarget,
 } from "./command";
 
@@ -19,38 +20,22 @@ import {
 export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
 
 /** Prints a host's public key. It runs again for whatever may mean another machine. */
-export function readHostKey(
-  name: string,
-  target: StepTarget,
-  options: StepOptions,
-): remote.Command {
-  return command(
-    name,
-    "host-key",
-    target,
-    { ...options, publicOutput: true },
-    { create: `cat ${hostKeyFile}`, stdin: pulumi.output(machineInput(target)) },
-  );
+export function readHostKey(name: string, target: StepTarget, order: StepOptions): remote.Command {
+  const script = { create: `cat ${hostKeyFile}`, stdin: pulumi.output(machineInput(target)) };
+  return command(name, "host-key", target, { ...order, publicOutput: true }, script);
 }
 
 /** Runs the preflight. It is the first to use sudo on a host, so it also explains what sudo refuses. */
 export function runPreflight(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"preflight">,
-  options: RepeatedStepOptions<"preflight">,
+  site: StepSite,
+  { resource, parameters, runsAgainFor, ...options }: StepArgs<"preflight">,
 ): remote.Command {
-  return command(name, "preflight", target, options, {
+  const { target } = site;
+  const before = withSudo(target.host.name, target.host.login.user);
+  const texts = { before, after: packed(preflightProgram(parameters)) };
+  return command(nameOf(site, "preflight", resource), "preflight", target, options, {
     create: "bash -s",
-    stdin: standardInput(
-      "preflight",
-      target,
-      { HOST_NAME: target.host.name, ...parameters, ...options.runsAgainFor },
-      {
-        before: withSudo(target.host.name, target.host.login.user),
-        after: packed(preflightProgram(parameters)),
-      },
-    ),
+    stdin: standardInput("preflight", target, { ...parameters, ...runsAgainFor }, texts),
   });
 }
 
@@ -59,15 +44,13 @@ export function runPreflight(
  * also runs it after it has replaced the resource: {@link registerClaim} keeps the host from being cleaned then.
  */
 export function registerTeardown(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"teardown">,
-  { hasRegistries, ...options }: StepOptions & { readonly hasRegistries: boolean },
+  site: StepSite,
+  { parameters, hasRegistries, ...options }: StepArgs<"teardown"> & { hasRegistries: boolean },
 ): remote.Command {
-  const values = { HOST_NAME: target.host.name, ...parameters };
-  return command(name, "teardown", target, options, {
+  const { target } = site;
+  return command(nameOf(site, "teardown"), "teardown", target, options, {
     delete: broughtStep("teardown", target.host.login.user),
-    stdin: standardInput("teardown", target, values, { after: teardownProgram(hasRegistries) }),
+    stdin: standardInput("teardown", target, parameters, { after: teardownProgram(hasRegistries) }),
   });
 }
 
@@ -76,17 +59,13 @@ export function registerTeardown(
  * released before that runs. When it is replaced, it is released and made again at once, because nothing may be deleted
  * after its replacement is there (docs/develop/design.md#claims).
  */
-export function registerClaim(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"claim">,
-  options: StepOptions,
-): remote.Command {
-  const claim = { ...options, options: pulumi.mergeOptions(options.options, replacedInPlace) };
-  return command(name, "claim", target, claim, {
+export function registerClaim(site: StepSite, args: StepArgs<"claim">): remote.Command {
+  const { target } = site;
+  const claim = { ...args, options: pulumi.mergeOptions(args.options, replacedInPlace) };
+  return command(nameOf(site, "claim"), "claim", target, claim, {
     create: `${broughtStep("claim", target.host.login.user)} claim`,
     delete: `${broughtStep("claim", target.host.login.user)} release`,
-    stdin: standardInput("claim", target, parameters, { after: claimProgram() }),
+    stdin: standardInput("claim", target, args.parameters, { after: claimProgram() }),
   });
 }
 
@@ -97,28 +76,19 @@ export function registerClaim(
  * @param teardown the host's.
  */
 export function registerMonitoring(
-  name: string,
-  target: StepTarget,
-  parameters: StepInputs<"configure-monitoring">,
+  site: StepSite,
+  args: StepArgs<"configure-monitoring">,
   teardown: remote.Command,
-  options: StepOptions,
 ): remote.Command {
-  const {
-    name: hostName,
-    login: { user },
-  } = target.host;
-  const own = { ...replacedInPlace, deletedWith: teardown };
-  return command(
-    name,
-    "configure-monitoring",
-    target,
-    { ...options, options: pulumi.mergeOptions(options.options, own) },
-    {
-      create: installedStep("configure-monitoring", user),
-      delete: installedStep("remove-monitoring", user),
-      stdin: standardInput("configure-monitoring", target, { HOST_NAME: hostName, ...parameters }),
-    },
-  );
+  const { target } = site;
+  const step = "configure-monitoring";
+  const options = pulumi.mergeOptions(args.options, { ...replacedInPlace, deletedWith: teardown });
+  const monitoring = { ...args, options };
+  return command(nameOf(site, step), step, target, monitoring, {
+    create: installedStep(step, target.host.login.user),
+    delete: installedStep("remove-monitoring", target.host.login.user),
+    stdin: standardInput(step, target, args.parameters),
+  });
 }
 
 const replacedInPlace: pulumi.CustomResourceOptions = { deleteBeforeReplace: true };

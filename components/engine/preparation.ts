@@ -18,8 +18,8 @@ import {
   type StepOptions,
   type StepTarget,
 } from "./command";
-import { settle } from "./settle";
 import { digestOf } from "./placeholders";
+import { settle } from "./settle";
 
 /** A preparation, and how its program can get to the host. */
 export interface Preparation<S extends PrepareStep> {

@@ -6,10 +6,10 @@ import { failureText } from "../../config/failure";
 import { newerStateRefusal } from "../state/format";
 import { isRemembered, stackState, type Outputs, type StackState } from "../state/state";
 import { kubernetesProvidersIn } from "../state/surroundings";
-import { isInCluster, isOfFirstFormat, nameIn, typeIn } from "../state/urns";
-import { unaliasedUrn } from "./formerParent";
+import { clusterType, isInCluster, isOfFirstFormat, nameIn, typeIn } from "../state/urns";
 import { ClusterHooks, provideHooks } from "./hooks";
 import { isMocked } from "./isMocked";
+import { settle } from "./settle";
 
 /** What the engine says of a stack's resources, by URN. */
 type State = Readonly<Record<string, { readonly outputs?: Outputs }>>;
@@ -79,4 +79,44 @@ async function askEngine(stackName: string, tries = 20): Promise<State> {
     await setTimeout(100);
     return askEngine(stackName, tries - 1);
   }
+}
+
+/** Pulumi's SDK has no public way to read these. The parent of a component in the plugin has neither. */
+interface Internals {
+  readonly __aliases?: readonly pulumi.Input<string>[];
+  readonly __parentResource?: Internals;
+}
+
+/**
+ * The URN under which the state has a cluster, if Pulumi will not take this component for that one.
+ *
+ * @param name that of the cluster's component.
+ * @param urns all that the state has.
+ */
+async function unaliasedUrn(
+  name: string,
+  component: pulumi.Resource,
+  urns: readonly string[],
+): Promise<string | undefined> {
+  // A refused run leaves the new component in the state, so only a component with the cluster's id counts.
+  const id = `$kubeadm-ha:index:ClusterPki$random:index/randomId:RandomId::${name}-id`;
+  const former = urns
+    .filter((urn) => urn.endsWith(clusterType + id))
+    .map((urn) => `${urn.slice(0, -id.length)}::${name}`);
+  const own = component as Internals;
+  if (former.length === 0 || mayPassAliasesOn(own.__parentResource)) return undefined;
+  const { known } = await settle(pulumi.all([component.urn, ...(own.__aliases ?? [])]));
+  const isFound = known?.value.some((urn) => former.map(pathOf).includes(pathOf(urn)));
+  return isFound === false ? former[0] : undefined;
+}
+
+/** Only the engine works out what the alias of an ancestor means for its descendants. */
+function mayPassAliasesOn(ancestor: Internals | undefined): boolean {
+  if (ancestor === undefined) return false;
+  return ancestor.__aliases?.length !== 0 || mayPassAliasesOn(ancestor.__parentResource);
+}
+
+/** The types and the name in a URN. */
+function pathOf(urn: string): string {
+  return urn.split("::").slice(2).join("::");
 }

@@ -4,24 +4,24 @@ import type { StackState } from "../state/state";
 import { addonsPart, clusterPart } from "../steps/repeats";
 import { addonActions } from "./actions/addons";
 import { chartWarnings, hookActions } from "./actions/charts";
-import { foundationActions } from "./actions/foundation";
+import {
+  foundationActions,
+  intermediateEtcdActions,
+  preparationActions,
+} from "./actions/foundation";
 import { hostActions, servicesOf } from "./actions/hosts";
 import { inClusterActions } from "./actions/inCluster";
-import { intermediateEtcdActions } from "./actions/intermediateEtcd";
 import { keyActions } from "./actions/keys";
 import { nodeActions } from "./actions/nodes";
-import { preparationActions } from "./actions/preparation";
 import { restoreActions } from "./actions/restore";
 import { staticPodActions } from "./actions/staticPods";
 import { downloadersOf, type Downloaders } from "./downloads";
 import { endpointActions, endpointRefusals, endpointWarnings } from "./endpoint";
-import { providerWarnings } from "./kubernetesProviders";
 import { action, withActions, type Action, type Plan } from "./plan";
-import { encryptionWarnings, fixedSettingRefusals } from "./refusals/fixedSettings";
+import { encryptionWarnings, fixedSettingRefusals, parentRefusals } from "./refusals/fixedSettings";
 import { keyRefusals } from "./refusals/keys";
 import { kubeletRefusals } from "./refusals/kubelets";
 import { memberRefusals } from "./refusals/members";
-import { parentRefusals } from "./refusals/parent";
 import { restoreRefusals } from "./refusals/restore";
 import { versionRefusals } from "./refusals/versions";
 import { rolloutOf, type DisturbingActions, type Rollout } from "./rollout";
@@ -33,6 +33,7 @@ import {
   emergencyWarnings,
   finishedSections,
   lostRunRecords,
+  providerWarnings,
   removedInMaintenance,
   untestedNetwork,
 } from "./warnings";

@@ -37,7 +37,7 @@ export const backupSteps = defineSteps({
   backup: { roles: etcdMembers, isLong: true, parameters: { ADDRESS: required() } },
   "check-backups": {
     roles: etcdMembers,
-    resources: ["check"],
+    resources: ["backups-check"],
     parameters: { ...members, INTERVAL_HOURS: required() },
     runsAgainFor: { VERIFIED: required() },
   },

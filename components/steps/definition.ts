@@ -98,7 +98,7 @@ export interface StepDefinition {
   readonly isLong?: true;
   /** With this step a command begins to disturb a host, so the command first confirms that it holds the cluster's lock. */
   readonly disturbs?: true;
-  /** What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. Default: the step's name. */
+  /** What the names of the step's Commands end with, such as `update` in `cluster-cp1-update`. The first is the usual one. Default: the step's name. */
   readonly resources?: readonly string[];
   /** Those of its Commands that can restart a member's kubelet, and therefore run in the node's turn. */
   readonly turns?: readonly string[];

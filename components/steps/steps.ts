@@ -97,7 +97,7 @@ type EndingOf<S extends Step> = Definitions[S] extends { resources: readonly str
 /** The names that a step's Commands can have, such as `cp1-update`, or `begin-update-cp1` for a turn. */
 export type CommandName<S extends Step = Step> =
   S extends `${infer Point extends "begin" | "end"}-turn`
-    ? `${string}${Point}-${string}`
+    ? `${Point}-${string}`
     : EndingOf<S> | `${string}-${EndingOf<S>}`;
 
 /** The steps that a Command with this name can run. */

@@ -1,4 +1,4 @@
-import { adoptedId } from "../../components/resources/pki/adoptedId";
+import { adoptedId } from "../../components/resources/pki/identity";
 import { configOfArgs } from "../../library/configOfArgs";
 import { ecdsaKey, entriesOf, issue } from "../support/companyPki";
 import { formerState } from "../support/formerState";

@@ -1,5 +1,5 @@
+import { refuseRenamedCluster } from "../../components/resources/run/beginRun";
 import { stackState } from "../../components/state/state";
-import { refuseRenamedCluster } from "../../components/resources/run/renamed";
 import { loadConfig } from "../support/loadConfig";
 import { stateAfter, type State } from "../support/plans";
 import { setConfig } from "../support/pulumiConfig";

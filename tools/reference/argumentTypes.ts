@@ -1,4 +1,4 @@
-import { lateKindOf } from "../../library/lateValues";
+import { lateKindOf } from "../../library/settleSettings";
 import { specJsonSchema, type JsonSchema } from "./jsonSchema";
 
 /** The type of a value, in terms that both TypeScript and Pulumi's package schema have. */

@@ -1,17 +1,19 @@
 import { Option, type Command } from "commander";
 
 import type { Plan } from "../../../components/plan/plan";
+import type { WrittenPlan } from "../../../components/plan/rollout";
 import { markdownList, planMarkdown, planText, refusalText } from "../../../components/plan/text";
 import { Failure, objectionText } from "../../../config/failure";
 import type { Gaps } from "../../shared/gaps/gaps";
 import { gapLines, gapsOf } from "../../shared/gaps/ofPlan";
-import type { StackOptions } from "../../shared/project/stack";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack, type StackOptions } from "../../shared/project/stack";
 import { documentedCommand } from "../../shared/terminal/commandLine";
 import { print } from "../../shared/terminal/print";
 import { withProgress } from "../../shared/terminal/progress";
-import { isBlocked, type TurnPreview } from "../../shared/turns/preview";
+import { previewTurns } from "../../shared/turns/nodeTurns";
+import { isBlocked, previewLines, type TurnPreview } from "../../shared/turns/preview";
 import { checkedPlans, type CheckedPlan } from "./deletions";
-import { askCluster, liveLines } from "./live";
 import { preview } from "./preview";
 
 interface Options {
@@ -112,4 +114,40 @@ export async function plansOf(options: StackOptions): Promise<CheckedPlan[]> {
   throw new Failure("the program creates no cluster", {
     fix: "run this command in the folder of a cluster's project",
   });
+}
+
+/** Lets the cluster judge the turns and the removals of a plan. It contacts no host if the plan has none. @throws Failure */
+async function askCluster(
+  { component, rollout }: WrittenPlan["run"],
+  options: StackOptions,
+): Promise<TurnPreview> {
+  const { leaving, lost, joining, rules } = rollout;
+  const nothing: TurnPreview = { turns: [], volumes: [], unfinished: [] };
+  if (rollout.turns.length + leaving.length + lost.length === 0) return nothing;
+  const stack = await readStack({ ...options, cluster: component });
+  const [{ spec }, hosts] = [stack.settings, new StackHosts(stack)];
+  // Several steps may restart the same kubelet.
+  const turns = new Map(
+    rollout.turns.map(({ node, kind, kubelet }) => [
+      JSON.stringify([node, kind, kubelet]),
+      { nodes: [node], kind, kubelet },
+    ]),
+  );
+  const updates =
+    turns.size === 0
+      ? nothing
+      : await previewTurns(spec, hosts, { turns: [...turns.values()] }, rules.turns);
+  if (leaving.length + lost.length === 0) return updates;
+  const removal = leaving.length === 0 ? [] : [{ nodes: leaving, kind: "remove" } as const];
+  const question = { turns: removal, leaving, lost, joining };
+  const removals = await previewTurns(spec, hosts, question, rules.removal);
+  return { ...removals, turns: [...updates.turns, ...removals.turns] };
+}
+
+/** The answer in words. */
+function liveLines(preview: TurnPreview): string[] {
+  return previewLines(
+    preview,
+    (names) => `set kubernetes.rollout.mayInterrupt: [${names.join(", ")}]`,
+  );
 }

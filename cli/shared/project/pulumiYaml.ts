@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 
 import { FAILSAFE_SCHEMA, Type, YAMLException } from "js-yaml";
+import { CST, Lexer } from "yaml";
 
 import { Failure } from "../../../config/failure";
 import { invisibleIn, retype } from "../../../config/sources/invisibleCharacters";
@@ -9,7 +10,6 @@ import { readLocalFile, whyUnreadable } from "../../../config/sources/readLocalF
 import { unknownTags } from "../../../config/sources/yamlSchemas";
 import { isTree } from "../../../config/tree";
 import { ExcessiveAliases, loadYamlDocuments, publicReason } from "../../../config/yaml";
-import { goSyntaxFault, type SyntaxFault } from "./goSyntax";
 
 // Pulumi reads YAML with Go's library, and passes values to a program as JSON. These types give the same values.
 
@@ -106,4 +106,43 @@ function encodingFault(file: string, text: string): SyntaxFault | undefined {
   const offset = text.indexOf("\uFFFD");
   if (offset === -1 || isUtf8(readFileSync(file))) return undefined;
   return { offset, what: "a character in another encoding", fix: "save the file as UTF-8" };
+}
+
+/** Something that Pulumi cannot read. */
+interface SyntaxFault {
+  /** Its place in the text. */
+  readonly offset: number;
+  readonly what: string;
+  readonly fix: string;
+}
+
+/** The first piece of valid YAML that Go's library, and so Pulumi, refuses. Only those that people write are looked for. */
+function goSyntaxFault(text: string): SyntaxFault | undefined {
+  let offset = 0;
+  let brackets = 0;
+  let isScalar = false;
+  let isAfterComment = false;
+  for (const token of new Lexer().lex(text)) {
+    // The lexer announces a scalar without quotes, and some other things, with marks that are not in the text.
+    const type: ReturnType<typeof CST.tokenType> = isScalar ? null : CST.tokenType(token);
+    if (isScalar && brackets > 0 && /^:|\?/.test(token)) {
+      const what = "a value inside [ ] or { } that has a `?`, or begins with `:`";
+      return { offset, what, fix: "put it in quotes" };
+    }
+    const beginsWithTab = type === "space" && text[offset - 1] === "\n" && token.startsWith("\t");
+    if (beginsWithTab && brackets === 0 && !isAfterComment) {
+      return { offset, what: "a line that begins with a tab", fix: "remove the tab" };
+    }
+    if (type === "flow-map-start" || type === "flow-seq-start") brackets += 1;
+    if (type === "flow-map-end" || type === "flow-seq-end") brackets -= 1;
+    if (type !== "space" && type !== "newline") {
+      // Go skips tabs between lines that are only comments.
+      isAfterComment =
+        type === "comment" && text.slice(text.lastIndexOf("\n", offset) + 1, offset).trim() === "";
+    }
+    if (type !== "scalar" && type !== "doc-mode" && type !== "flow-error-end")
+      offset += token.length;
+    isScalar = type === "scalar";
+  }
+  return undefined;
 }

@@ -1,9 +1,11 @@
-// The lines of a plan about what Kubernetes stands on: the load balancers, and an external etcd.
+// The lines of a plan about what Kubernetes stands on: the load balancers, etcd, and the preparation of nodes.
 import { specOfSeparateFormer } from "../../../config/facts/formerLoadBalancer";
-import { loadBalancerHostsOf } from "../../../config/facts/topology";
+import { isKubernetesNode, loadBalancerHostsOf } from "../../../config/facts/topology";
 import type { Spec } from "../../../config/schema/spec";
 import { memberParameters } from "../../render/etcd/parameters";
+import { prepareParameters } from "../../render/hosts/preparation";
 import { balancerOf, balancerParameters } from "../../render/loadBalancer/parameters";
+import { intermediateEtcd, wantedEtcdRelease } from "../../state/intermediateEtcd";
 import { groupBy } from "../groupBy";
 import { action, onHosts, reasonsFor, type Action } from "../plan";
 import type { Situation } from "../situation";
@@ -85,4 +87,39 @@ function variablesIn(environment: string): Flat {
       value,
     ]),
   );
+}
+
+/** The restarts of containerd that do not wait for a node's update. */
+export function preparationActions({ state, wanted, kept }: Situation): Action[] {
+  const reasonsOf = (entry: (typeof kept)[number]): string => {
+    const before = state.applied(`${entry.host.name}-prepare`);
+    if (before === undefined) return "";
+    const clusterId = before.CLUSTER_ID ?? "";
+    const after = prepareParameters({ ...entry, config: wanted, clusterId }).inputs;
+    return summarizeChanges(reasonsFor("containerd", "prepare-node", before, after));
+  };
+  const nodes = kept.filter(({ role }) => isKubernetesNode(role));
+  return groupBy(nodes, reasonsOf).map(([why, entries]) => {
+    const hosts = entries.map(({ host }) => host.name);
+    const text = `restart containerd on ${formatList(hosts)} if the host has an HTTP proxy: ${why}`;
+    return action("restart", text, hosts, { mayRestart: onHosts(hosts, ["containerd"]) });
+  });
+}
+
+/** The restarts of etcd's members for an intermediate release. */
+export function intermediateEtcdActions({ state, wanted, kept, isAlone }: Situation): Action[] {
+  const { spec } = wanted;
+  const { release, waiting = [] } = intermediateEtcd(state, spec) ?? {};
+  const hosts = waiting.filter((name) => kept.some(({ host }) => host.name === name));
+  if (hosts.length === 0) return [];
+  const isStacked = spec.etcd.topology === "stacked";
+  const text = `first restart ${ofHosts("etcd member", hosts)}: etcd must run ${release} before ${wantedEtcdRelease(spec)}`;
+  return [
+    action("upgrade", text, hosts, {
+      restarts: onHosts(hosts, isStacked ? ["etcd", "kube-apiserver"] : ["etcd"]),
+      // The kubelet is stopped while a static pod is replaced.
+      mayRestart: onHosts(isStacked ? hosts : [], ["kubelet"]),
+      apiAway: isAlone.etcd,
+    }),
+  ];
 }

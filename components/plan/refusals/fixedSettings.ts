@@ -1,9 +1,10 @@
-// Refuses changes of the settings that a running cluster cannot change.
+// Refuses changes of the settings that a running cluster cannot change, and of its component's parent.
 import { minor } from "semver";
 
 import type { Objection } from "../../../config/failure";
 import { fixedSettings } from "../../render/kubernetes/fixedSettings";
 import { networkCheckParameters } from "../../render/kubernetes/networkCheck";
+import { clusterType } from "../../state/urns";
 import type { Situation } from "../situation";
 
 /** The last `check-members` that passed has compared its settings with the cluster's record. */
@@ -124,6 +125,20 @@ function ciliumJump(situation: Situation): Objection[] {
     {
       problem: `the cluster has Cilium ${before.version}, and this kubeadm-ha has ${after.version}; Cilium changes by one minor version at a time`,
       fix: `first run \`pulumi up\` with a release of kubeadm-ha that has Cilium 1.${minor(before.version) + Math.sign(step)}: kubeadm-ha/CHANGELOG.md`,
+    },
+  ];
+}
+
+/** Refuses a component with another parent and no alias. To Pulumi it is a new cluster, and the former one is to be erased. */
+export function parentRefusals({ state }: Situation): Objection[] {
+  const { unaliasedUrn: urn } = state.surroundings;
+  if (urn === undefined) return [];
+  const hadParent = !urn.includes(`::${clusterType}::`);
+  const alias = hadParent ? `"${urn}"` : "{ parent: pulumi.rootStackResource }";
+  return [
+    {
+      problem: `the component ${state.cluster} has another parent than in the state, so Pulumi would erase its hosts and delete its CAs`,
+      fix: `give the component the option \`aliases: [${alias}]\`, or its former parent`,
     },
   ];
 }

@@ -136,11 +136,8 @@ export function preflightParameters(
     CONTAINERD_PACKAGE: isNode ? spec.containerd.package : "",
     POD_SUBNET: isNode ? spec.network.podSubnet : "",
     SERVICE_SUBNET: isNode ? spec.network.serviceSubnet : "",
-    ...(isNode &&
-      spec.network.ipv6 && {
-        IPV6_POD_SUBNET: spec.network.ipv6.podSubnet,
-        IPV6_SERVICE_SUBNET: spec.network.ipv6.serviceSubnet,
-      }),
+    IPV6_POD_SUBNET: isNode ? spec.network.ipv6?.podSubnet : undefined,
+    IPV6_SERVICE_SUBNET: isNode ? spec.network.ipv6?.serviceSubnet : undefined,
     POD_RESOLV_CONF: isNode
       ? String(kubeletConfiguration(spec.kubernetes.kubelet)["resolvConf"])
       : "",

@@ -42,20 +42,15 @@ export function applyManifests(cluster: Cluster, after: After): remote.Command |
       formerMetrics: state.applied("apply-manifests")?.METRICS_SERVER ?? "",
     });
   };
-  const applied = runStep(
-    `${name}-apply-manifests`,
-    "apply-manifests",
-    first.target,
-    manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
-    {
-      parent,
-      dependsOn: after,
-      secret: true,
-      publicOutput: true,
-      options: hooked(parent, () => sendingHooks(name, config, first.target.host.name, delivery)),
-      runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
-    },
-  );
+  const applied = runStep(first.forCluster, "apply-manifests", {
+    parameters: manifestParameters(spec, wanted, (nodes) => metricsServer(cluster, nodes, parent)),
+    parent,
+    dependsOn: after,
+    secret: true,
+    publicOutput: true,
+    options: hooked(parent, () => sendingHooks(name, config, first.target.host.name, delivery)),
+    runsAgainFor: { RESTORED: cluster.restoreId, KUBERNETES_VERSION: spec.kubernetes.version },
+  });
 
   // The step's input is secret, so these show the changes in a preview. They follow it, and so still differ after it has failed.
   const show = (type: string, own: string, shown: pulumi.Inputs): void => {

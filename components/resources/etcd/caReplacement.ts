@@ -58,32 +58,28 @@ export function replaceEtcdCa(args: CaReplacementArgs): remote.Command | undefin
     suffix: "trust-etcd-ca" | "drop-etcd-ca",
     former: "keep" | "drop",
   ): remote.Command =>
-    runStep(
-      `${host.resourceName}-${suffix}`,
-      "trust-etcd-ca",
-      host.target,
-      {
+    runStep(host, "trust-etcd-ca", {
+      resource: suffix,
+      parameters: {
         ...common(host),
         ADDRESS: host.address,
         FORMER: former,
         GONE: args.lostHosts.map(({ host: { address } }) => address).join(" "),
       },
-      inTurn(),
-    );
+      ...inTurn(),
+    });
   const { certificate, key } = pki.apiServerClient;
   const reissue = (host: Host): remote.Command =>
-    runStep(
-      `${host.resourceName}-reissued-certificates`,
-      "certificates-reissued",
-      host.target,
-      {
+    runStep(host, "certificates-reissued", {
+      parameters: {
         ...(host.role === "etcd"
           ? pki.hostCertificates(host.name)
           : { CLIENT_CERTIFICATE: certificate, CLIENT_KEY: key }),
         ...common(host),
       },
-      { ...inTurn(), secret: true },
-    );
+      ...inTurn(),
+      secret: true,
+    });
 
   for (const host of hosts) last = trust(host, "trust-etcd-ca", "keep");
   for (const host of hosts) last = reissue(host);

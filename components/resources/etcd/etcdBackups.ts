@@ -1,8 +1,9 @@
 import type { remote } from "@pulumi/command";
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 
 import type { Spec } from "../../../config/schema/spec";
 import { runStep } from "../../engine/command";
+import { Part } from "../../engine/part";
 import { backupCalendar } from "../../render/etcd/backup";
 import { restoreId } from "../../state/restoreProgress";
 import { hostLines } from "../../text/records";
@@ -15,69 +16,42 @@ export interface EtcdMember {
   readonly joined: remote.Command;
 }
 
-/** What {@link EtcdBackups} need. */
-export interface EtcdBackupsArgs {
-  readonly spec: Spec;
-  readonly members: readonly EtcdMember[];
-  /** The verification of the cluster. */
-  readonly verified: remote.Command;
-}
-
-/** Snapshots that the hosts with etcd create by themselves, and a warning when the newest is old. */
-export class EtcdBackups extends pulumi.ComponentResource {
-  /** All its steps. */
-  readonly steps: readonly remote.Command[];
-
-  constructor(name: string, args: EtcdBackupsArgs, opts: pulumi.ComponentResourceOptions) {
-    super("kubeadm-ha:index:EtcdBackups", name, {}, opts);
-    const { spec, members, verified } = args;
-    const { backup } = spec;
-    const scheduled: remote.Command[] = [];
-    members.forEach(({ host, joined }, position) => {
-      const previous = scheduled.at(-1);
-      scheduled.push(
-        runStep(
-          `${host.resourceName}-schedule-backups`,
-          "schedule-backups",
-          host.target,
-          {
-            ADDRESS: host.address,
-            CALENDAR: backup.enabled ? backupCalendar(backup.intervalHours, position) : "",
-          },
-          {
-            parent: this,
-            // The repository's address and password came with the certificates. After a restore the newest backup is as old as its snapshot.
-            runsAgainFor: {
-              REPOSITORY: backup.repository ?? "",
-              RESTORED: restoreId(spec.restore),
-            },
-            // They run one after the other, because the first one creates the repository.
-            dependsOn: [joined, previous],
-            publicOutput: true,
-          },
-        ),
-      );
+/**
+ * Lets the hosts with etcd take snapshots by themselves, and warns when the newest snapshot is old. An existing etcd gets none.
+ *
+ * @returns all its Commands.
+ */
+export function scheduleBackups(
+  cluster: { readonly name: string; readonly parent: pulumi.Resource; readonly spec: Spec },
+  members: readonly EtcdMember[],
+  verified: remote.Command,
+): remote.Command[] {
+  const { backup, restore, etcd } = cluster.spec;
+  const parent = new Part("EtcdBackups", `${cluster.name}-backups`, {}, { parent: cluster.parent });
+  if (etcd.topology === "existing") return [];
+  const scheduled: remote.Command[] = [];
+  for (const [position, { host, joined }] of members.entries()) {
+    const calendar = backup.enabled ? backupCalendar(backup.intervalHours, position) : "";
+    const step = runStep(host, "schedule-backups", {
+      parameters: { ADDRESS: host.address, CALENDAR: calendar },
+      parent,
+      // The repository's address and password came with the certificates. After a restore the newest backup is as old as its snapshot.
+      runsAgainFor: { REPOSITORY: backup.repository ?? "", RESTORED: restoreId(restore) },
+      // They run one after the other, because the first one creates the repository.
+      dependsOn: [joined, scheduled.at(-1)],
+      publicOutput: true,
     });
-    const first = members.find(({ host }) => host.mode === "normal")?.host;
-    if (backup.enabled && first !== undefined) {
-      const checked = runStep(
-        `${name}-check`,
-        "check-backups",
-        first.target,
-        {
-          MEMBERS: hostLines(members.map(({ host }) => host)),
-          INTERVAL_HOURS: String(backup.intervalHours),
-        },
-        {
-          parent: this,
-          dependsOn: [verified, ...scheduled],
-          publicOutput: true,
-          runsAgainFor: { VERIFIED: verified.stdout },
-        },
-      );
-      scheduled.push(checked);
-    }
-    this.steps = scheduled;
-    this.registerOutputs();
+    scheduled.push(step);
   }
+  const hosts = members.map(({ host }) => host);
+  const first = hosts.find(({ mode }) => mode === "normal");
+  if (!backup.enabled || first === undefined) return scheduled;
+  const checked = runStep(first.forCluster, "check-backups", {
+    parameters: { MEMBERS: hostLines(hosts), INTERVAL_HOURS: String(backup.intervalHours) },
+    parent,
+    dependsOn: [verified, ...scheduled],
+    publicOutput: true,
+    runsAgainFor: { VERIFIED: verified.stdout },
+  });
+  return [...scheduled, checked];
 }

@@ -55,27 +55,23 @@ export function prepareRestore(
   const inspections = inspectData(others, isAccepted, { parent, after: ready, state });
   // Once the source is accepted, the parameter stays as it is, or the step would run again in the middle of the restore.
   const inspected = isAccepted ? accepted.INSPECTED : printedBy(inspections);
-  const fetched = runStep(
-    `${name}-fetch-snapshot`,
-    "fetch-snapshot",
-    member.host.target,
-    {
+  const fetched = runStep({ resourceName: name, target: member.host.target }, "fetch-snapshot", {
+    parameters: {
       MEMBERS: lines,
       FROM: restore.from,
       RESTORE: id,
       EVEN_IF_HEALTHY: restore.evenIfHealthy ? "yes" : "no",
       INSPECTED: inspected,
     },
-    { parent, dependsOn: [...ready, ...inspections] },
-  );
+    parent,
+    dependsOn: [...ready, ...inspections],
+  });
   const stopped = others.map((host) =>
-    runStep(
-      `${host.resourceName}-stop-etcd`,
-      "stop-etcd",
-      host.target,
-      { RESTORE: id, MEMBERS: lines },
-      { parent, dependsOn: [fetched] },
-    ),
+    runStep(host, "stop-etcd", {
+      parameters: { RESTORE: id, MEMBERS: lines },
+      parent,
+      dependsOn: [fetched],
+    }),
   );
   return { from: restore.from, member, prepared: [fetched, ...stopped] };
 }
@@ -95,13 +91,13 @@ function inspectData(
     const attempt = isAccepted ? lastAttempt : String(Number(lastAttempt ?? 0) + 1);
     if (attempt === undefined) continue;
     inspections.push(
-      runStep(
-        `${host.resourceName}-inspect-etcd-data`,
-        "inspect-etcd-data",
-        host.target,
-        { ADDRESS: host.address },
-        { parent, dependsOn: after, publicOutput: true, runsAgainFor: { ATTEMPT: attempt } },
-      ),
+      runStep(host, "inspect-etcd-data", {
+        parameters: { ADDRESS: host.address },
+        parent,
+        dependsOn: after,
+        publicOutput: true,
+        runsAgainFor: { ATTEMPT: attempt },
+      }),
     );
   }
   return inspections;

@@ -4,12 +4,13 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { Role } from "../../../config/facts/topology";
 import {
   runStep,
-  type RepeatedStepOptions,
+  type StepArgs,
   type StepInputs,
+  type StepSite,
   type StepTarget,
 } from "../../engine/command";
 import { runPreparation } from "../../engine/preparation";
-import type { CertificatesStep, CommandName, PrepareStep } from "../../steps/steps";
+import type { CertificatesStep, PrepareStep } from "../../steps/steps";
 import { machineId } from "./conflicts";
 import type { Machine } from "./machine";
 import { configureRegistries } from "./registries";
@@ -39,7 +40,7 @@ export class Host {
     protection: readonly pulumi.Resource[],
     after: readonly pulumi.Resource[] = [],
   ) {
-    const { resourceName: name, args, target } = machine;
+    const { resourceName: name, target } = machine;
     this.name = machine.name;
     this.resourceName = name;
     this.address = machine.address;
@@ -56,8 +57,7 @@ export class Host {
       { step, parameters, program, acceptsUpload, wasUploaded, claim },
       { parent, dependsOn: [...after, ...(registries === undefined ? protection : [registries])] },
     );
-    this.prepared =
-      monitoringOf(name, args, teardown, { parent, dependsOn: [prepared] }) ?? prepared;
+    this.prepared = monitoringOf(machine, teardown, { dependsOn: [prepared] }) ?? prepared;
   }
 
   /**
@@ -69,6 +69,11 @@ export class Host {
   identity(results: Readonly<Record<string, string>>): string {
     if (this.target.isOutOfReach) return "-";
     return `${machineId(results[this.name] ?? "")}/${this.address}/${this.target.generation}`;
+  }
+
+  /** Where a step for the whole cluster runs on this host. Its Command has no host's name, so another host can take the step over. */
+  get forCluster(): StepSite {
+    return { resourceName: this.machine.args.state.cluster, target: this.target };
   }
 
   /** Whether steps for the whole cluster leave the host alone: a word in a line about it. */
@@ -86,12 +91,10 @@ export class Host {
   installSecrets<S extends CertificatesStep>(
     step: S,
     secrets: StepInputs<S>,
-    options: Partial<
-      Pick<RepeatedStepOptions<S>, "runsAgainFor" | "publicOutput" | "dependsOn">
-    > = {},
+    options: Partial<Pick<StepArgs<S>, "runsAgainFor" | "publicOutput" | "dependsOn">> = {},
   ): remote.Command {
-    const name = `${this.resourceName}-certificates` as CommandName<S>;
-    return runStep(name, step, this.target, secrets, {
+    return runStep(this, step, {
+      parameters: secrets,
       ...options,
       parent: this.machine,
       dependsOn: [this.prepared, ...(options.dependsOn ?? [])],

@@ -86,13 +86,12 @@ export class Machine extends pulumi.ComponentResource {
     return this.args.state.has(`${this.name}-prepare`);
   }
 
-  private check(suffix: string, suspected: string): remote.Command {
+  private check(resource: "preflight" | "recheck", suspected: string): remote.Command {
     const { host, role, config, clusterId } = this.args;
     const parameters = preflightParameters(role, specOfHost(config.spec, host));
-    return runPreflight(
-      `${this.resourceName}-${suffix}`,
-      this.target,
-      {
+    return runPreflight(this, {
+      resource,
+      parameters: {
         ADDRESS: host.address,
         ROLE: role,
         CLUSTER_ID: clusterId,
@@ -102,13 +101,11 @@ export class Machine extends pulumi.ComponentResource {
         ENDPOINT_MOVES: yesIf(config.movesEndpoint === true && role === "control-plane"),
         SUSPECTED: parameters.SUSPECTED + suspected,
       },
-      {
-        parent: this,
-        dependsOn: [this.after],
-        publicOutput: true,
-        // SFTP may have been turned off since the last upload.
-        runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
-      },
-    );
+      parent: this,
+      dependsOn: [this.after],
+      publicOutput: true,
+      // SFTP may have been turned off since the last upload.
+      runsAgainFor: { PROGRAM_DIGEST: this.program.digest },
+    });
   }
 }

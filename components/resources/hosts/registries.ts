@@ -27,36 +27,35 @@ export function hasRegistries(resourceName: string, args: HostArgs): boolean {
 export function checkRegistries(machine: Machine): remote.Command | undefined {
   const { role, config } = machine.args;
   if (!isKubernetesNode(role) || config.spec.registries.length === 0) return undefined;
-  return runStep(
-    `${machine.resourceName}-registry-check`,
-    "check-registries",
-    machine.target,
-    {
+  return runStep(machine, "check-registries", {
+    parameters: {
       SERVERS: registriesOf(config).apply(serverLines),
       PROXY_EXCEPTIONS: proxyExceptions(config.spec).join(","),
     },
-    { parent: machine, dependsOn: [machine.preflight], publicOutput: true, secret: true },
-  );
+    parent: machine,
+    dependsOn: [machine.preflight],
+    publicOutput: true,
+    secret: true,
+  });
 }
 
 /** Gives a node the mirrors, the CAs and the logins; `undefined` unless it {@link hasRegistries}. */
 export function configureRegistries(
-  { resourceName, args, target }: Machine,
+  machine: Machine,
   options: StepOptions,
 ): remote.Command | undefined {
+  const { resourceName, args } = machine;
   if (!hasRegistries(resourceName, args)) return undefined;
-  return runStep(
-    `${resourceName}-registries`,
-    "configure-registries",
-    target,
-    {
+  return runStep(machine, "configure-registries", {
+    parameters: {
       ROLE: args.role,
       CLUSTER_ID: args.clusterId,
       FILES: registryFilesOf(args.config),
       ADOPT: adoptionDigestOf(args.config.spec, args.host.name),
     },
-    { ...options, secret: true },
-  );
+    ...options,
+    secret: true,
+  });
 }
 
 /** The parameter `FILES` of `configure-registries`, as a secret. */

@@ -4,53 +4,48 @@ import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
 
 import type { Spec } from "../../../config/schema/spec";
-import type { StepOptions } from "../../engine/command";
+import type { StepOptions, StepSite } from "../../engine/command";
 import { registerClaim, registerMonitoring, registerTeardown } from "../../engine/hostCommands";
 import { monitoringParameters } from "../../render/hosts/monitoring";
 import { hasStep, targetOf, type HostArgs } from "./hostArgs";
 import { hostType, type Machine } from "./machine";
 import { hasRegistries } from "./registries";
 
+/** A host's entry, under the name that its resources have. A superseded host has another name than the entry. */
+type NamedHost = Pick<Machine, "resourceName" | "args">;
+
 /** Deletions run without the program and its hooks, so the plugin itself has to retry connections. */
-const retriesWithoutHooks = 10;
-
-/** Registers what cleans a host when its entry leaves the stack file. */
-export function teardownOf(
-  resourceName: string,
-  args: HostArgs,
-  options: StepOptions,
-): remote.Command {
-  const { role, clusterId } = args;
-  const target = targetOf(args, retriesWithoutHooks);
-  return registerTeardown(
-    `${resourceName}-teardown`,
-    target,
-    { ROLE: role, CLUSTER_ID: clusterId, LOGIN_USER: target.host.login.user },
-    { ...options, hasRegistries: hasRegistries(resourceName, args) },
-  );
-}
-
-/** Registers the stack's claim on a host, which keeps a replaced teardown from cleaning it. */
-export function claimOf(
-  resourceName: string,
-  args: HostArgs,
-  options: StepOptions,
-): remote.Command {
-  const target = targetOf(args, retriesWithoutHooks);
-  return registerClaim(`${resourceName}-claim`, target, { CLUSTER_ID: args.clusterId }, options);
+function siteOf({ resourceName, args }: NamedHost): StepSite {
+  const retriesWithoutHooks = 10;
+  return { resourceName, target: targetOf(args, retriesWithoutHooks) };
 }
 
 /** What a host has before anything is changed on it. */
 export interface Claimed {
+  /** Cleans the host when its entry leaves the stack file. */
   readonly teardown: remote.Command;
+  /** Keeps a replaced teardown from cleaning the host. */
   readonly claim: remote.Command;
 }
 
-/** Registers a machine's teardown and the claim on it. @param hostsReady all machines have passed their checks. */
-export function claimMachine(parent: Machine, hostsReady: pulumi.Resource): Claimed {
-  const { resourceName: name, args } = parent;
-  const teardown = teardownOf(name, args, { parent, dependsOn: [hostsReady] });
-  return { teardown, claim: claimOf(name, args, { parent, dependsOn: [teardown] }) };
+/** Registers a host's teardown and the claim on it. @param hostsReady all machines have passed their checks. */
+export function claimMachine(
+  parent: NamedHost & pulumi.Resource,
+  hostsReady: pulumi.Resource,
+  options?: pulumi.CustomResourceOptions,
+): Claimed {
+  const site = siteOf(parent);
+  const { role, clusterId } = parent.args;
+  const teardown = registerTeardown(site, {
+    parameters: { ROLE: role, CLUSTER_ID: clusterId, LOGIN_USER: site.target.host.login.user },
+    hasRegistries: hasRegistries(parent.resourceName, parent.args),
+    parent,
+    dependsOn: [hostsReady],
+    options,
+  });
+  const parameters = { CLUSTER_ID: clusterId };
+  const claim = registerClaim(site, { parameters, parent, dependsOn: [teardown], options });
+  return { teardown, claim };
 }
 
 /**
@@ -58,20 +53,19 @@ export function claimMachine(parent: Machine, hostsReady: pulumi.Resource): Clai
  * the deletion of this resource would run on it.
  */
 export function monitoringOf(
-  resourceName: string,
-  args: HostArgs,
+  parent: NamedHost & pulumi.Resource,
   teardown: remote.Command,
-  options: StepOptions,
+  options: Pick<StepOptions, "dependsOn" | "options">,
 ): remote.Command | undefined {
-  const name = `${resourceName}-monitoring`;
-  const target = targetOf(args, retriesWithoutHooks);
+  const { resourceName, args } = parent;
+  const site = siteOf(parent);
   const { spec } = args.config;
-  const isWanted = target.isOutOfReach
+  const isWanted = site.target.isOutOfReach
     ? hasStep(args, resourceName, "monitoring")
     : spec.monitoring !== undefined;
   if (!isWanted) return undefined;
   const parameters = monitoringParameters(args.host, args.role, spec);
-  return registerMonitoring(name, target, parameters, teardown, options);
+  return registerMonitoring(site, { parameters, parent, ...options }, teardown);
 }
 
 /**
@@ -80,20 +74,15 @@ export function monitoringOf(
  */
 export class LostHost extends pulumi.ComponentResource {
   constructor(
-    name: string,
-    args: HostArgs,
+    readonly resourceName: string,
+    readonly args: HostArgs,
     hostsReady: pulumi.Resource,
     opts: pulumi.ComponentResourceOptions,
   ) {
-    super(hostType, name, {}, opts);
+    super(hostType, resourceName, {}, opts);
     const dropped = { retainOnDelete: true };
-    const teardown = teardownOf(name, args, {
-      parent: this,
-      dependsOn: [hostsReady],
-      options: dropped,
-    });
-    const claim = claimOf(name, args, { parent: this, dependsOn: [teardown], options: dropped });
-    monitoringOf(name, args, teardown, { parent: this, dependsOn: [claim], options: dropped });
+    const { teardown, claim } = claimMachine(this, hostsReady, dropped);
+    monitoringOf(this, teardown, { dependsOn: [claim], options: dropped });
     this.registerOutputs();
   }
 }

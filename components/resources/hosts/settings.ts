@@ -2,8 +2,8 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import type { ClusterConfig } from "../../../config/clusterConfig";
 import { recordOf, settingsType, type RecordKind } from "../../../config/sources/settingsRecord";
-import { RecordKeeper } from "../../engine/recordKeeper";
 import { withoutPlaceholders } from "../../engine/placeholders";
+import { RecordKeeper } from "../../engine/recordKeeper";
 
 /**
  * Keeps a cluster's machines in the state, which the next run compares with its own. Of a program's cluster it also keeps the arguments

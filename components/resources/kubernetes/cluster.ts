@@ -9,9 +9,9 @@ import type { EndpointMove } from "../../state/endpointMove";
 import type { StackState } from "../../state/state";
 import type { HostWithSecrets } from "../hosts/host";
 import { Hosts } from "../hosts/hosts";
-import { Turns } from "../hosts/turns";
 import type { Leaf } from "../pki/certificates";
 import { ClusterPki } from "../pki/clusterPki";
+import { Turns } from "./turns";
 
 /** What Kubernetes needs of an external etcd: see `EtcdCluster`. */
 export interface ExternalEtcd {

@@ -21,7 +21,8 @@ export function installClusterNetwork(
   const { host, joined } = firstAvailable(controlPlanes);
   const parameters = addonParameters(cluster.settings, config, host);
   const chart = config.charts?.network;
-  const installed = runStep(`${name}-addons`, "addons", host.target, parameters, {
+  const installed = runStep(host.forCluster, "addons", {
+    parameters,
     parent: cluster.beforeJoins,
     // A host runs one step at a time, and the add-ons must not hold up this join, for which the next control plane waits.
     // In a restore they wait for all joins, so that their failure leaves no control plane behind.

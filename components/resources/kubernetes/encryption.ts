@@ -38,13 +38,11 @@ export function beginEncryption(
   after: remote.Command,
 ): remote.Command {
   return turns.take(host, "encrypt", [after], (dependsOn) =>
-    runStep(
-      `${host.resourceName}-encrypt`,
-      "encrypt",
-      host.target,
-      { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
-      { parent: beforeJoins, dependsOn },
-    ),
+    runStep(host, "encrypt", {
+      parameters: { ADDRESS: host.address, ETCD_TOPOLOGY: spec.etcd.topology },
+      parent: beforeJoins,
+      dependsOn,
+    }),
   );
 }
 
@@ -54,7 +52,7 @@ export function beginEncryption(
  * @param verified the user's admission webhooks see these writes, so the cluster must work.
  */
 export function encryptOlderSecrets(
-  { name, spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
+  { spec, state, kubeadm, pki, afterJoins, restoreId, first }: Cluster,
   verified: remote.Command,
 ): remote.Command | undefined {
   if (!kubeadm.encryptsSecrets) return undefined;
@@ -63,19 +61,14 @@ export function encryptOlderSecrets(
     (node) => node.maintenance && state.applied(`${node.name}-encrypt`) === undefined,
   );
   const { added, writer } = pki.keys.secretKeys;
-  return runStep(
-    `${name}-encrypt-secrets`,
-    "encrypt-secrets",
-    first.host.target,
-    {},
-    {
-      parent: afterJoins,
-      dependsOn: [verified],
-      runsAgainFor: {
-        RESTORED: restoreId,
-        WAITING: waiting.map((node) => node.name).join(" "),
-        KEY: added > 0 ? String(writer) : undefined,
-      },
+  return runStep(first.host.forCluster, "encrypt-secrets", {
+    parameters: {},
+    parent: afterJoins,
+    dependsOn: [verified],
+    runsAgainFor: {
+      RESTORED: restoreId,
+      WAITING: waiting.map((node) => node.name).join(" "),
+      KEY: added > 0 ? String(writer) : undefined,
     },
-  );
+  });
 }

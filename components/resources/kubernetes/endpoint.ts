@@ -34,26 +34,21 @@ function moveToEndpoint(cluster: Cluster, served: After): remote.Command[] {
   if (move === undefined) return [];
   const controlPlanes = hosts.of(spec.controlPlanes);
   const certified = controlPlanes.map((host) =>
-    runStep(
-      `${host.resourceName}-certify-endpoint`,
-      "certify-endpoint",
-      host.target,
-      {
+    runStep(host, "certify-endpoint", {
+      parameters: {
         CLUSTER_ID: cluster.pki.clusterId,
         ADDRESS: host.address,
         KUBEADM_CONFIG: initConfiguration(kubeadm, host),
         CERTIFICATE_NAMES: apiServerNames(kubeadm).join(" "),
       },
-      {
-        parent: cluster.beforeJoins,
-        dependsOn: [host.prepared],
-        runsAgainFor: {
-          ENDPOINT: kubeadm.endpoint,
-          MOVE: String(move.count),
-          MOVED_FROM: move.from,
-        },
+      parent: cluster.beforeJoins,
+      dependsOn: [host.prepared],
+      runsAgainFor: {
+        ENDPOINT: kubeadm.endpoint,
+        MOVE: String(move.count),
+        MOVED_FROM: move.from,
       },
-    ),
+    }),
   );
   const workers = hosts.of(spec.workers.filter((worker) => !hosts.waits(worker)));
   return moveNodes(cluster, move, [...controlPlanes, ...workers], [...certified, ...served]);
@@ -80,18 +75,17 @@ function moveNodes(
   after: After,
 ): remote.Command[] {
   const run = (step: "reach-endpoint" | "use-endpoint", host: Host, dependsOn: After) =>
-    runStep(
-      `${host.resourceName}-${step}`,
-      step,
-      host.target,
-      {
+    runStep(host, step, {
+      parameters: {
         CLUSTER_ID: pki.clusterId,
         ROLE: host.role === "worker" ? "worker" : "control-plane",
         ADDRESS: host.address,
         ENDPOINT: kubeadm.endpoint,
       },
-      { parent, dependsOn, runsAgainFor: { MOVE: String(count) } },
-    );
+      parent,
+      dependsOn,
+      runsAgainFor: { MOVE: String(count) },
+    });
   const reached = nodes.map((host) => run("reach-endpoint", host, [host.prepared, ...after]));
   const order = rolloutOrder(spec, nodes);
   const moved = new Map<string, remote.Command>();
@@ -115,22 +109,15 @@ function moveNodes(
  * @param after the initialization, and a restore.
  */
 export function publishEndpoint(cluster: Cluster, after: After): remote.Command | undefined {
-  const {
-    move,
-    first: { host, secretsInstalled },
-  } = cluster;
+  const { move } = cluster;
+  const { host, secretsInstalled } = cluster.first;
   if (move === undefined) return undefined;
-  return runStep(
-    `${cluster.name}-publish-endpoint`,
-    "publish-endpoint",
-    host.target,
-    { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
-    {
-      parent: cluster.beforeJoins,
-      dependsOn: [...after, secretsInstalled, ...cluster.endpointReady],
-      runsAgainFor: { MOVE: String(move.count), RESTORED: cluster.restoreId },
-    },
-  );
+  return runStep(host.forCluster, "publish-endpoint", {
+    parameters: { CLUSTER_ID: cluster.pki.clusterId, ENDPOINT: cluster.kubeadm.endpoint },
+    parent: cluster.beforeJoins,
+    dependsOn: [...after, secretsInstalled, ...cluster.endpointReady],
+    runsAgainFor: { MOVE: String(move.count), RESTORED: cluster.restoreId },
+  });
 }
 
 /**
@@ -147,27 +134,22 @@ export function leaveEndpoint(
   if (move === undefined) return undefined;
   const kept = formerEndpointText(spec);
   const former = kept ?? (move.from || kubeadm.endpoint);
-  return runStep(
-    `${cluster.name}-leave-endpoint`,
-    "leave-endpoint",
-    first.host.target,
-    {
+  return runStep(first.host.forCluster, "leave-endpoint", {
+    parameters: {
       ENDPOINT: kubeadm.endpoint,
       FORMER_ENDPOINT: former,
       FORMER_PATTERN: mentionPattern(former, kubeadm.endpoint),
       FORMER_ADDRESSES: formerAddresses(spec).join(" "),
     },
-    {
-      parent: cluster.afterJoins,
-      dependsOn: after,
-      publicOutput: true,
-      runsAgainFor: {
-        MOVE: String(move.count),
-        // The plan reads KEPT.
-        ...(kept !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
-      },
+    parent: cluster.afterJoins,
+    dependsOn: after,
+    publicOutput: true,
+    runsAgainFor: {
+      MOVE: String(move.count),
+      // The plan reads KEPT.
+      ...(kept !== undefined && { KEPT: "yes", ...membershipOf(cluster, members) }),
     },
-  );
+  });
 }
 
 /** With `hostsEntries`, the hosts do not ask DNS, and follow the stack file. */

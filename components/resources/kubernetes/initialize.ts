@@ -12,15 +12,12 @@ import type { Cluster } from "./cluster";
 
 /** Runs `kubeadm init` on the first control plane, by a resource that never changes again. After a takeover it finds a member, and does nothing. */
 export function initializeCluster(cluster: Cluster): remote.Command {
-  const { name, spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
+  const { spec, state, kubeadm, pki, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   const takenOver = takeClusterOver(cluster);
   const patches = firstPatches(spec, host);
-  return runStep(
-    `${name}-init`,
-    "init",
-    host.target,
-    {
+  return runStep(host.forCluster, "init", {
+    parameters: {
       ADDRESS: host.address,
       CLUSTER_ID: pki.clusterId,
       ENDPOINT: kubeadm.endpoint,
@@ -33,13 +30,11 @@ export function initializeCluster(cluster: Cluster): remote.Command {
       ETCD_TOPOLOGY: spec.etcd.topology,
       ...existingEtcdParameters(spec),
     },
-    {
-      parent: beforeJoins,
-      dependsOn: [secretsInstalled, takenOver, ...endpointReady, ...(etcd?.joined ?? [])],
-      // A cluster is initialized once, whatever changes later.
-      options: { ignoreChanges: ["*"] },
-    },
-  );
+    parent: beforeJoins,
+    dependsOn: [secretsInstalled, takenOver, ...endpointReady, ...(etcd?.joined ?? [])],
+    // A cluster is initialized once, whatever changes later.
+    options: { ignoreChanges: ["*"] },
+  });
 }
 
 /** What a step needs to give a cluster the record and the roles that `init` would have. */
@@ -57,16 +52,13 @@ export function recordParameters({
 
 /** With the setting `adopt`, takes a backup of the running cluster and records it as this stack's. */
 function takeClusterOver(cluster: Cluster): remote.Command | undefined {
-  const { name, spec, state, etcd, endpointReady, beforeJoins } = cluster;
+  const { spec, state, etcd, endpointReady, beforeJoins } = cluster;
   const { host, secretsInstalled } = cluster.first;
   // The step stays, so that the removal of the section is no change.
   if (spec.adopt === undefined && !state.has("take-over")) return undefined;
   const wasOurs = adoptionDigestOf(spec, host.name) === undefined;
-  return runStep(
-    `${name}-take-over`,
-    "take-over",
-    host.target,
-    {
+  return runStep(host.forCluster, "take-over", {
+    parameters: {
       ADDRESS: host.address,
       ...recordParameters(cluster),
       CREDENTIALS: String(cluster.pki.keys.credentials),
@@ -74,13 +66,11 @@ function takeClusterOver(cluster: Cluster): remote.Command | undefined {
       ...(spec.backup.enabled && existingEtcdParameters(spec)),
       RESTORE_FOLLOWS: yesIf(wasOurs && spec.restore !== undefined),
     },
-    {
-      parent: beforeJoins,
-      dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
-      // It warns if such an etcd gives no snapshot.
-      publicOutput: spec.etcd.topology === "existing",
-      // A cluster is taken over once, whatever changes later.
-      options: { ignoreChanges: ["*"] },
-    },
-  );
+    parent: beforeJoins,
+    dependsOn: [secretsInstalled, ...endpointReady, ...(etcd?.joined ?? [])],
+    // It warns if such an etcd gives no snapshot.
+    publicOutput: spec.etcd.topology === "existing",
+    // A cluster is taken over once, whatever changes later.
+    options: { ignoreChanges: ["*"] },
+  });
 }

@@ -30,11 +30,8 @@ export function installIntermediateEtcd(
   return intermediate.hosts.reduce((previous, name) => {
     const host = cluster.hosts.get({ name });
     return cluster.turns.take(host, "intermediate-etcd", [previous, ...prepared], (dependsOn) =>
-      runStep(
-        `${host.resourceName}-intermediate-etcd`,
-        "intermediate-etcd",
-        host.target,
-        {
+      runStep(host, "intermediate-etcd", {
+        parameters: {
           ADDRESS: host.address,
           ETCD_TOPOLOGY: "stacked",
           INTERMEDIATE_ETCD: release,
@@ -42,8 +39,9 @@ export function installIntermediateEtcd(
           REGISTRY_MIRROR: defaultMirror(spec),
           PROXY_EXCEPTIONS: proxyExceptions(spec).join(","),
         },
-        { parent: cluster.beforeJoins, dependsOn },
-      ),
+        parent: cluster.beforeJoins,
+        dependsOn,
+      }),
     );
   }, checked);
 }

@@ -3,8 +3,8 @@ import type * as pulumi from "@pulumi/pulumi";
 
 import type { NodeSpec } from "../../../config/schema/spec";
 import { runStep, type After, type StepInputs } from "../../engine/command";
-import { joinedAs } from "../../engine/printed";
 import { digestOf } from "../../engine/placeholders";
+import { joinedAs } from "../../engine/printed";
 import { joinConfiguration } from "../../render/kubernetes/kubeadm";
 import { firstPatches, patchesParameter, withPatches } from "../../render/kubernetes/ownSettings";
 import type { Host } from "../hosts/host";
@@ -36,23 +36,18 @@ export function joinCluster(
   { parent, after, credential = "" }: JoinOptions,
 ): JoinedNode {
   const { credentials } = cluster.pki.keys;
-  const joined = runStep(
-    `${host.resourceName}-join`,
-    "join",
-    host.target,
-    joinParameters(cluster, { spec, host }),
-    {
-      parent,
-      runsAgainFor: {
-        RESTORED: cluster.restoreId,
-        CREDENTIAL: credential,
-        CREDENTIALS: credentials > 1 ? String(credentials) : undefined,
-        AFTER_MAINTENANCE: afterMaintenance(cluster, host),
-      },
-      dependsOn: [secretsInstalled, ...after],
-      publicOutput: true,
+  const joined = runStep(host, "join", {
+    parameters: joinParameters(cluster, { spec, host }),
+    parent,
+    runsAgainFor: {
+      RESTORED: cluster.restoreId,
+      CREDENTIAL: credential,
+      CREDENTIALS: credentials > 1 ? String(credentials) : undefined,
+      AFTER_MAINTENANCE: afterMaintenance(cluster, host),
     },
-  );
+    dependsOn: [secretsInstalled, ...after],
+    publicOutput: true,
+  });
   return { spec, host, joined, uid: joinedAs(joined) };
 }
 

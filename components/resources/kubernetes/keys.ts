@@ -15,21 +15,16 @@ import type { JoinedNode } from "./join";
  * @returns the Command that joins must wait for.
  */
 export function publishKeys(
-  { name, pki, restoreId, beforeJoins, first }: Cluster,
+  { pki, restoreId, beforeJoins, first }: Cluster,
   updated: remote.Command,
 ): remote.Command {
   if (pki.keys.stage === 0) return updated;
-  return runStep(
-    `${name}-publish-keys`,
-    "publish-keys",
-    first.host.target,
-    {},
-    {
-      parent: beforeJoins,
-      runsAgainFor: { ...keysParameters(pki.keys), RESTORED: restoreId },
-      dependsOn: [updated],
-    },
-  );
+  return runStep(first.host.forCluster, "publish-keys", {
+    parameters: {},
+    parent: beforeJoins,
+    runsAgainFor: { ...keysParameters(pki.keys), RESTORED: restoreId },
+    dependsOn: [updated],
+  });
 }
 
 /**
@@ -40,7 +35,7 @@ export function publishKeys(
  * @returns the last Command.
  */
 export function endKeyChange(
-  { name, pki: { keys }, restoreId, turns, first, afterJoins: parent }: Cluster,
+  { pki: { keys }, restoreId, turns, first, afterJoins: parent }: Cluster,
   controlPlanes: readonly JoinedNode[],
   reconciled: remote.Command,
 ): remote.Command {
@@ -48,13 +43,12 @@ export function endKeyChange(
   const kubelets = controlPlanes.reduce(
     (previous, { host, uid }) =>
       turns.take(host, "kubelet-keys", [previous], (dependsOn) =>
-        runStep(
-          `${host.resourceName}-kubelet-keys`,
-          "kubelet-keys",
-          host.target,
-          { ...tokenParameters(keys), ...keysParameters(keys) },
-          { parent, runsAgainFor: { JOINED_AS: uid }, dependsOn },
-        ),
+        runStep(host, "kubelet-keys", {
+          parameters: { ...tokenParameters(keys), ...keysParameters(keys) },
+          parent,
+          runsAgainFor: { JOINED_AS: uid },
+          dependsOn,
+        }),
       ),
     reconciled,
   );
@@ -63,16 +57,16 @@ export function endKeyChange(
   // Pods read the cluster's CA when they start, and some never read their token again.
   const hasNewTokens = tokenParameters(keys).NEW_TOKENS !== undefined;
   const outdated = underWay?.phase === "trust" && !hasNewTokens ? "ca" : "sa";
-  return runStep(
-    `${name}-keys-changed`,
-    "end-key-change",
-    first.host.target,
-    {
+  return runStep(first.host.forCluster, "end-key-change", {
+    parameters: {
       KEYS_STAGE: String(keys.stage),
       PHASE: replacement?.phase ?? "none",
       REPLACED: replacement?.keys.join(" ") ?? "",
       PODS_DEPEND_ON: underWay?.keys.includes(outdated) === true ? outdated : "",
     },
-    { parent, runsAgainFor: { RESTORED: restoreId }, dependsOn: [kubelets], publicOutput: true },
-  );
+    parent,
+    runsAgainFor: { RESTORED: restoreId },
+    dependsOn: [kubelets],
+    publicOutput: true,
+  });
 }

@@ -46,11 +46,9 @@ export function checkMembers(
 ): remote.Command {
   const { host, secretsInstalled } = cluster.first;
   const { kubernetes, etcd } = cluster.spec;
-  return runStep(
-    `${cluster.name}-check-${what}`,
-    "check-members",
-    host.target,
-    {
+  return runStep(host.forCluster, "check-members", {
+    resource: `check-${what}`,
+    parameters: {
       CLUSTER_ID: cluster.pki.clusterId,
       SETTINGS: fixedSettings(cluster.kubeadm, etcd.topology),
       MEMBERS: wantedMembers(cluster),
@@ -65,18 +63,11 @@ export function checkMembers(
       INTERMEDIATE_ETCD: stackedIntermediate(cluster)?.release,
       ...networkCheckParameters(cluster.spec, cluster.config.cniManifest),
     },
-    {
-      parent: cluster.beforeJoins,
-      runsAgainFor: { RESTORED: cluster.restoreId },
-      dependsOn: [
-        ...after,
-        secretsInstalled,
-        ...cluster.endpointReady,
-        cluster.etcd?.membersChecked,
-      ],
-      publicOutput: true,
-    },
-  );
+    parent: cluster.beforeJoins,
+    runsAgainFor: { RESTORED: cluster.restoreId },
+    dependsOn: [...after, secretsInstalled, ...cluster.endpointReady, cluster.etcd?.membersChecked],
+    publicOutput: true,
+  });
 }
 
 /**
@@ -116,7 +107,7 @@ export function membershipOf(
  * labels and taints.
  */
 export function reconcileMembers(cluster: Cluster, members: Members): remote.Command {
-  const { name, spec, first } = cluster;
+  const { spec, first } = cluster;
   const { nodes, updated } = members;
   const { rollout } = spec.kubernetes;
   const { drainSeconds, workersAtOnce } = rollout;
@@ -126,11 +117,8 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
     limit: String(pool.workersAtOnce ?? "-"),
     workers: workersIn(spec, pool.name).join(" "),
   }));
-  return runStep(
-    `${name}-reconcile-members`,
-    "reconcile-members",
-    first.host.target,
-    {
+  return runStep(first.host.forCluster, "reconcile-members", {
+    parameters: {
       ETCD_TOPOLOGY: spec.etcd.topology,
       DRAIN_SECONDS: String(drainSeconds),
       WORKERS_AT_ONCE: workersAtOnce > 1 ? String(workersAtOnce) : undefined,
@@ -147,14 +135,12 @@ export function reconcileMembers(cluster: Cluster, members: Members): remote.Com
       ),
       CONTROL_PLANES: schedulingParameter(spec),
     },
-    {
-      parent: cluster.afterJoins,
-      dependsOn: [...nodes.map(({ joined }) => joined), ...updated],
-      runsAgainFor: membershipOf(cluster, members),
-      publicOutput: true,
-      showsProgress: true,
-    },
-  );
+    parent: cluster.afterJoins,
+    dependsOn: [...nodes.map(({ joined }) => joined), ...updated],
+    runsAgainFor: membershipOf(cluster, members),
+    publicOutput: true,
+    showsProgress: true,
+  });
 }
 
 /** The names of the nodes that were given up as lost. A name stays until a node has it again, so deleting such an entry runs no step. */

@@ -32,11 +32,8 @@ export function restoreCluster(
       : undefined;
   const { host, secretsInstalled } = stacked?.member ?? firstAvailable(controlPlanes);
   const patches = firstPatches(spec, host);
-  const restored = runStep(
-    `${name}-restore`,
-    "restore-control-plane",
-    host.target,
-    {
+  const restored = runStep(host.forCluster, "restore-control-plane", {
+    parameters: {
       ADDRESS: host.address,
       ENDPOINT: kubeadm.endpoint,
       KUBEADM_CONFIG: initConfiguration(withPatches(kubeadm, patches), host),
@@ -49,31 +46,25 @@ export function restoreCluster(
       ...(stacked && cluster.pki.restoredKeys()),
       ...(cluster.pki.isAdopted && recordParameters(cluster)),
     },
-    {
-      parent,
-      dependsOn: [
-        initialized,
-        secretsInstalled,
-        ...cluster.endpointReady,
-        ...(stacked?.prepared ?? []),
-        ...(etcd?.joined ?? []),
-      ],
-    },
-  );
+    parent,
+    dependsOn: [
+      initialized,
+      secretsInstalled,
+      ...cluster.endpointReady,
+      ...(stacked?.prepared ?? []),
+      ...(etcd?.joined ?? []),
+    ],
+  });
   // They take turns, because etcd accepts one new member at a time.
   return controlPlanes.reduce(
     (previous, node) =>
-      runStep(
-        `${node.host.resourceName}-return`,
-        "join",
-        node.host.target,
-        { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
-        {
-          parent,
-          runsAgainFor: { RESTORED: cluster.restoreId },
-          dependsOn: [previous, node.secretsInstalled],
-        },
-      ),
+      runStep(node.host, "join", {
+        resource: "return",
+        parameters: { ...joinParameters(cluster, node), ONLY_RETURN: "yes" },
+        parent,
+        runsAgainFor: { RESTORED: cluster.restoreId },
+        dependsOn: [previous, node.secretsInstalled],
+      }),
     restored,
   );
 }

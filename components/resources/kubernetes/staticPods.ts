@@ -40,7 +40,8 @@ export function installStaticPods(cluster: Cluster): readonly remote.Command[] {
     };
     const { host } = node;
     const last = cluster.turns.take(host, "static-pods", [...prepared, steps.at(-1)], (dependsOn) =>
-      runStep(`${host.resourceName}-static-pods`, "update-static-pods", host.target, parameters, {
+      runStep(host, "update-static-pods", {
+        parameters,
         parent,
         dependsOn,
         secret: true,
@@ -79,7 +80,10 @@ function leave(cluster: Cluster, after: readonly pulumi.Resource[]): remote.Comm
       runsAgainFor: { ATTEMPT: String(config.repeats?.[clusterPart] ?? 0) },
     };
     steps.push(
-      runStep(`${prefix}-${name}-leave`, "leave", target, { ENDPOINT: kubeadm.endpoint }, options),
+      runStep({ resourceName: `${prefix}-${name}`, target }, "leave", {
+        parameters: { ENDPOINT: kubeadm.endpoint },
+        ...options,
+      }),
     );
   }
   return steps;

@@ -6,8 +6,8 @@ import { hasEntries, ownSettingsOf } from "../../../config/facts/ownSettings";
 import { allPodsOf } from "../../../config/facts/staticPods";
 import { nodesOf } from "../../../config/facts/topology";
 import { runStep, type After } from "../../engine/command";
-import { outputOf } from "../../engine/printed";
 import { digestOf } from "../../engine/placeholders";
+import { outputOf } from "../../engine/printed";
 import { podNetworkOf } from "../../network/podNetwork";
 import { keysParameters } from "../../render/keys/parameters";
 import { containerdConfig } from "../../render/kubernetes/containerd";
@@ -30,19 +30,12 @@ export function verifyCluster(
   after: After,
   etcdReconciled: remote.Command | undefined,
 ): remote.Command {
-  const { name, spec, first } = cluster;
-  const nodes = members.nodes.map(({ host: { name, address, role, mode }, uid }) => ({
-    name,
-    address,
-    role,
-    uid,
-    mode,
-  }));
-  return runStep(
-    `${name}-verify`,
-    "verify",
-    first.host.target,
-    {
+  const { spec, first } = cluster;
+  const nodes = members.nodes.map(({ host: { name, address, role, mode }, uid }) => {
+    return { name, address, role, uid, mode };
+  });
+  return runStep(first.host.forCluster, "verify", {
+    parameters: {
       KUBERNETES_VERSION: spec.kubernetes.version,
       ...smokeTestParameters(spec),
       NODES: pulumi.output(nodes).apply(joinedNodeLines),
@@ -50,17 +43,15 @@ export function verifyCluster(
       ETCD_MEMBERS: etcdReconciled ? outputOf(etcdReconciled) : "",
       EXISTING_ETCD: yesIf(spec.etcd.topology === "existing"),
     },
-    {
-      parent: cluster.afterJoins,
-      runsAgainFor: {
-        ...membershipOf(cluster, members),
-        ...keysParameters(cluster.pki.keys),
-        CONFIGURATION: configurationDigest(cluster),
-      },
-      dependsOn: [...after, etcdReconciled],
-      publicOutput: true,
+    parent: cluster.afterJoins,
+    runsAgainFor: {
+      ...membershipOf(cluster, members),
+      ...keysParameters(cluster.pki.keys),
+      CONFIGURATION: configurationDigest(cluster),
     },
-  );
+    dependsOn: [...after, etcdReconciled],
+    publicOutput: true,
+  });
 }
 
 /**

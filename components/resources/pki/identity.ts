@@ -1,13 +1,14 @@
-// The keys that a cluster was created with, which the resource of its id records.
+// What the resource of a cluster's id records, and no later run may change: its first keys, an adopted id, and whose etcd it uses.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { Problem } from "../../../config/checks/problem";
 import type { GivenEncryptionKey, GivenKeys } from "../../../config/clusterConfig";
 import type { Objection } from "../../../config/failure";
-import type { EtcdTopology } from "../../../config/schema/spec";
+import type { EtcdTopology, Spec } from "../../../config/schema/spec";
 import { encryptionKeyFile } from "../../../config/sources/encryptionKey";
 import { filesOf, ownKeyNames, pathOf, type OwnKeyName } from "../../../config/sources/ownKeys";
 import { problemsText } from "../../../config/sources/stackSettings";
+import { runError } from "../../engine/plainError";
 import { keyMistakes, toReplace, whereToFind } from "../../plan/keys/inputs";
 import { certificateDigest, publicKeyDigest } from "../../plan/keys/keyDigests";
 import { generatedNames } from "../../state/keyState";
@@ -107,4 +108,44 @@ export function refuseOtherEtcdOwner({ identity }: StackState, topology: EtcdTop
   if (wasExisting === (topology === "existing")) return;
   const message = `cannot change ${wasExisting ? "from" : "to"} existing; set it back, or run \`kubeadm-ha release\` and adopt the cluster in a new stack`;
   throw new pulumi.RunError(problemsText("The cluster", [{ path: "etcd.topology", message }]));
+}
+
+/**
+ * The id of a cluster that the stack has taken over, or is about to; `undefined` for one that it creates. The state keeps it when the
+ * section `adopt` is removed.
+ *
+ * @throws RunError if the stack already has another cluster, or lacks the keys of the running one.
+ */
+export function adoptedId(
+  { identity }: StackState,
+  spec: Spec,
+  keys: GivenKeys = new Map(),
+): string | undefined {
+  const wanted = spec.adopt?.clusterId;
+  if (identity === undefined) {
+    if (wanted !== undefined) requireKeys(spec, keys);
+    return wanted;
+  }
+  const kept = identity["clusterId"];
+  if (wanted === undefined || wanted === kept) return kept;
+  throw runError(
+    "adopt: this stack already has a cluster, and can take no other over; nothing was changed",
+    `${kept === undefined ? "remove the section adopt" : `set adopt.clusterId back to ${kept}`}, or use a new stack`,
+  );
+}
+
+/** A stack would generate those that are missing, and no node would accept them. */
+function requireKeys({ etcd }: Spec, keys: GivenKeys): void {
+  const needed = [
+    "ca",
+    "front-proxy-ca",
+    "sa",
+    ...(etcd.topology === "stacked" ? ["etcd/ca" as const] : []),
+  ] as const;
+  const missing = needed.filter((name) => !keys.has(name)).map((name) => `${name}.key`);
+  if (missing.length === 0) return;
+  throw runError(
+    `adopt: the secret pki lacks keys of the running cluster: ${missing.join(", ")}; nothing was changed`,
+    "let `kubeadm-ha adopt` write this section, which also stores the keys",
+  );
 }

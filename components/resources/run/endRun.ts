@@ -1,4 +1,4 @@
-// The last phases of a run: the backups, the record of its end, and the cluster's outputs.
+// The last phase of a run: the record of its end, and the cluster's outputs.
 import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
@@ -8,7 +8,6 @@ import { ledgerOf } from "../../engine/hooks";
 import { throwPlainly } from "../../engine/plainError";
 import { outputOf } from "../../engine/printed";
 import type { ClientAccess, Health } from "../../state/outputs";
-import { EtcdBackups, type EtcdMember } from "../etcd/etcdBackups";
 import { ClusterPki } from "../pki/clusterPki";
 import type { Run } from "./beginRun";
 import { markEnd } from "./runRecords";
@@ -18,16 +17,6 @@ export interface Created {
   readonly kubeconfig: pulumi.Output<string>;
   readonly health: pulumi.Output<Health>;
   readonly monitoring: pulumi.Output<ClientAccess> | undefined;
-}
-
-/** Lets etcd's members take snapshots. An existing etcd gets none. @returns all its Commands. */
-export function scheduleBackups(
-  { name, parent, config: { spec } }: Run,
-  members: readonly EtcdMember[],
-  verified: remote.Command,
-): readonly remote.Command[] {
-  const args = { spec, members: spec.etcd.topology === "existing" ? [] : members, verified };
-  return new EtcdBackups(`${name}-backups`, args, { parent }).steps;
 }
 
 /**

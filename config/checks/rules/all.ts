@@ -1,7 +1,11 @@
 import type { Problem } from "../problem";
 import { anonymousAccessProblems, sshProblems } from "./access";
-import { duplicateAddonProblems, metricsServerProblems, secondMetricsProblems } from "./addons";
-import { releaseProblems } from "./charts";
+import {
+  duplicateAddonProblems,
+  metricsServerProblems,
+  releaseProblems,
+  secondMetricsProblems,
+} from "./addons";
 import { argumentNameProblems } from "./argumentNames";
 import {
   clusterNameProblems,
@@ -12,21 +16,22 @@ import {
 } from "./decidedSettings";
 import { ipv6AddressProblems, ipv6MtuProblems, ipv6SizeProblems } from "./dualStack";
 import {
+  duplicateEndpointProblems,
   etcdCertificateProblems,
   etcdTimingProblems,
   etcdVersionProblems,
-  externalEtcdCountProblems,
-  stackedEtcdCountProblems,
-} from "./etcd";
-import {
-  duplicateEndpointProblems,
   existingEtcdBackupProblems,
   existingEtcdRestoreProblems,
-} from "./existingEtcd";
+  externalEtcdCountProblems,
+  restoreHostProblems,
+  stackedEtcdCountProblems,
+} from "./etcd";
 import { formerLoadBalancerProblems } from "./formerLoadBalancer";
 import { containerdProblems, kubernetesFragmentProblems } from "./fragments";
 import { hookProblems } from "./hooks";
 import { duplicateHostProblems, duplicateLoginProblems } from "./hosts";
+import { heldKubeletProblems, kubeletVersionProblems } from "./kubeletVersions";
+import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import {
   endpointProblems,
   loadBalancerHostProblems,
@@ -35,11 +40,8 @@ import {
   missingLoadBalancerProblems,
   virtualIpProblems,
 } from "./loadBalancer";
-import { heldKubeletProblems, kubeletVersionProblems } from "./kubeletVersions";
-import { certificateProblems, localEtcdProblems } from "./kubernetes";
 import { goneProblems } from "./lostHosts";
 import { goneInMaintenanceProblems, maintenanceProblems } from "./maintenance";
-import { aptProblems } from "./mirror";
 import {
   endpointAddressProblems,
   hostAddressProblems,
@@ -52,8 +54,7 @@ import { ownSettingProblems, poolSettingProblems } from "./ownSettings";
 import { sharedPatchProblems } from "./patches";
 import { kubeProxyProblems, podAddressProblems } from "./podNetwork";
 import { duplicatePoolProblems, missingPoolProblems } from "./pools";
-import { duplicateRegistryProblems, plainLoginProblems } from "./registries";
-import { restoreHostProblems } from "./restore";
+import { aptProblems, duplicateRegistryProblems, plainLoginProblems } from "./registries";
 import { rule, type Rule, type Settings } from "./rule";
 import { workerNameProblems } from "./servingCertificates";
 import { staticPodProblems } from "./staticPods";

@@ -1,7 +1,7 @@
 import { lt } from "semver";
 
 import { badEtcdRelease, lowestEtcdVersion } from "../../facts/etcdReleases";
-import { etcdVersionOf } from "../../facts/topology";
+import { etcdMembersOf, etcdVersionOf, hasEtcd } from "../../facts/topology";
 import type { Problem } from "../problem";
 import { hasGoneHost } from "./lostHosts";
 import type { Settings } from "./rule";
@@ -69,4 +69,57 @@ export function etcdCertificateProblems({ etcd }: Settings<"etcd">): Problem[] {
   if (earlyRenewalHours < validityHours) return [];
   const message = `${earlyRenewalHours} is too high; it must be less than etcd.certificates.validityHours, ${validityHours}`;
   return [{ path: "etcd.certificates.earlyRenewalHours", message }];
+}
+
+/** Each endpoint of an existing etcd is listed once. */
+export function duplicateEndpointProblems({ etcd }: Settings<"etcd">): Problem[] {
+  if (etcd.topology !== "existing") return [];
+  return etcd.endpoints.flatMap((url, i) =>
+    etcd.endpoints.indexOf(url) === i
+      ? []
+      : [{ path: `etcd.endpoints[${i}]`, message: `${url} is listed twice; remove one` }],
+  );
+}
+
+/** A repository would stay empty, while the user counts on it. */
+export function existingEtcdBackupProblems({
+  etcd,
+  backup,
+}: Settings<"etcd" | "backup">): Problem[] {
+  if (etcd.topology !== "existing" || backup.repository === undefined) return [];
+  const message =
+    "kubeadm-ha makes no backups of an existing etcd; remove this setting, and back etcd up yourself";
+  return [{ path: "backup.repository", message }];
+}
+
+/** A restore replaces the data on etcd's hosts. */
+export function existingEtcdRestoreProblems({
+  etcd,
+  restore,
+}: Settings<"etcd" | "restore">): Problem[] {
+  if (etcd.topology !== "existing" || restore === undefined) return [];
+  const message =
+    "kubeadm-ha cannot restore an existing etcd; remove this section, and restore etcd with its own tools";
+  return [{ path: "restore", message }];
+}
+
+/** etcd is restored on a host that has an etcd member, and that can be contacted. */
+export function restoreHostProblems({
+  restore,
+  etcd,
+  controlPlanes,
+  hosts,
+}: Settings<"restore" | "etcd" | "controlPlanes" | "hosts">): Problem[] {
+  if (restore?.host === undefined || etcd.topology === "existing") return [];
+  const members = hosts.filter(({ role }) => hasEtcd(role, { etcd })).map(({ host: one }) => one);
+  const host = members.find(({ name }) => name === restore.host);
+  if (host !== undefined && !host.gone && !host.maintenance) return [];
+  // An invalid entry may be that of this host.
+  const all = etcdMembersOf({ etcd, controlPlanes });
+  if (host === undefined && members.length < all.length) return [];
+  const message =
+    host === undefined
+      ? `no etcd member is called ${restore.host}; there are ${members.map(({ name }) => name).join(", ")}`
+      : `${restore.host} cannot be contacted (${host.gone ? "gone" : "maintenance"}: true); choose another etcd member`;
+  return [{ path: "restore.host", message }];
 }

@@ -91,7 +91,7 @@ function etcdCaEffects(spec: Spec): Finding[] {
   ];
 }
 
-/** The run renews those that would end before the new state's first renewal (components/resources/pki/renewal.ts). */
+/** The run renews those that would end before the new state's first renewal (components/resources/pki/certificates.ts). */
 function isRenewed({ kubernetes }: Spec, certificate: string): boolean {
   const { validityHours, earlyRenewalHours } = kubernetes.certificates;
   // The run may follow a day later.

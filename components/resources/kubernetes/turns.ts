@@ -2,24 +2,14 @@
 import type { remote } from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 
-import type { Spec } from "../../../config/schema/spec";
 import { runStep, type After, type StepOptions } from "../../engine/command";
 import { Part } from "../../engine/part";
 import type { PlannedTurn, Rollout } from "../../plan/rollout";
 import { hasBegun, rulesOf, rulesParameter, userCommandsOf } from "../../render/turns/rules";
-import type { StackState } from "../../state/state";
 import type { DisturbingStep } from "../../steps/steps";
 import type { TurnKind } from "../../steps/turn";
-import type { Host, HostWithSecrets } from "./host";
-
-/** What the turns need of a run. */
-interface TurnsArgs {
-  /** That of the cluster's component. */
-  readonly name: string;
-  readonly parent: pulumi.Resource;
-  readonly config: { readonly spec: Spec };
-  readonly state: StackState;
-}
+import type { Host, HostWithSecrets } from "../hosts/host";
+import type { Foundation } from "./cluster";
 
 /** The turns of one run. A turn's steps only exist once a run has needed them, and only run when the plan has that turn. */
 export class Turns {
@@ -29,7 +19,7 @@ export class Turns {
 
   /** @param judge the control plane that runs these steps, and the Command after which it has the administrator's credential. */
   constructor(
-    private readonly run: TurnsArgs,
+    private readonly cluster: Foundation,
     { turns, repaired }: Rollout,
     private readonly judge: HostWithSecrets,
   ) {
@@ -50,11 +40,8 @@ export class Turns {
     after: After,
     register: (dependsOn: After) => remote.Command,
   ): remote.Command {
-    const {
-      name,
-      state,
-      config: { spec },
-    } = this.run;
+    const { state } = this.cluster;
+    const { spec } = this.cluster.config;
     const key = `${step}-${node.name}`;
     const turn = this.planned.get(key);
     const isPlanned = turn !== undefined;
@@ -68,11 +55,9 @@ export class Turns {
     const shared = { NODE: node.name, CALLER: "pulumi up", ...rulesParameter(rulesOf(spec)) };
     // Without a turn, `pulumi up --replace` still runs these steps, and they must then do nothing.
     const kind = turn?.kind ?? "none";
-    const begin = runStep(
-      `${name}-begin-${key}`,
-      "begin-turn",
-      this.judge.host.target,
-      {
+    const begin = runStep(this.judge.host.forCluster, "begin-turn", {
+      resource: `begin-${key}`,
+      parameters: {
         ...shared,
         KIND: kind,
         DRAIN_SECONDS: String(spec.kubernetes.rollout.drainSeconds),
@@ -80,23 +65,21 @@ export class Turns {
         BEFORE_NODE,
         AFTER_NODE,
       },
-      this.optionsOf(number, isPlanned, [...after, this.judge.secretsInstalled]),
-    );
+      ...this.optionsOf(number, isPlanned, [...after, this.judge.secretsInstalled]),
+    });
 
     const isLeftOver = !isPlanned && !hasEnded;
     const isCalledOff = !isPlanned && (this.repaired.has(node.name) || node.mode === "maintenance");
-    return runStep(
-      `${name}-end-${key}`,
-      "end-turn",
-      this.judge.host.target,
-      {
+    return runStep(this.judge.host.forCluster, "end-turn", {
+      resource: `end-${key}`,
+      parameters: {
         ...shared,
         KIND: isLeftOver ? (former?.KIND as TurnKind) : kind,
         TURN_BEGUN: isCalledOff ? "no" : begin.stdout.apply(hasBegun),
         AFTER_NODE,
       },
-      this.optionsOf(number, !hasEnded, [register([...after, begin])]),
-    );
+      ...this.optionsOf(number, !hasEnded, [register([...after, begin])]),
+    });
   }
 
   /** The options of both steps of a turn. A step that is not due ignores all changes, so it stays as the state has it. */
@@ -105,7 +88,7 @@ export class Turns {
     isDue: boolean,
     dependsOn: After,
   ): StepOptions & { readonly runsAgainFor: { readonly TURN_NUMBER: string } } {
-    const { name, parent } = this.run;
+    const { name, parent } = this.cluster;
     this.part ??= new Part("Turns", name, {}, { parent });
     return {
       parent: this.part,
