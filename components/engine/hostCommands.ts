@@ -3,7 +3,7 @@ import type { remote } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 
 import { claimProgram, preflightProgram, teardownProgram } from "../programs/bundle";
-import { packed } from "../programs/compact";
+import { packed } from "../programs/packed";
 import { broughtStep, installedStep, withSudo } from "../programs/stepCommand";
 import {
   command,

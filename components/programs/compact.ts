@@ -1,7 +1,5 @@
 // Pulumi's state has two copies of each program that goes on standard input, for each host.
 
-import { gzipSync } from "fflate";
-
 /**
  * A program whose comment lines are left empty, so that line numbers in messages stay true. The mark of our files is no comment, but
  * part of a text that a script writes.
@@ -13,23 +11,4 @@ export function withoutComments(program: string): string {
 /** A program without comment lines, empty lines and indentation. It must not have texts of several lines in which these matter. */
 export function compact(program: string): string {
   return withoutComments(program).replace(/^\s+/gm, "");
-}
-
-/** Hosts with the same role have the same program. */
-const known = new Map<string, string>();
-
-/**
- * A shell program that unpacks and runs this one, in memory. It makes Pulumi's state smaller where a program cannot be uploaded. The
- * compressor is pinned and written in JavaScript: `node:zlib` gives other bytes on other machines, which would run the step again.
- */
-export function packed(program: string): string {
-  const text = known.get(program) ?? pack(program);
-  known.set(program, text);
-  return text;
-}
-
-function pack(program: string): string {
-  const bytes = gzipSync(Buffer.from(program), { level: 9, mtime: 0 });
-  // The status 1 would mean that sudo has refused.
-  return `program=$(base64 -d <<<${Buffer.from(bytes).toString("base64")} | gzip -d) || exit 3\neval "$program"\n`;
 }

@@ -23,8 +23,8 @@ import {
   scriptsPath,
   teardownProgram,
 } from "../../components/programs/bundle";
-import { packed } from "../../components/programs/compact";
 import { ownOutput } from "../../components/programs/ownOutput";
+import { packed } from "../../components/programs/packed";
 import type { PrepareStep, Step, StepParameters } from "../../components/steps/steps";
 import { assignments } from "../../components/text/assignments";
 import type { Role } from "../../config/facts/topology";

@@ -175,7 +175,7 @@ describe("the library", () => {
       const load = (name) => require("kubeadm-ha/" + name);
       console.log(load("components/highlyAvailableCluster").HighlyAvailableCluster.name, load("config/clusterConfig").resolveConfig.name,
         load("config/readStackFile").readStackFile.name, load("stack-file.schema.json").type, load("package.json").name);
-      require("node:assert").throws(() => load("dist/cli/stack.js"), { code: "ERR_PACKAGE_PATH_NOT_EXPORTED" });`;
+      require("node:assert").throws(() => load("dist/cli/shared/project/stack.js"), { code: "ERR_PACKAGE_PATH_NOT_EXPORTED" });`;
     expect(node("-e", script)).toEqual({
       status: 0,
       stdout: "HighlyAvailableCluster resolveConfig readStackFile object kubeadm-ha\n",

@@ -48,7 +48,8 @@ async function checkMembers(first: FoundHost, hosts: readonly FoundHost[]): Prom
     ...strangers.map((one) => {
       const removal = `${etcdctl} remove ${idOf(one)}`;
       return obstacle(
-        `etcd's member ${one.name || idOf(one)} at ${one.peerURLs.join(", ")} is no control plane`, // The removal of a member that runs under another name and URL would end it.
+        `etcd's member ${one.name || idOf(one)} at ${one.peerURLs.join(", ")} is no control plane`,
+        // The removal of a member that runs under another name and URL would end it.
         own.includes(undefined)
           ? `if it runs on one, run \`${etcdctl} update ${idOf(one)} --peer-urls=https://ADDRESS:${etcdPorts.peers}\`; if its host is gone, \`${removal}\``
           : removal,

@@ -243,7 +243,6 @@ export function groupsBy<T>(
 
 // Counts of restarts say little: runs, reboots and restores raise them, too. Something is in a loop if its last lives were short, and
 // until it has outlived them. Times are in seconds.
-
 /** The longest time from one start of a kubelet to the next that belongs to a loop. */
 const kubeletLoop = 300;
 /** The longest life of a container that belongs to a loop. The kubelet itself reports slower loops, as `CrashLoopBackOff`. */

@@ -39,9 +39,8 @@ export async function observe(
   ownNetwork: readonly NetworkDaemon[] = [],
   withWaiting = false,
 ): Promise<Answers> {
-  let allow: (milliseconds: number) => void;
-  /** How long each host may take from its own beginning, which is known once the first host has answered. */
-  const allowed = new Promise<number>((resolve) => (allow = resolve));
+  /** Sets the time limits of the hosts that have begun since the last answer. Each limit counts from that host's own beginning. */
+  const limitSetters: ((milliseconds: number) => void)[] = [];
   const answers = await inPool(
     valuesByHost(spec, ownNetwork, withWaiting),
     async ([name, values]) => {
@@ -50,10 +49,14 @@ export async function observe(
       const endAfter = (milliseconds: number): NodeJS.Timeout =>
         setTimeout(() => timeLimit.abort(), Math.max(0, begin + milliseconds - Date.now())).unref();
       const untilFirst = endAfter(limits.first * 1000);
-      void allowed.then(endAfter).then(() => clearTimeout(untilFirst));
+      limitSetters.push((milliseconds) => {
+        clearTimeout(untilFirst);
+        endAfter(milliseconds);
+      });
       const answer = await askHost(hosts, name, values, timeLimit.signal);
       const needed = Date.now() - begin;
-      if (!(answer instanceof Failure)) allow(needed + Math.max(limits.others * 1000, needed));
+      const allowed = needed + Math.max(limits.others * 1000, needed);
+      if (!(answer instanceof Failure)) for (const set of limitSetters.splice(0)) set(allowed);
       return [name, answer] as const;
     },
   );

@@ -4,6 +4,7 @@ import path from "node:path";
 
 import { create } from "tar";
 
+import { formatList } from "../../../components/plan/words";
 import type { Values } from "../../../components/steps/steps";
 import {
   hasEtcd,
@@ -90,7 +91,11 @@ export async function collect(
       hosts.run(entry.host.name, "describe-host", hostParameters(entry, spec), hostLimit()),
     ),
   );
-  await withProgress(`reading ${wanted.map(({ host }) => host.name).join(", ")}`, ofHosts);
+  const names = wanted.map(({ host }) => host.name);
+  await withProgress(
+    `reading ${names.length > 8 ? formatList(names, 8) : names.join(", ")}`,
+    ofHosts,
+  );
   const lines = missing.map((one) => `${one}\n`).join("");
   archive.add("missing.txt", lines || "Nothing is missing.\n");
   return { archive, missing: missing.map(redact) };

@@ -25,10 +25,10 @@ export async function runAsRoot<S extends Step>(
   // The login user's bash reads the first line, and root's the rest.
   const result = await shell.run(`exec ${command}\n${input}`);
   if (!isBegun(result.stdout)) {
-    throw new Failure(
-      `${name}: user ${user} cannot use sudo without a password: ${result.stderr.trim()}`,
-      "allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root",
-    );
+    throw new Failure(`user ${user} cannot use sudo without a password: ${result.stderr.trim()}`, {
+      host: name,
+      fix: "allow that (kubeadm-ha/SECURITY.md has the rule), or log in as root",
+    });
   }
   if (result.code !== 0) throw stepFailure(name, step, result);
   return ownOutput(result.stdout);

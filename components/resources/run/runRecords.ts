@@ -1,4 +1,4 @@
-// Keeps in the state whether a run has begun to change hosts, and whether it has ended.
+// Keeps in the state its format, whether a run has begun to change hosts, and whether that run has ended.
 import * as pulumi from "@pulumi/pulumi";
 
 import type { After } from "../../engine/command";

@@ -41,7 +41,7 @@ note() {
   { printf '%(%T)T ' -1 && print_text "$*"; } >>"$LOG"
 }
 
-# warn WHAT FIX: prints a line that Pulumi shows as a warning where the step's output is public (warningHook.ts).
+# warn WHAT FIX: prints a line that Pulumi shows as a warning where the step's output is public (`warningHook`).
 warn() {
   print_text "warning $HOST_NAME: $STEP: ${1//[$'\t\n']/ }"$'\t'"${2//[$'\t\n']/ }"
 }

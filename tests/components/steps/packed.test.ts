@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 
-import { packed } from "../../../components/programs/compact";
+import { packed } from "../../../components/programs/packed";
 
 const run = (input: string): [number | null, string] => {
   const { status, stdout } = spawnSync("bash", ["-s"], { input, encoding: "utf8" });

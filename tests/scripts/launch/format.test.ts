@@ -7,7 +7,7 @@ import {
   scriptsPath,
   teardownProgram,
 } from "../../../components/programs/bundle";
-import { packed } from "../../../components/programs/compact";
+import { packed } from "../../../components/programs/packed";
 import { storedFormat } from "../../../components/state/format";
 import { assignments } from "../../../components/text/assignments";
 import { HostToTearDown } from "../../support/hostToTearDown";

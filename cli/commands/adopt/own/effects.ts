@@ -103,8 +103,7 @@ function on(hosts: readonly string[], kind: Finding["kind"], what: string): Find
   return hosts.length === 0 ? [] : [{ kind, hosts, what }];
 }
 
-// Compares the workers' kubelets with the stack file, which is all that says which pools are held back once the state is lost.
-/** What the first run does to workers whose kubelets do not have the version that the stack file asks of them. */
+/** What the first run does to workers whose kubelets differ from the stack file. Once the state is lost, only that file says which pools are held back. */
 function kubeletEffects(spec: Spec, hosts: readonly HostIdentity[]): Finding[] {
   const effects = hosts.flatMap(({ host, role, texts }): Finding[] => {
     const running = coerce(texts.get("kubelet"))?.version;
