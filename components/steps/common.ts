@@ -71,3 +71,10 @@ export const turnRules = { RULES: optional() };
 
 /** The user's commands for the beginning and the end of a turn, a line of JSON each. */
 export const userCommands = { BEFORE_NODE: optional(), AFTER_NODE: optional() };
+
+/** The settings of a node's services. A new node gets them with its preparation, and a member with its update. */
+export const nodeServices = {
+  CONTAINERD_PACKAGE: readByPlan(required()),
+  /** How many files a process in a pod may open. */
+  OPEN_FILES: readByPlan(required()),
+};

@@ -55,6 +55,14 @@ export const harmless = <P extends Parameter>(parameter: P): P & { effect: "harm
   effect: "harmless",
 });
 
+/** The same parameters for a step in which all of them are `harmless`. */
+export function allHarmless<Table extends ParameterTable>(
+  table: Table,
+): { [Name in keyof Table]: Omit<Table[Name], "effect"> & { effect: "harmless" } } {
+  const entries = Object.entries(table).map(([name, parameter]) => [name, harmless(parameter)]);
+  return Object.fromEntries(entries) as ReturnType<typeof allHarmless<Table>>;
+}
+
 /** Says that the plan's actions `read` this parameter: see {@link Effect}. */
 export const readByPlan = <P extends Parameter>(parameter: P): P & { effect: "read" } => ({
   ...parameter,

@@ -1,6 +1,7 @@
 import type { Role } from "../../config/facts/topology";
-import { adoptee, etcdHosts, everyHost, loadBalancers, nodes } from "./common";
+import { adoptee, etcdHosts, everyHost, loadBalancers, nodes, nodeServices } from "./common";
 import {
+  allHarmless,
   defineSteps,
   harmless,
   optional,
@@ -144,9 +145,7 @@ export const hostSteps = defineSteps({
       SANDBOX_IMAGE: harmless(optional()),
       /** Kubernetes' apt repository, with a slash at its end; empty with a mirror. */
       KUBERNETES_REPOSITORY: harmless(required()),
-      CONTAINERD_PACKAGE: harmless(required()),
-      /** How many files a process in a pod may open. */
-      OPEN_FILES: harmless(required()),
+      ...allHarmless(nodeServices),
       /** As in the preflight. */
       LOWEST_CONTAINERD: harmless(optional()),
       /** `hosts.toml` for all registries; empty without a mirror, and if `configure-registries` writes it. */

@@ -8,6 +8,7 @@ import {
   keysStage,
   newTokens,
   nodes,
+  nodeServices,
   nodeVersions,
   patches,
   workers,
@@ -35,9 +36,7 @@ export const nodeUpdate = {
   KUBELET_ARGUMENTS: readByPlan(required()),
   /** How long draining the node may take. */
   DRAIN_SECONDS: harmless(required()),
-  CONTAINERD_PACKAGE: readByPlan(required()),
-  /** How many files a process in a pod may open. */
-  OPEN_FILES: readByPlan(required()),
+  ...nodeServices,
   PROFILE: readByPlan(optional<"hardened">()),
 };
 

@@ -31,13 +31,9 @@ import { valueAt, type Tree } from "../../../config/tree";
 import { podNetworkOf } from "../../network/podNetwork";
 import { yesIf } from "../../steps/definition";
 import type { BuiltParameters, PrepareStep } from "../../steps/steps";
-import {
-  configParameters,
-  lowestVersionParameter,
-  registryMirror,
-  serviceParameters,
-} from "../kubernetes/containerd";
+import { configParameters, lowestVersionParameter, registryMirror } from "../kubernetes/containerd";
 import { imagesConfiguration, kubeletArguments } from "../kubernetes/kubeadm";
+import { nodeServiceParameters } from "../kubernetes/updateParameters";
 import { versionParameters } from "../kubernetes/versions";
 import { kubernetesRepository, mirrorSource } from "./apt";
 import { etcdReleases, packagesOf } from "./packages";
@@ -130,7 +126,7 @@ function nodeParameters(role: "control-plane" | "worker", host: HostSpec, spec: 
     ...versionParameters(spec, host),
     ...heldKubeletParameters(spec, own.kubernetes.version),
     KUBERNETES_REPOSITORY: spec.mirror.apt === undefined ? kubernetesRepository(version) : "",
-    ...serviceParameters(spec),
+    ...nodeServiceParameters(spec),
     ...lowestVersionParameter(own),
     REGISTRY_MIRROR: defaultMirror(spec),
     KUBEADM_IMAGES: images.join("|"),

@@ -65,14 +65,6 @@ export function configParameters(settings: Tree): {
   };
 }
 
-/** The parameters for containerd's package and service, which a member only gets with its update. */
-export function serviceParameters({ containerd }: Spec): {
-  CONTAINERD_PACKAGE: string;
-  OPEN_FILES: string;
-} {
-  return { CONTAINERD_PACKAGE: containerd.package, OPEN_FILES: String(containerd.openFiles) };
-}
-
 /** The parameter with which steps refuse a containerd that is too old for the stack's Kubernetes. */
 export function lowestVersionParameter({ kubernetes }: Spec): { LOWEST_CONTAINERD?: string } {
   const lowest = lowestContainerdFor(kubernetes.version);

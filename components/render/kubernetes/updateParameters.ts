@@ -2,12 +2,13 @@
 import { specOfHost } from "../../../config/facts/ownSettings";
 import type { NodeSpec, Spec } from "../../../config/schema/spec";
 import type { KeyState } from "../../state/keyState";
+import { nodeServices } from "../../steps/common";
 import { nodeUpdate } from "../../steps/node";
 import type { BuiltParameters, TriggerName, ValuesOf } from "../../steps/steps";
 import { yamlDocument } from "../../text/yaml";
 import { keysParameters, tokenParameters } from "../keys/parameters";
 import type { ClusterSettings } from "./clusterSettings";
-import { containerdConfig, serviceParameters } from "./containerd";
+import { containerdConfig } from "./containerd";
 import {
   imagesConfiguration,
   initConfiguration,
@@ -118,7 +119,12 @@ function nodeUpdateParameters(spec: Spec, node: NodeSpec): ValuesOf<typeof nodeU
   return {
     KUBELET_ARGUMENTS: kubeletArguments(kubernetes.kubeletArguments),
     DRAIN_SECONDS: String(kubernetes.rollout.drainSeconds),
-    ...serviceParameters(spec),
+    ...nodeServiceParameters(spec),
     PROFILE: spec.profile === "hardened" ? spec.profile : undefined,
   };
+}
+
+/** The settings of a node's services, for its preparation and its update. */
+export function nodeServiceParameters({ containerd }: Spec): ValuesOf<typeof nodeServices> {
+  return { CONTAINERD_PACKAGE: containerd.package, OPEN_FILES: String(containerd.openFiles) };
 }

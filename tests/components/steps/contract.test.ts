@@ -74,14 +74,15 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "guard-existing-etcd": ["existing-etcd"],
 };
 
-/** A step's whole contract: the preparation of every host begins with prepare-base.sh. */
+/** A step's whole contract. Each preparation begins with prepare-base.sh, and kubelet.sh names the optional settings of all nodes. */
 function contractOf(step: string): { required: string[]; mayBeEmpty: string[] } {
-  const own = scriptContract(step);
-  if (!step.startsWith("prepare-")) return own;
-  const base = scriptContract("prepare-base");
+  const scripts = [step];
+  if (step.startsWith("prepare-")) scripts.unshift("prepare-base");
+  if (partsOf[step]?.includes("kubelet")) scripts.push("kubelet");
+  const contracts = scripts.map(scriptContract);
   return {
-    required: [...base.required, ...own.required],
-    mayBeEmpty: [...base.mayBeEmpty, ...own.mayBeEmpty],
+    required: contracts.flatMap(({ required }) => required),
+    mayBeEmpty: contracts.flatMap(({ mayBeEmpty }) => mayBeEmpty),
   };
 }
 
