@@ -27,9 +27,9 @@ it("only --version, a bundle and the support archive read the version, so a rele
   expect(gitGrep("-lE", reads, "--", "index.ts", "cli", "components", "config", "library")).toEqual(
     [
       "cli/commands/bundle/create.ts",
-      "cli/shared/terminal/packageFolder.ts",
-      "cli/program.ts",
       "cli/commands/support/collect.ts",
+      "cli/program.ts",
+      "cli/shared/terminal/packageFolder.ts",
     ],
   );
 });

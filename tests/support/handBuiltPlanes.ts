@@ -3,7 +3,7 @@ import * as yaml from "js-yaml";
 import { describeControlPlanes } from "../../cli/commands/adopt/controlPlanes/describe";
 import type { Description } from "../../cli/commands/adopt/description";
 import type { FoundNode } from "../../cli/commands/adopt/foundCluster";
-import { Failure } from "../../config/failure";
+import { stepFailure } from "../../cli/shared/hosts/stepFailure";
 import { programOf } from "../../components/programs/bundle";
 import { assignments } from "../../components/text/assignments";
 import { validate } from "../../config/checks/validate";
@@ -145,12 +145,9 @@ export class HandBuiltPlanes {
       inspect: async (step, parameters) => {
         const program = assignments({ ...parameters, HOST_NAME: name }) + programOf(step);
         // sudo may pass on the proxy of /etc/environment.
-        const { code, stdout, stderr } = this.machine.run(
-          ["env", "no_proxy=.example.com", "bash", "-s"],
-          program,
-        );
-        if (code !== 0) throw new Failure(stderr.trim());
-        return stdout;
+        const result = this.machine.run(["env", "no_proxy=.example.com", "bash", "-s"], program);
+        if (result.code !== 0) throw stepFailure(name, step, result);
+        return result.stdout;
       },
     };
   }
