@@ -12,8 +12,10 @@ afterEach(() => machine.remove());
 function host(user = "root") {
   const reader = new HostReader({ host: "cp1", port: 22, user, hostKey: undefined }, (script) => {
     logins += 1;
-    const { code, stdout, stderr } = machine.run(["bash", "-s"], `echo Welcome\n${script}`);
-    return Promise.resolve({ code, stdout, stderr });
+    // The sandbox would cut off what comes before the step's output, which is the reader's job here.
+    const encoded = ["bash", "-o", "pipefail", "-c", "bash -s | base64"];
+    const { code, stdout, stderr } = machine.run(encoded, `echo Welcome\n${script}`);
+    return Promise.resolve({ code, stdout: Buffer.from(stdout, "base64").toString(), stderr });
   });
   return reader.as({ name: "cp1", address: "192.168.1.11", role: "control-plane" });
 }
