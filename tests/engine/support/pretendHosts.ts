@@ -1,3 +1,4 @@
+import { markBeginning } from "../../../components/programs/ownOutput";
 import { readAssignments } from "../../../components/text/assignments";
 import { startSshServer, type Answer, type Ssh2, type SshServer } from "./sshServer";
 
@@ -53,7 +54,7 @@ export class PretendHosts {
   }
 
   private answer(host: HostName, command: string, input: string): Answer {
-    const { ACTION, HOLDER } = readAssignments(input.replace(/^echo\n/, ""));
+    const { ACTION, HOLDER } = readAssignments(input.replace(markBeginning, ""));
     if (HOLDER !== undefined) return { status: 0, printed: this.lock(ACTION, HOLDER) };
     const step = stepOf(command, input);
     this.ran.push(`${host} ${step}`);
