@@ -15,6 +15,7 @@ export const commandNames: readonly string[] = [
   "upgrade",
   "kubeconfig",
   "status",
+  "repair",
   "drift",
   "logs",
   "ssh",

@@ -50,6 +50,7 @@ export const backupSteps = defineSteps({
   "rehearse-restore": { roles: etcdMembers, isLong: true, parameters: { FROM: source.FROM } },
   "inspect-etcd-data": {
     roles: etcdMembers,
+    program: "role",
     isLong: true,
     parameters: { ADDRESS: required() },
     runsAgainFor: { ATTEMPT: required() },

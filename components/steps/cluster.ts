@@ -87,6 +87,7 @@ export const clusterSteps = defineSteps({
   },
   "reconcile-members": {
     roles: controlPlanes,
+    program: "role",
     isLong: true,
     parameters: {
       ETCD_TOPOLOGY: required<EtcdTopology>(),
@@ -106,6 +107,8 @@ export const clusterSteps = defineSteps({
       NODES: required(),
       /** By `schedulingLines`. */
       CONTROL_PLANES: required(),
+      /** Given by `kubeadm-ha repair`, with a single node: the step removes no node. */
+      ONLY_METADATA: optional<"yes">(),
     },
     runsAgainFor: { CHECKED: required(), ...afterRestore },
   },

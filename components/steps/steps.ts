@@ -11,6 +11,7 @@ import { inspectionSteps } from "./inspection";
 import { loadBalancerSteps } from "./loadBalancer";
 import { nodeSteps } from "./node";
 import { operationSteps } from "./operation";
+import { repairSteps } from "./repair";
 import { turnSteps } from "./turn";
 
 const definitions = {
@@ -24,6 +25,7 @@ const definitions = {
   ...turnSteps,
   ...backupSteps,
   ...operationSteps,
+  ...repairSteps,
   ...conversionSteps,
   ...inspectionSteps,
 };

@@ -33,7 +33,7 @@ function aboutHost({ name, state, reason, differences }: HostDrift, paint: Paint
   const lines = [
     ...(reason === undefined ? [] : [`${paint("yellow", label)}: ${reason}`]),
     ...differences.flatMap(({ diff, note, ...difference }) => [
-      sentence(difference),
+      differenceText(difference),
       ...(diff === undefined ? [] : [indented(colored(diff.trimEnd(), paint))]),
       ...(note === undefined ? [] : [`  ${paint("yellow", "note")}: ${note}`]),
     ]),
@@ -82,7 +82,8 @@ function objectSummary({ state, compared, differences }: ObjectDrift): string[] 
   return parts.length === 0 ? [] : [parts.join(", ")];
 }
 
-function sentence({ kind, name, expected, found }: Difference): string {
+/** A difference in words, without its diff. */
+export function differenceText({ kind, name, expected, found }: Difference): string {
   switch (kind) {
     case "file":
     case "credential":

@@ -114,6 +114,27 @@ export function restartingKubelets({
   return new Set(cluster.nodes.filter(loops).map(({ name }) => name));
 }
 
+/** The names of the nodes that may be Ready, although their kubelet or a pod of their control plane fails. */
+export function failingNodes(seen: Seen): readonly string[] {
+  const { cluster, readings } = seen;
+  const codes = [...readings.kubelets.values()];
+  const hasFault = ({ name }: Part): boolean =>
+    codes.some((own) => reasonOf(own[name]) !== undefined) ||
+    readings.nodes?.find((node) => node.name === name)?.pressure !== undefined;
+  const lacksPod = ({ name }: Part): boolean =>
+    ["kube-controller-manager", "kube-scheduler"].some(
+      (leader) =>
+        readings.pods?.some(({ app, node, ready }) => app === leader && node === name && ready) ===
+        false,
+    );
+  return [
+    ...restartingKubelets(seen),
+    ...[...cluster.nodes.filter(hasFault), ...cluster.apiServers.filter(lacksPod)].map(
+      ({ name }) => name,
+    ),
+  ];
+}
+
 /** The text about kubelets that get no new serving certificate. Theirs is missing, or will expire. */
 export function unapprovedKubelets({ cluster, readings }: Seen): readonly string[] {
   const nodes = cluster.nodes.filter(

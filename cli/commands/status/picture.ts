@@ -3,6 +3,7 @@ import { isPartial } from "../../../components/programs/warnings";
 import { duration } from "../../shared/terminal/duration";
 import { behindLines } from "./behind";
 import { isUp, namesOf, type Part, type State } from "./cluster";
+import { findingLines } from "./diagnosis";
 import { keyReplacementLines } from "./keyReplacement";
 import type { Status } from "./status";
 import type { Waiting } from "./waiting";
@@ -49,6 +50,7 @@ export function picture(status: Status, now: Date, paint: Paint): string {
         ])),
     ...row("not checked", [unchecked.length === 0 ? "" : paint("yellow", unchecked.join(", "))]),
     ...problemsOf(status, paint),
+    ...causesOf(status, paint),
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -142,6 +144,19 @@ function problemsOf({ problems }: Status, paint: Paint): string[] {
     `  ${paint("red", name)}  ${text.replaceAll("\n", "\n  ")}`,
     ...(problems[i + 1]?.name === name ? [] : [`    ${runbook}`]),
   ]);
+}
+
+/** The cause on each host with its own error, and in the end the commands to run. */
+function causesOf({ causes = [] }: Status, paint: Paint): string[] {
+  const lines = causes.flatMap((cause, i) => {
+    const [text = "", ...error] = findingLines(cause.host, cause);
+    const fix = cause.fix === null ? [] : [`    fix: ${cause.fix}`];
+    return [...(i === 0 ? ["", "Causes:"] : []), `  ${paint("red", text)}`, ...error, ...fix];
+  });
+  const commands = causes.flatMap(({ command }) => (command === null ? [] : [`  ${command}`]));
+  if (commands.length === 0) return lines;
+  const hasFixes = causes.some(({ fix, command }) => fix !== null && command !== null);
+  return [...lines, "", hasFixes ? "After that fix, run:" : "To repair it, run:", ...commands];
 }
 
 /** A part with a note behind its name, if it applies. */

@@ -1,5 +1,6 @@
 import { isPartial, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
+import type { Values } from "../../../components/steps/steps";
 import { asFailure, Failure } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
@@ -15,23 +16,31 @@ export interface Probe {
   readonly warnings: readonly string[];
 }
 
+/** Where the proof runs, and with what. */
+export interface ProbeOptions {
+  /** The control planes to try. Default: all that are not in maintenance. */
+  readonly names?: readonly string[];
+  /** Default: those of the settings. */
+  readonly values?: Values<"probe">;
+}
+
 /**
  * Proves that the cluster works, on the first control plane that can be reached and has the step for it.
  *
- * @param names the control planes to try. Default: all that are not in maintenance.
  * @throws Failure if none can make the proof.
  */
 export async function probe(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
-  names: readonly string[] = spec.controlPlanes.flatMap(({ name, maintenance }) =>
-    maintenance ? [] : [name],
-  ),
+  {
+    names = spec.controlPlanes.flatMap(({ name, maintenance }) => (maintenance ? [] : [name])),
+    values = smokeTestParameters(spec),
+  }: ProbeOptions = {},
 ): Promise<Probe> {
   const unreachable: string[] = [];
   const outdated: string[] = [];
   for (const host of names) {
-    const result = await hosts.run(host, "probe", smokeTestParameters(spec)).catch(asFailure);
+    const result = await hosts.run(host, "probe", values).catch(asFailure);
     if (!(result instanceof Failure)) return { host, failure: null, warnings: warningsIn(result) };
     if (result.isUnreachable) unreachable.push(result.message);
     else if (result.code === "older-scripts" || result.code === "sudo-refused") outdated.push(host);
@@ -47,7 +56,7 @@ export async function probe(
 }
 
 /**
- * The end of a drill or a maintenance. On hosts of an earlier release these go without the proof, and say so.
+ * The end of a drill, a maintenance or a repair. On hosts of an earlier release these go without the proof, and say so.
  *
  * @throws Failure if the cluster does not work, or if no control plane can be reached.
  */
@@ -55,9 +64,13 @@ export async function requireProof(
   spec: Spec,
   hosts: Pick<StackHosts, "run">,
   print: (line: string) => void,
+  options: ProbeOptions = {},
 ): Promise<void> {
   try {
-    const { failure, warnings } = await withProgress("running test pods", probe(spec, hosts));
+    const { failure, warnings } = await withProgress(
+      "running test pods",
+      probe(spec, hosts, options),
+    );
     warnings.forEach((text) => print(`warning: ${text}`));
     if (failure !== null) throw new Failure(`the cluster does not work: ${failure}`);
     print(isPartial(warnings) ? "the probe has passed only in part" : "the probe has passed");

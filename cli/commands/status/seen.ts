@@ -1,4 +1,5 @@
-import type { Spec } from "../../../config/schema/spec";
+import type { NamedSpec } from "../../../config/schema/spec";
+import type { Cause } from "./causes";
 import type { Cluster } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import type { LastRun } from "./lastRun";
@@ -8,7 +9,7 @@ import type { Waiting } from "./waiting";
 
 /** What problems are found in. */
 export interface Seen {
-  readonly spec: Spec;
+  readonly spec: NamedSpec;
   readonly answers: Answers;
   readonly cluster: Cluster;
   readonly readings: Readings;
@@ -20,5 +21,7 @@ export interface Seen {
   readonly unchecked: readonly string[];
   readonly probe: Probe | undefined;
   readonly waiting: Waiting | undefined;
+  /** Empty until the hosts have been asked. */
+  readonly causes: readonly Cause[];
   readonly now: Date;
 }

@@ -3,6 +3,7 @@ import { versionWarnings, type VersionWarning } from "../../../config/checks/ver
 import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
 import { behindOf, type Behind } from "./behind";
+import type { Cause } from "./causes";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
@@ -10,6 +11,7 @@ import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import { newestBackupOf, problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
+import type { Seen } from "./seen";
 import type { Waiting } from "./waiting";
 
 /** What `kubeadm-ha status` shows, and prints with `--json`. */
@@ -21,6 +23,8 @@ export interface Status extends Cluster {
   readonly state: "healthy" | "degraded" | "unavailable";
   readonly endpoint: string;
   readonly problems: readonly Problem[];
+  /** Why parts are down, as their hosts say. Only there if a host has named a cause. */
+  readonly causes?: readonly Cause[];
   /** ISO 8601; `null` if there is none, or if it is unknown. So are the next ones. */
   readonly newestBackup: string | null;
   /** When the first certificate expires. */
@@ -61,33 +65,37 @@ export interface Known {
   /** Missing if there is none, or if it does not matter. */
   readonly lastRun?: LastRun | "unknown" | undefined;
   readonly probe?: Probe | undefined;
-  readonly waiting?: Waiting;
+  readonly waiting?: Waiting | undefined;
+  readonly causes?: readonly Cause[] | undefined;
   readonly now: Date;
 }
 
-/** Evaluates what the hosts have answered. */
-export function statusOf(known: Known): Status {
-  const { spec, answers, newerPatch, ownNetwork = [], probe, waiting, now } = known;
+/** What the rules of the problems look at. */
+export function seenIn(known: Known): Seen {
+  const { spec, answers, ownNetwork = [], probe, waiting, causes = [], now } = known;
   const cluster = clusterOf(spec, answers);
   const readings = readingsOf(spec, answers, cluster);
-  const lastRun = known.lastRun === "unknown" ? undefined : known.lastRun;
-  const unchecked = [
-    ...readings.unchecked,
-    ...(known.lastRun === "unknown" ? ["the last run"] : []),
-  ];
-  const problems = problemsIn({
+  return {
     spec,
     answers,
     cluster,
     readings,
     kubeletCrashes: known.kubeletCrashes ?? new Map(),
     ownNetwork,
-    lastRun,
-    unchecked,
+    lastRun: known.lastRun === "unknown" ? undefined : known.lastRun,
+    unchecked: [...readings.unchecked, ...(known.lastRun === "unknown" ? ["the last run"] : [])],
     probe,
     waiting,
+    causes,
     now,
-  });
+  };
+}
+
+/** Evaluates what the hosts have answered. */
+export function statusOf(known: Known): Status {
+  const seen = seenIn(known);
+  const { spec, answers, cluster, readings, unchecked, probe, waiting, causes, now } = seen;
+  const problems = problemsIn(seen);
   const keyReplacement = keyReplacementOf(spec, readings.keyReplacement);
   const behind = behindOf(spec, cluster.nodes);
   const warnings = versionWarnings(spec, now);
@@ -101,11 +109,12 @@ export function statusOf(known: Known): Status {
     state: isApiDown(cluster) ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
     endpoint: `https://${endpointText(spec)}`,
     problems,
+    ...(problems.length > 0 && causes.length > 0 && { causes }),
     ...cluster,
     newestBackup: newestBackupOf(answers)?.toISOString() ?? null,
     certificatesExpire:
       expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
-    newerPatch: newerPatch ?? null,
+    newerPatch: known.newerPatch ?? null,
     changing: [...answers.keys()].filter((name) => factsOf(answers, name).changing),
     ...(operation && { operation }),
     unchecked,

@@ -6,6 +6,7 @@ import { inPool } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { Stack } from "../../shared/project/stack";
 import { note } from "../../shared/terminal/print";
+import { causesIn, type CauseOptions } from "./causes";
 import { clusterOf, isUp } from "./cluster";
 import type { Answers, KubeletCrashes } from "./facts";
 import { restartingKubelets } from "./kubernetesProblems";
@@ -15,7 +16,7 @@ import { newerPatchOf, observe, observeAgain, observePart } from "./observe";
 import { probe } from "./probe";
 import { readingsOf } from "./readings";
 import { hostsInDoubt } from "./secondLook";
-import { statusOf, type Status } from "./status";
+import { seenIn, statusOf, type Status } from "./status";
 import { waitingIn } from "./waiting";
 
 /** What else a healthy cluster needs. */
@@ -26,6 +27,8 @@ export interface Demands {
   readonly probe?: boolean;
   /** That the hosts are asked in the end what waits there, and whether containerd's drop-ins are right: see {@link waitingIn}. */
   readonly waiting?: { readonly allWorkers: boolean };
+  /** That hosts are asked in the end why their parts are down. */
+  readonly causes?: CauseOptions;
 }
 
 /**
@@ -66,13 +69,18 @@ export async function waitForHealth(
     const isOver = Date.now() >= deadline;
     // In a cluster that does not work the proof takes minutes, so it is not made while there is something else to wait for.
     if (demands.probe && status.state !== "unavailable" && (status.state === "healthy" || isOver)) {
-      status = statusOf({ ...known, probe: await probe(spec, hosts, proversOf(status)) });
+      status = statusOf({
+        ...known,
+        probe: await probe(spec, hosts, { names: proversOf(status) }),
+      });
     }
     if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline)) {
-      if (demands.waiting === undefined) return status;
-      const { allWorkers } = demands.waiting;
-      const waiting = await waitingIn(spec, status, hosts, allWorkers, known.answers);
-      return statusOf({ ...known, probe: status.probe ?? undefined, waiting });
+      const [waiting, causes] = await Promise.all([
+        demands.waiting &&
+          waitingIn(spec, status, hosts, demands.waiting.allWorkers, known.answers),
+        demands.causes && causesIn(seenIn(known), hosts, demands.causes),
+      ]);
+      return statusOf({ ...known, probe: status.probe ?? undefined, waiting, causes });
     }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
     if (problems !== reported) note(`waiting: ${problems}`);

@@ -18,6 +18,14 @@ import { lockForCommand } from "./commandLock";
 import { attachSsh, runSsh } from "./sshClient";
 import { stackStepFailure } from "./stepFailure";
 
+/** A call of a step that Pulumi's state has. */
+export interface RecordedCall {
+  /** The step's name, for messages. */
+  readonly step: string;
+  readonly command: string;
+  readonly input: string;
+}
+
 /** Runs steps on a stack's hosts by SSH, with the stack's key, and the host keys that it knows. */
 export class StackHosts {
   private readonly access: StackAccess;
@@ -68,11 +76,14 @@ export class StackHosts {
     values: Values<S>,
     timeLimit?: AbortSignal,
   ): Promise<string> {
-    const { command, input } = stepCall(this.account(host), step, values);
     if (steps[step].disturbs) await this.clusterLock?.confirm();
-    const result = await runSsh([...this.access.arguments(host), command], input, timeLimit);
-    if (result.code !== 0) throw stackStepFailure(host, step, result, timeLimit?.aborted);
-    return ownOutput(result.stdout);
+    return this.call(host, { step, ...stepCall(this.account(host), step, values) }, timeLimit);
+  }
+
+  /** Runs a step once more, exactly as a run has called it. It returns and throws as {@link run} does. */
+  async repeat(host: string, recorded: RecordedCall): Promise<string> {
+    await this.clusterLock?.confirm();
+    return this.call(host, recorded);
   }
 
   /** Runs a step with this process's outputs. Its standard input stays open until this process ends. @returns the exit status. */
@@ -94,6 +105,16 @@ export class StackHosts {
       ...this.access.arguments(host),
       ...(command === "" ? [] : [command]),
     ]);
+  }
+
+  private async call(
+    host: string,
+    { step, command, input }: RecordedCall,
+    timeLimit?: AbortSignal,
+  ): Promise<string> {
+    const result = await runSsh([...this.access.arguments(host), command], input, timeLimit);
+    if (result.code !== 0) throw stackStepFailure(host, step, result, timeLimit?.aborted);
+    return ownOutput(result.stdout);
   }
 
   private account(name: string): { name: string; user: string } {

@@ -1,6 +1,5 @@
 // The only place that reads what ssh, sudo and bash say about a step. Callers decide by the failure's code.
 import { ownOutput } from "../../../components/programs/ownOutput";
-import type { Step } from "../../../components/steps/steps";
 import { Failure, splitFix } from "../../../config/failure";
 import type { SshResult } from "./sshClient";
 
@@ -11,7 +10,7 @@ const sudoRefusal =
 /** Why a step has failed on a host of a stack. @param isLate whether the caller's time limit is over. */
 export function stackStepFailure(
   host: string,
-  step: Step,
+  step: string,
   result: SshResult,
   isLate = false,
 ): Failure {
@@ -31,7 +30,7 @@ export function stackStepFailure(
 }
 
 /** The failure that a step or sudo has printed. The messages of steps begin with `host: step: `. */
-export function stepFailure(host: string, step: Step, result: SshResult): Failure {
+export function stepFailure(host: string, step: string, result: SshResult): Failure {
   const said = reasonIn(step, result);
   const prefix = `${host}: `;
   const { problem, fix } = splitFix(said.startsWith(prefix) ? said.slice(prefix.length) : said);
@@ -45,6 +44,6 @@ export function stepFailure(host: string, step: Step, result: SshResult): Failur
   });
 }
 
-function reasonIn(step: Step, { code, stderr }: SshResult): string {
+function reasonIn(step: string, { code, stderr }: SshResult): string {
   return stderr.trim() || `${step} ended with ${code}`;
 }

@@ -8,6 +8,7 @@
 # - what the marker means.
 UNFINISHED_WORK="\
 maintenance                maintenance -     its maintenance has not ended
+repair                     repair      -     a repair has not ended
 conversion/begun           convert     -     its conversion has not ended
 pki/signer.crt             keys        -     a replacement of the cluster's CA has not ended
 new-keys                   up          reset static pods have not read the new keys
@@ -47,6 +48,7 @@ how_to_finish() {
     up) printf %s "finish it with \`pulumi up\` (kubeadm-ha/docs/repair/troubleshooting.md)" ;;
     keys) printf %s "finish the replacement or call it off (kubeadm-ha/docs/operate/replacing-keys.md)" ;;
     maintenance) printf %s "$RUN_MAINTENANCE_AGAIN" ;;
+    repair) printf %s "run \`kubeadm-ha repair $HOST_NAME\` again" ;;
     convert) printf %s "run the same \`kubeadm-ha convert\` again" ;;
   esac
 }

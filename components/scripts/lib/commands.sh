@@ -1,7 +1,7 @@
 # Running commands with their output in the step's log, and reporting their errors.
 
-# Most fixes end with these words. A step that Pulumi does not run sets them to its own command.
-RUN_AGAIN="run \`pulumi up\` again"
+# Most fixes end with these words. A command that runs a step sets them to its own name.
+RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 

@@ -3,6 +3,7 @@
 # LOST_HOSTS have names. It prints warnings.
 : "${HOST_NAME:?}" "${NODES:?}" "${CONTROL_PLANES:?}" "${ETCD_TOPOLOGY:?}" "${DRAIN_SECONDS:?}"
 : "${WORKERS_AT_ONCE:=}" "${NODES_IN_MAINTENANCE:=}" "${POOLS:=}" "${LOST_HOSTS:=}" "${RULES:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
+: "${ONLY_METADATA:=}"
 
 # shellcheck disable=SC2034 # turn.sh reads them.
 CALLER='pulumi up' SHOWS_PROGRESS=yes
@@ -24,9 +25,11 @@ main() {
     apply_metadata "$name" taint "${taints#-}"
     [[ -z ${scheduling_of[$name]:-} ]] || set_scheduling "$name" "${scheduling_of[$name]}" "$labels"
     # An earlier run was interrupted in this node's turn, and the stack file has been set back.
-    [[ ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] || close_turn "$name"
+    [[ -n $ONLY_METADATA || ${ANNOTATIONS["$name $TURN"]:-} != *'"by":"pulumi up"'* || " $NODES_IN_MAINTENANCE " == *" $name "* ]] ||
+      close_turn "$name"
   done < <(joined_nodes | pick node-metadata 'name labels taints')
   record_pools
+  [[ -z $ONLY_METADATA ]] || return 0
   # Nodes are removed only now, when the others have the labels and taints with which they accept the drained pods.
   remove_unwanted_nodes
   # CoreDNS is only placed when Cilium has started. If that fails, the verification says why.

@@ -1,0 +1,79 @@
+import { Option, type Command } from "commander";
+
+import { asFailure } from "../../../config/failure";
+import { jsonText } from "../../../config/json";
+import { namedHost } from "../../shared/hosts/namedHost";
+import { StackHosts } from "../../shared/hosts/stackHosts";
+import { readStack } from "../../shared/project/stack";
+import { stackCommand } from "../../shared/terminal/commandLine";
+import { confirm, yesOption } from "../../shared/terminal/confirm";
+import { note, print } from "../../shared/terminal/print";
+import { patientOf } from "./patient";
+import { partsWithData } from "./plan";
+import { repair, type RepairOptions } from "./repair";
+import { emptyReport } from "./report";
+
+interface Options extends RepairOptions {
+  readonly json?: true;
+  readonly yes?: true;
+}
+
+/** `kubeadm-ha repair`. */
+export function createCommand(): Command {
+  return stackCommand("repair", {
+    summary: "bring a damaged host back, without a reinstallation",
+    description:
+      "Finds out why a host does not work, shows what it will do, asks, and does the least that helps. It restarts a service, repeats the host's steps as the last runs have applied them, or puts the damaged data of etcd, containerd or the kubelet aside and lets the node join again in place. The Node, local volumes and snapshots stay. It ends with the smoke test.",
+    examples: [
+      ["repair w1 --stack prod", "repair a worker"],
+      ["repair cp1 --dry-run", "only show what is wrong, and what would be done"],
+      [
+        "repair w1 --put-aside containerd",
+        "give containerd a new store, although it reports no damage",
+      ],
+    ],
+    exitStatus: "0 the host works, or with --dry-run it can be repaired; 1 otherwise",
+  })
+    .argument("<host>", "the host's name")
+    .option("--dry-run", "only show what it has found and what it would do")
+    .option("--all-steps", "repeat all steps of the host, also if nothing differs")
+    .addOption(
+      new Option("--put-aside <part>", "treat this part's data as damaged").choices(partsWithData),
+    )
+    .option("--json", "print the result as JSON")
+    .addOption(yesOption("do not ask"))
+    .action(run);
+}
+
+async function run(name: string, options: Options): Promise<void> {
+  const report = emptyReport(name);
+  try {
+    const stack = await readStack(options);
+    const { spec } = stack.settings;
+    const patient = patientOf(namedHost(stack.settings, name).host, await stack.state());
+    const advice = `\nThe repair is not finished. Run \`kubeadm-ha repair ${name}\` again.\n`;
+    const hosts = new StackHosts(stack, options.dryRun ? "" : advice);
+    if (!options.dryRun) await hosts.lock("kubeadm-ha repair");
+    await repair({
+      spec,
+      hosts,
+      patient,
+      options: { ...options, stack: options.stack ?? stack.name },
+      report,
+      say: options.json ? note : print,
+      confirm: () =>
+        confirm({
+          ...options,
+          cluster: spec,
+          question: `Repair ${name}?`,
+          withoutTerminal: "refuse",
+        }),
+    });
+  } catch (error) {
+    const { problem, fix = null } = asFailure(error);
+    report.failure = { problem, fix };
+    throw error;
+  } finally {
+    if (options.json) process.stdout.write(jsonText(report));
+  }
+}

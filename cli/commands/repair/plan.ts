@@ -1,0 +1,103 @@
+// Chooses the least that helps. It contacts no host.
+import { Failure } from "../../../config/failure";
+import type { HostAnswer } from "../drift/hostAnswer";
+import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
+import { isCurable, type CurableCode, type Diagnosis } from "../status/diagnosis";
+import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
+import type { Patient } from "./patient";
+
+/** The parts whose data a repair can put aside. */
+export const partsWithData = ["etcd", "containerd", "kubelet"] as const;
+
+/** What the user asks for, whatever the repair finds. */
+export interface Demands {
+  readonly allSteps?: true | undefined;
+  readonly putAside?: (typeof partsWithData)[number] | undefined;
+}
+
+/** What a repair does next. */
+export interface Plan {
+  readonly actions: readonly Action[];
+  /** The steps that the host needs, and that only a run may repeat now. */
+  readonly leftToPulumi: readonly string[];
+}
+
+/** The preparation pulls the images again. */
+const forDamage: Readonly<Record<string, readonly Action[]>> = {
+  containerd: ["containerd", "step:prepare"],
+  kubelet: ["checkpoints"],
+  etcd: ["etcd", "step:join"],
+};
+
+const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
+  // The step only starts keepalived if it hears the other load balancers, and so takes the virtual IP from none.
+  down: (part) =>
+    /haproxy|nginx|keepalived/.test(part)
+      ? ["step:configure", `restart:${part}`]
+      : [`restart:${part}`],
+  damaged: (part) => forDamage[part] ?? [],
+  credential: () => ["credential", "registration", "metadata"],
+  certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
+  "node-missing": () => ["registration", "metadata"],
+  "pod-network": () => ["pod-network"],
+};
+
+/** These steps apply a version and settings, which must fit those of the host's other steps, and those of the other hosts. */
+const versionedSteps = ["update", "static-pods", "join"];
+
+/**
+ * @param drift what differs on the host; `undefined` if its scripts cannot tell, which the preparation installs again.
+ * @throws Failure if the user asks to put a part aside that the host does not have.
+ */
+export function planRepair(
+  patient: Patient,
+  { findings, unfinished }: Diagnosis,
+  drift: HostAnswer | undefined,
+  { allSteps, putAside }: Demands,
+): Plan {
+  const wanted = findings.flatMap(({ code, part }) =>
+    isCurable(code) ? forCause[code](part) : [],
+  );
+  const differences = [...(drift?.baselines ?? [])].flatMap(([baseline, own]) =>
+    own.map((difference) => ({ baseline, difference })),
+  );
+  for (const { baseline, difference } of differences) {
+    // The diagnosis finds a lost credential too, and its remedy does without a reset.
+    if (difference.kind === "credential") continue;
+    wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
+  }
+  if (drift === undefined) wanted.push("step:prepare");
+  if (allSteps) wanted.push(...actionNames.filter(stepOf));
+  if (putAside !== undefined) wanted.push(...forced(patient, putAside));
+  if (unfinished !== undefined)
+    wanted.push(...unfinished.flatMap((remedy) => forDamage[remedy] ?? remedy), "metadata");
+
+  const possible = actionNames.filter((action) => wanted.includes(action) && has(patient, action));
+  const isHeldBack = (step: string): boolean =>
+    // Only a run checks that the control plane does not go back to an older minor version.
+    differences.some(({ difference }) => isManualUpgrade(difference)) ||
+    (patient.unfinished === "change" && versionedSteps.includes(step)) ||
+    (patient.unfinished === "restore" && step !== "prepare");
+  const leftToPulumi = possible.flatMap((action) => stepOf(action) ?? []).filter(isHeldBack);
+  return {
+    actions: possible.filter((action) => !leftToPulumi.includes(stepOf(action) ?? "")),
+    leftToPulumi,
+  };
+}
+
+function forced(patient: Patient, part: NonNullable<Demands["putAside"]>): readonly string[] {
+  if (part === "etcd" ? patient.values.MEMBERS === "" : !patient.isNode) {
+    const what = part === "etcd" ? "etcd member" : part;
+    throw new Failure(`has no ${what}; nothing was changed`, { host: patient.name });
+  }
+  return [...(forDamage[part] ?? []), ...(part === "kubelet" ? forCause.credential(part) : [])];
+}
+
+/** Whether an action applies to this host. A node's `join` is never repeated, because it resets a node that is no member. */
+function has(patient: Patient, action: Action): boolean {
+  const step = stepOf(action);
+  if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;
+  if (step !== undefined) return patient.callOf(step) !== undefined;
+  if (action === "restart:etcd") return patient.values.MEMBERS !== "";
+  return action !== "metadata" || patient.isNode;
+}

@@ -1,0 +1,87 @@
+// Without quorum, no member may give up its data. The way on is a restore from the newest data that are intact.
+import { majorityOf } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
+import { inPool } from "../../shared/hosts/pool";
+import type { Site } from "./perform";
+import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
+
+type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
+
+const manual = "kubeadm-ha/docs/repair/disaster-recovery.md";
+
+/** Lets each member check its database and its snapshots. That changes none of them. */
+export async function inspectMembers({ hosts, patient }: Site, now: Date): Promise<WithoutQuorum> {
+  const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
+    const printed = await hosts
+      .run(name, "inspect-etcd-data", { ADDRESS: address })
+      .catch(asFailure);
+    if (printed instanceof Failure)
+      return [{ host: name, from: null, state: "unanswered", revision: "0" }];
+    const lines = printed.matchAll(/^\S+ (\S+) (intact|damaged|empty|unchecked) (\d+)$/gm);
+    return [...lines].map(([, from = "", state, revision = "0"]) => ({
+      host: name,
+      from,
+      state: state as EtcdCopy["state"],
+      revision,
+    }));
+  });
+  const copies = answers.flat();
+  return { copies, restore: restoreFrom(copies, now) };
+}
+
+/** Of equally new data it prefers a member's, as `newest_etcd_data` does, by which the run checks the choice. */
+function restoreFrom(copies: readonly EtcdCopy[], now: Date): RestoreSection | null {
+  const [newest] = copies
+    .filter(({ state }) => state === "intact")
+    .toSorted(
+      (one, other) =>
+        Number(BigInt(other.revision) - BigInt(one.revision)) ||
+        Number(other.from === "member") - Number(one.from === "member"),
+    );
+  if (newest?.from == null) return null;
+  const minute = now.toISOString().slice(0, 16).replace("T", " ");
+  return { from: newest.from, host: newest.host, reason: `quorum lost, ${minute} UTC` };
+}
+
+/** What each member has, and what to do. */
+export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: number): Failure {
+  const problem = [
+    "etcd has no quorum, so no member's data are put aside",
+    ...copies.map((copy) => `    ${copy.host}: ${describe(copy)}`),
+  ].join("\n");
+  const silent = copies.filter(({ state }) => state === "unanswered").map(({ host }) => host);
+  const mayReturn = copies.filter(
+    ({ from, state }) => state === "unanswered" || (from === "member" && state === "intact"),
+  );
+  const advice: string[] = [];
+  if (mayReturn.length >= majorityOf(memberCount)) {
+    const names = mayReturn.map(({ host }) => host).join(", ");
+    advice.push(
+      `etcd recovers by itself when ${majorityOf(memberCount)} of ${names} run, so first start or repair those that are down. If you cannot:`,
+    );
+  }
+  if (silent.length > 0) {
+    advice.push(
+      `the data of ${silent.join(", ")} are unknown, and may be newer. Give each host that does not answer \`maintenance: true\`, or \`gone: true\` if it is lost.`,
+    );
+  }
+  if (restore === null) {
+    advice.push(`no host has intact data, so restore a snapshot from the repository (${manual})`);
+  } else {
+    advice.push(
+      `${restore.host} has the newest intact data. Add this section below \`config:\` in the stack file, and run \`pulumi up\` (${manual}):`,
+      "  restore:",
+      `    from: ${restore.from}`,
+      `    host: ${restore.host}`,
+      `    reason: ${restore.reason}`,
+    );
+  }
+  return new Failure(problem, advice.join("\n    "));
+}
+
+function describe({ from, state, revision }: EtcdCopy): string {
+  if (state === "unanswered") return "the host does not answer";
+  const what = from === "member" ? "the member's data" : `the data in ${from ?? ""}`;
+  if (state === "unchecked") return `${what} cannot be checked`;
+  return `${what} are ${state === "intact" ? `intact, with revision ${revision}` : state}`;
+}

@@ -1,0 +1,101 @@
+// Why the parts are down that `kubeadm-ha status` has found. Only the hosts of such parts are asked, so a healthy cluster costs nothing.
+import { hostLines } from "../../../components/text/records";
+import { etcdMembersOf } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
+import type { Spec } from "../../../config/schema/spec";
+import { maintainedHostsOf, type MaintainedHost } from "../../shared/hosts/maintainedHosts";
+import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
+import type { Part } from "./cluster";
+import { diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
+import { failingNodes } from "./kubernetesProblems";
+import type { Seen } from "./seen";
+
+/** Why a part of a host does not work, and what to do. */
+export interface Cause extends Finding {
+  readonly host: string;
+  /** What the user has to do first; `null` if the command is enough. */
+  readonly fix: string | null;
+  /** The command line that repairs the host; `null` if no command of kubeadm-ha helps. */
+  readonly command: string | null;
+}
+
+/** Which hosts may be asked, and how the commands name their stack. */
+export interface CauseOptions extends StackChoice {
+  /** Otherwise only as many workers are asked as can be at once. */
+  readonly allWorkers?: boolean | undefined;
+}
+
+/** How long a host may take, in milliseconds. It asks several parts that do not answer, each for some seconds. */
+const limit = 30_000;
+
+/** After its manual fix, such a cause may have left damage. Without quorum, `kubeadm-ha repair` names the data to restore. */
+const repairFollows = /^(disk-|clock|second-manifest|no-quorum)/;
+
+/** Asks the hosts with a part that is down. @returns the deepest cause on each, those that others depend on first. */
+export async function causesIn(
+  seen: Seen,
+  hosts: Pick<StackHosts, "run">,
+  options: CauseOptions,
+): Promise<readonly Cause[]> {
+  const suspects = suspectsIn(seen);
+  const workers = suspects.filter(({ role }) => role === "worker");
+  const asked = [
+    ...suspects.filter(({ role }) => role !== "worker"),
+    ...(options.allWorkers ? workers : workers.slice(0, loginsAtOnce)),
+  ];
+  const causes = await inPool(asked, async (host): Promise<Cause[]> => {
+    const finding = await deepestFinding(seen.spec, hosts, host);
+    if (finding === undefined) return [];
+    const { code } = finding;
+    const helps = isCurable(code) || repairFollows.test(code);
+    return [
+      {
+        host: host.name,
+        ...finding,
+        fix: isCurable(code) ? null : manualFixes[code],
+        command: helps ? commandFor(options, "repair", host.name) : null,
+      },
+    ];
+  });
+  return causes.flat();
+}
+
+/** The hosts to ask, in the order in which they should be repaired. HostUnreachable already has the reason of a host that does not answer. */
+function suspectsIn(seen: Seen): readonly MaintainedHost[] {
+  const { spec, answers, cluster } = seen;
+  const down = (parts: readonly Part[]): string[] =>
+    parts.flatMap(({ name, state, unread }) => (state === "down" || unread ? [name] : []));
+  const failed = [...answers].flatMap(([name, answer]) =>
+    answer instanceof Failure && !answer.isUnreachable ? [name] : [],
+  );
+  const names = new Set([
+    ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
+    ...failed,
+    ...failingNodes(seen),
+  ]);
+  const isAway = (name: string): boolean => {
+    const answer = answers.get(name);
+    return answer instanceof Failure && answer.isUnreachable;
+  };
+  const order = ["load-balancer", "etcd", "control-plane", "worker"];
+  return maintainedHostsOf(spec)
+    .filter(({ name }) => names.has(name) && !isAway(name))
+    .toSorted((one, other) => order.indexOf(one.role) - order.indexOf(other.role));
+}
+
+async function deepestFinding(
+  spec: Spec,
+  hosts: Pick<StackHosts, "run">,
+  { name, role, address }: MaintainedHost,
+): Promise<Finding | undefined> {
+  const members = etcdMembersOf(spec);
+  const MEMBERS = members.some((member) => member.name === name) ? hostLines(members) : "";
+  const values = { ROLE: role, ADDRESS: address, MEMBERS };
+  const answer = await diagnose(hosts, name, values, AbortSignal.timeout(limit)).catch(asFailure);
+  if (!(answer instanceof Failure)) return answer.findings[0];
+  const [text = ""] = answer.problem.split("\n");
+  const isAway = answer.isUnreachable && answer.code !== "slow";
+  return { part: "host", code: isAway ? "unreachable" : "not-examined", text, error: null };
+}

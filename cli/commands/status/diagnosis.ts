@@ -1,0 +1,97 @@
+// Asks a host why one of its parts does not work. `kubeadm-ha status` shows the answer, and `kubeadm-ha repair` acts on it.
+import type { Values } from "../../../components/steps/steps";
+import { printableLine } from "../../../components/text/printable";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import { redactor } from "../../shared/secrets/redact";
+
+/** The causes that `kubeadm-ha repair` cures. */
+export type CurableCode =
+  /** A service or a static pod does not work, and its data are not known to be the reason. */
+  | "down"
+  /** The data of containerd, the kubelet or an etcd member are damaged or lost. */
+  | "damaged"
+  /** The kubelet's certificate, or another file of its join, is missing, damaged or out of date. */
+  | "credential"
+  /** The same for a certificate of a control plane's component. */
+  | "certificate"
+  | "node-missing"
+  | "pod-network";
+
+const replacingHosts = "kubeadm-ha/docs/repair/replacing-hosts.md";
+
+/** What the user has to do about each other cause. */
+export const manualFixes = {
+  unreachable: `start the host, or correct its network; if you cannot, follow ${replacingHosts}`,
+  "not-examined": "look at the host with `kubeadm-ha logs` and `kubeadm-ha ssh`",
+  "other-machine": `check which machine has this address; if the host was reinstalled, follow ${replacingHosts}`,
+  maintenance: "run `kubeadm-ha maintenance` again",
+  busy: "wait until that has ended",
+  "disk-missing": "mount it, with `sudo mount -a` on the host",
+  "disk-read-only":
+    "see `sudo dmesg` on the host; check the disk with fsck, or replace it, and restart the host",
+  "disk-full": "make room there, or enlarge the disk; `sudo du -xhd 2` shows what fills it",
+  clock: "correct the clock that is wrong, with chrony or systemd-timesyncd",
+  "second-manifest": "move that file out of /etc/kubernetes/manifests, for example to /root",
+  "lacks-etcd": "bring etcd back, or open its port 2379 for this host",
+  "no-quorum": "bring back the other etcd members, or restore etcd",
+  "cut-off": "check the load balancers, and the routes and firewalls on the way to that address",
+  pressure: "free memory or disk space there; the condition ends five minutes after its cause",
+} as const;
+
+/** A part of a host that fails, and why. */
+export interface Finding {
+  /** Such as `disk`, `containerd`, `kubelet`, `etcd`, `kube-apiserver` or `haproxy`. */
+  readonly part: string;
+  readonly code: CurableCode | keyof typeof manualFixes;
+  readonly text: string;
+  /** The part's own last error, without what looks like a secret; `null` if it has reported none. */
+  readonly error: string | null;
+}
+
+/** What the step `diagnose` has found. */
+export interface Diagnosis {
+  /** The deepest part first. There are none on a healthy host. */
+  readonly findings: readonly Finding[];
+  /** The remedies that an earlier repair has begun and not ended; `undefined` unless a repair is unfinished. */
+  readonly unfinished: readonly string[] | undefined;
+  /** The pods that have files in an `emptyDir`, as `namespace/name` by their UIDs. A healthy host names none. */
+  readonly emptyDirs: ReadonlyMap<string, string>;
+}
+
+/** Whether `kubeadm-ha repair` cures this cause. */
+export function isCurable(code: Finding["code"]): code is CurableCode {
+  return !Object.hasOwn(manualFixes, code);
+}
+
+/** Examines a host, and changes nothing. @throws Failure if the host does not answer in time. */
+export async function diagnose(
+  hosts: Pick<StackHosts, "run">,
+  name: string,
+  values: Omit<Values<"diagnose">, "NOW">,
+  timeLimit?: AbortSignal,
+): Promise<Diagnosis> {
+  const NOW = String(Math.round(Date.now() / 1000));
+  return diagnosisIn(await hosts.run(name, "diagnose", { ...values, NOW }, timeLimit));
+}
+
+function diagnosisIn(printed: string): Diagnosis {
+  const shown = (text: string): string => printableLine(redactor([])(text)).slice(0, 400);
+  const findings: Finding[] = [];
+  const emptyDirs = new Map<string, string>();
+  let unfinished: string[] | undefined;
+  for (const line of printed.split("\n").filter(Boolean)) {
+    const [word = "", second = "", text = "", error = ""] = line.split("\t");
+    if (word === "unfinished") unfinished = second.split(" ").filter(Boolean);
+    else if (word === "empty-dir") emptyDirs.set(second, printableLine(text));
+    else {
+      const code = second as Finding["code"];
+      findings.push({ part: word, code, text: shown(text), error: shown(error) || null });
+    }
+  }
+  return { findings, unfinished, emptyDirs };
+}
+
+/** A finding for people: a line, and below it the part's error. */
+export function findingLines(host: string, { text, error }: Finding): string[] {
+  return [`${host}: ${text}`, ...(error === null ? [] : [`    ${error}`])];
+}

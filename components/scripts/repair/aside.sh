@@ -1,0 +1,41 @@
+# Puts damaged files aside instead of deleting them. They stay on their file system, in a directory beside them, so a repair needs no space
+# for a copy, and `mv` brings them back.
+
+ASIDE='kubeadm-ha-aside'
+printf -v ASIDE_TIME '%(%Y%m%dT%H%M%S)T' -1
+
+# refuse_mounts PATH...: ends the step if one of them is a mount point, or has one below it.
+refuse_mounts() {
+  local path mount
+  for path; do
+    [[ -e $path && ! -L $path ]] || continue
+    mount=$(findmnt --noheadings --list --output TARGET | awk -v top="$(realpath "$path")/" 'index($0 "/", top) == 1 && !found++')
+    [[ -z $mount ]] || die "$path cannot be put aside, because $mount is a mount point; no data were moved" \
+      "unmount it, or move its contents away yourself, then $RUN_AGAIN"
+  done
+}
+
+# put_aside DIRECTORY PATH...: moves those of the paths that exist, all of which are below the directory. It prints `aside TARGET`.
+put_aside() {
+  local target=$1/$ASIDE/$ASIDE_TIME path moved has_moved=no
+  refuse_mounts "${@:2}"
+  for path in "${@:2}"; do
+    [[ -e $path || -L $path ]] || continue
+    moved=$target/${path#"$1"/}
+    run_logged install -d -m 0700 "$1/$ASIDE" "${moved%/*}"
+    run_logged mv -T "$path" "$moved"
+    has_moved=yes
+  done
+  [[ $has_moved == yes ]] || return 0
+  note "put aside in $target: ${*:2}"
+  # The subshell survives a connection that has broken.
+  (printf 'aside\t%s\n' "$target") || true
+}
+
+# report_aside: prints such a line for all that repairs have put aside on this host, also those whose caller was killed.
+report_aside() {
+  local directory
+  while read -r directory; do
+    compgen -G "$directory/$ASIDE/*" | sed 's/^/aside\t/' || true
+  done < <(used_directories && echo /etc/kubernetes)
+}

@@ -1,0 +1,62 @@
+# Examines what only a control plane node has: the certificates that kubeadm has issued there, and its static pods.
+
+# broken_certificates: prints a line for each certificate or kubeconfig that a component needs and cannot use: its path below
+# /etc/kubernetes without an ending, and the problem.
+broken_certificates() {
+  local name file problem names=(apiserver apiserver-kubelet-client front-proxy-client)
+  [[ $ETCD_TOPOLOGY != stacked ]] || names+=(apiserver-etcd-client etcd/server etcd/peer)
+  for name in "${names[@]}"; do
+    file=$KUBEADM_PKI/$name
+    # A cluster that was taken over may keep this certificate elsewhere.
+    grep -qsF "$file.crt" "$MANIFESTS"/*.yaml "$STOPPED_MANIFESTS"/*.yaml || continue
+    problem=$(certificate_problem "$file.crt" "$file.crt" "$file.key")
+    [[ -z $problem ]] || echo "pki/$name $problem"
+  done
+  for name in admin controller-manager scheduler; do
+    file=/etc/kubernetes/$name.conf
+    problem=$(certificate_problem "$file" <(embedded certificate "$file") <(embedded key "$file"))
+    [[ -z $problem ]] || echo "$name $problem"
+  done
+}
+
+# embedded certificate|key KUBECONFIG
+embedded() {
+  sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
+}
+
+examine_certificates() {
+  local broken
+  broken=$(broken_certificates | cut -d ' ' -f 2-)
+  [[ -z $broken ]] || finding certificates certificate "${broken//$'\n'/; }"
+}
+
+examine_static_pods() {
+  local name
+  for name in kube-apiserver kube-controller-manager kube-scheduler; do
+    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | last_error)" || return
+  done
+}
+
+# static_pod_finding NAME ERROR: reports a static pod that does not work, with the last error of its container.
+static_pod_finding() {
+  local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
+  second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
+  [[ -z $second ]] || finding "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error" || return
+  if [[ -z $(running_containers "$1") ]]; then
+    problem="does not run"
+    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | last_error) || true
+  elif [[ $1 == kube-apiserver ]]; then
+    failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
+    problem+=${failed:+, because these checks fail: ${failed:0:200}}
+    [[ $ETCD_TOPOLOGY == stacked || $failed != etcd* ]] || finding "$1" lacks-etcd "$1 does not reach etcd" "$error" || return
+  fi
+  if [[ ! -f $manifest ]]; then
+    finding "$1" down "$1 has no manifest: $manifest is missing"
+  elif [[ -f $UPDATED_TEXTS$manifest ]] && ! diff_from "$UPDATED_TEXTS$manifest" "$manifest" &>/dev/null; then
+    finding "$1" down "$1 $problem, and $manifest has been changed" "$error"
+  elif [[ $error =~ $DAMAGED_IMAGE ]]; then
+    finding containerd damaged "the image of $1 is damaged" "$error"
+  else
+    finding "$1" down "$1 $problem" "$error"
+  fi
+}

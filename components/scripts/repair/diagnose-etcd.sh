@@ -1,0 +1,54 @@
+# Examines the etcd member on this host, stacked or external. MEMBERS lists all hosts with a member.
+
+# How etcd reports data with which it cannot start. A member that was rolled back to a hypervisor's snapshot panics with `tocommit`.
+DAMAGED_MEMBER='^panic: |^unexpected fault address|"level":"panic"|wal: |walpb: |snap: |crc mismatch|invalid database|checksum error'
+DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|already been bootstrapped|unexpected EOF'
+
+examine_etcd() {
+  local error damage has_quorum=yes
+  if serves "$ADDRESS"; then
+    HEALTHY_MEMBER=$ADDRESS
+    ! is_reported_corrupt || finding etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
+    return
+  fi
+  ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
+  if [[ $ROLE == etcd ]]; then error=$(service_log etcd | last_error); else error=$(pod_log etcd | last_error); fi
+  damage=$(member_damage "$error" "$has_quorum")
+  if [[ -n $damage ]]; then
+    finding etcd damaged "$damage" "$error"
+  elif [[ $has_quorum == no ]] && tcp_open "$ADDRESS" 2380; then
+    :
+  elif [[ $ROLE == etcd ]]; then
+    service_finding etcd "does not serve"
+  else
+    static_pod_finding etcd "$error"
+  fi
+  [[ $has_quorum == yes ]] || finding etcd no-quorum "etcd has no quorum"
+  return 1
+}
+
+# member_damage ERROR HAS-QUORUM: prints why this member has to join again, or nothing.
+member_damage() {
+  if ! has_data; then
+    echo "the etcd member has no data"
+  elif [[ $1 =~ $DAMAGED_MEMBER ]] && has_crashed; then
+    echo "the data of the etcd member are damaged"
+  elif [[ $2 == yes ]] && etcd_members &>/dev/null && [[ $(own_entry "$(member_ids "$ADDRESS")") != voter ]]; then
+    echo "this host is no voting member of etcd"
+  elif [[ $ROLE == control-plane && ! -f $COMPLETE_DATA ]]; then
+    echo "the etcd member has lost its data, and has started with new ones"
+  fi
+}
+
+# has_crashed: the errors of a member that runs, or that somebody has stopped, prove no damage.
+has_crashed() {
+  if [[ $ROLE == etcd ]]; then [[ $(service_state etcd) == fails ]]; else [[ -z $(running_containers etcd) ]]; fi
+}
+
+# is_reported_corrupt: succeeds if etcd has the alarm CORRUPT for the member on this host.
+is_reported_corrupt() {
+  local id
+  id=$(member_ids "$ADDRESS" 2>>"$LOG") && [[ -n $id ]] || return 1
+  # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
+  [[ $(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") == *"memberID:$(printf %u "0x$id") alarm:CORRUPT"* ]]
+}

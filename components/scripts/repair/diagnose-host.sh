@@ -1,0 +1,78 @@
+# What all parts of a host need: the right machine, its disks and its clock. It also examines the host's load balancer.
+
+# The remedies that a repair has begun and not ended, one a line. The file exists from the beginning of a repair to its end.
+REPAIR=$STATE/repair
+
+examine_machine() {
+  local owner
+  owner=$(owner)
+  [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
+    finding host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names $owner}${owner:-is missing}" ||
+    return
+  [[ ! -e $IN_MAINTENANCE ]] || finding host maintenance "its maintenance has not ended" || return
+  if systemctl is-active -q kubeadm-ha-end-drill.timer; then finding host busy "a drill is under way" || return; fi
+  [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || finding host busy "a step is changing this host"
+}
+
+# containerd_root: prints the directory of containerd's images and containers.
+containerd_root() {
+  toml_lines <"$CONTAINERD_TOML" 2>>"$LOG" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
+}
+
+# used_directories: prints those that the host's parts write to, a line each.
+used_directories() {
+  [[ -z $MEMBERS ]] || echo "$ETCD_DATA"
+  [[ $ROLE != @(control-plane|worker) ]] || { containerd_root && printf '%s\n' /var/lib/kubelet /var/log/pods; }
+  printf '%s\n' "$STATE" /etc /run
+}
+
+examine_disks() {
+  local directory mount
+  while read -r directory; do
+    while read -r mount; do
+      [[ $directory/ != "$mount"/* ]] || mountpoint -q "$mount" ||
+        finding disk disk-missing "$mount is in /etc/fstab, and is not mounted" "$(service_log "$(systemd-escape --path --suffix=mount "$mount")" | grep '^mount: ' | tail -n 1)" ||
+        return
+    done < <(findmnt --fstab --noheadings --raw --output TARGET,OPTIONS | awk '$2 !~ /noauto/ { print $1 }')
+    [[ ! -d $directory ]] || examine_file_system "$directory" || return
+  done < <(used_directories)
+}
+
+# examine_file_system DIRECTORY: etcd allocates two files of 64 MiB for its log, and an image needs at least as much.
+examine_file_system() {
+  local mount free inodes free_inodes needed=128
+  [[ $1 == "$STATE" || $1 == @(/etc|/run) ]] && needed=1
+  read -r mount free inodes free_inodes < <(timeout 5 df -BM --output=target,avail,itotal,iavail "$1" | tail -n 1) ||
+    finding disk disk-read-only "the file system of $1 does not answer" || return
+  if [[ ,$(findmnt --noheadings --output OPTIONS --target "$1" | tail -n 1), == *,@(ro|emergency_ro|shutdown),* ]]; then
+    finding disk disk-read-only "the file system $mount, which has $1, is read-only" \
+      "$(journalctl --boot --dmesg -p err -n 1 -o cat --no-pager 2>>"$LOG")"
+  elif ((${free%M} < needed)); then
+    finding disk disk-full "the file system $mount, which has $1, is full: ${free%M} MiB are free"
+  elif ((inodes > 0 && free_inodes == 0)); then
+    finding disk disk-full "the file system $mount, which has $1, has no free inodes"
+  fi
+}
+
+# examine_clock: Kubernetes dates its certificates back by five minutes, so a smaller difference stops nothing.
+examine_clock() {
+  local difference direction=behind
+  difference=$(($(date +%s) - SECONDS - NOW))
+  ((${difference#-} > 300)) || return 0
+  ((difference < 0)) || direction="ahead of"
+  finding clock clock "its clock is $((${difference#-} / 60)) minutes $direction the clock of the machine that runs this command"
+}
+
+examine_load_balancer() {
+  local service
+  for service in haproxy nginx keepalived; do
+    grep -qsxF "$service" "$CLUSTER_SERVICES" || continue
+    load_balancer_works "$service" || service_finding "$service" "does not answer" || return
+  done
+}
+
+# load_balancer_works SERVICE
+load_balancer_works() {
+  [[ $(service_state "$1") == runs ]] || return 1
+  [[ $1 == keepalived ]] || timeout 3 "$LIBRARY/check-load-balancer" once 2>>"$LOG"
+}

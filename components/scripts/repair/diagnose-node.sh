@@ -1,0 +1,119 @@
+# Examines what every node has: containerd, the kubelet, and the Node in the cluster.
+
+# How bbolt, the database of containerd and etcd, reports a damaged file.
+DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too small|invalid freelist|freepages|/bbolt[@/].*\.go:[0-9]+'
+# How a kubelet or a container reports an image whose files are missing or empty.
+DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+: not found|failed to stat parent|parent snapshot .* does not exist'
+
+examine_containerd() {
+  local log
+  if containerd_works; then return; fi
+  log=$(service_log containerd)
+  if [[ $(service_state containerd) != stopped && $log =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
+    finding containerd damaged "containerd's data are damaged" "$(last_error <<<"$log")"
+  else
+    service_finding containerd "does not serve the kubelet"
+  fi
+}
+
+# containerd_works: listing the containers reads the database.
+containerd_works() {
+  [[ $(service_state containerd) == runs ]] && timeout 5 ctr -n k8s.io containers ls -q &>/dev/null && has_cri
+}
+
+examine_kubelet() {
+  local problem error
+  problem=$(credential_problem)
+  if [[ -z $problem ]] && kubelet_works; then return; fi
+  [[ $(service_state kubelet) != fails ]] || error=$(service_log kubelet | last_error)
+  if [[ -n $problem ]]; then
+    finding kubelet credential "$problem" "${error:-}"
+  elif [[ -n ${error:-} && -n $(damaged_checkpoints "$error") ]]; then
+    finding kubelet damaged "a checkpoint of the kubelet is damaged: $(damaged_checkpoints "$error" | xargs)" "$error"
+  else
+    service_finding kubelet "does not answer"
+  fi
+}
+
+# kubelet_works: any answer counts, because the user's settings may have moved or closed the port for health checks.
+kubelet_works() {
+  local port
+  [[ $(service_state kubelet) == runs ]] || return 1
+  port=$(sed -n 's/^port: //p' "$KUBELET_CONFIG_FILE")
+  [[ $(curl -sk -o /dev/null -m 3 -w '%{http_code}' "https://$ADDRESS:${port:-10250}/healthz") != 000 ]]
+}
+
+# credential_problem: prints what is wrong with the files that the kubelet has got from its join, or nothing.
+credential_problem() {
+  if [[ ! -e $KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"; then
+    echo "the kubelet's files in /var/lib/kubelet are missing or damaged"
+  elif ! grep -qs '^ *client-key' "$KUBELET_CONF"; then
+    echo "$KUBELET_CONF is missing or damaged"
+  elif [[ $ROLE == worker ]] && ! openssl x509 -noout -in "$KUBEADM_PKI/ca.crt" 2>>"$LOG"; then
+    echo "$KUBEADM_PKI/ca.crt is missing or damaged"
+  elif grep -qF "$KUBELET_CERTIFICATE" "$KUBELET_CONF"; then
+    certificate_problem "$KUBELET_CERTIFICATE" "$KUBELET_CERTIFICATE" "$KUBELET_CERTIFICATE"
+  fi
+}
+
+# certificate_problem NAME CERTIFICATE-FILE KEY-FILE: prints why nobody accepts this pair, or nothing. The files may be pipes.
+certificate_problem() {
+  local certificate key
+  certificate=$(openssl x509 -pubkey -dates -noout -in "$2" 2>>"$LOG") || true
+  key=$(openssl pkey -pubout -in "$3" 2>>"$LOG") || true
+  if [[ -z $key || $certificate != *"$key"* || ! $certificate =~ notBefore=([^$'\n']*).notAfter=([^$'\n']*) ]]; then
+    echo "the certificate or the key of $1 is missing or damaged"
+  elif (($(date -d "${BASH_REMATCH[2]}" +%s) < $(date +%s))); then
+    echo "the certificate $1 has expired"
+  elif (($(date -d "${BASH_REMATCH[1]}" +%s) > $(date +%s))); then
+    echo "the certificate $1 is not valid yet"
+  fi
+}
+
+# damaged_checkpoints [ERROR]: prints the files in which the kubelet remembers what it has given to pods, if they are no JSON or if the
+# error names them.
+damaged_checkpoints() {
+  local file
+  for file in /var/lib/kubelet/*_state /var/lib/kubelet/device-plugins/kubelet_internal_checkpoint; do
+    [[ -f $file ]] || continue
+    if [[ ${1:-} == *"${file##*/}"* ]] || ! jq -es 'length == 1' "$file" &>/dev/null; then echo "$file"; fi
+  done
+}
+
+examine_node() {
+  local answer ready pressure
+  if ! answer=$(own_node 2>&1); then
+    case $answer in
+      *NotFound*) finding node node-missing "the cluster has no Node $HOST_NAME" ;;
+      *Unauthorized* | *"must be logged in"* | *"unknown authority"*) finding kubelet credential "the API rejects the kubelet's credential" "${answer##*$'\n'}" ;;
+      *) finding network cut-off "the kubelet does not reach the API at $(sed -n 's/^ *server: //p' "$KUBELET_CONF")" "${answer##*$'\n'}" ;;
+    esac
+    return
+  fi
+  ready=$(sed -n 's/^Ready //p' <<<"$answer")
+  pressure=$(sed -n 's/Pressure True /Pressure: /p' <<<"$answer")
+  if [[ $ready == *NetworkPluginNotReady* ]]; then
+    finding node pod-network "the Node is not Ready, because the pod network has not set it up" "${ready#* }"
+  elif [[ $ready != True* ]]; then
+    finding kubelet down "the Node is not Ready${ready:+: ${ready#* }}" "$(service_log kubelet | last_error)"
+  elif [[ -n $pressure ]]; then
+    finding node pressure "the kubelet evicts pods" "$pressure"
+  fi
+}
+
+# own_node: prints the conditions of this host's Node, as its kubelet's credential gets them.
+own_node() {
+  timeout 10 kubectl --kubeconfig "$KUBELET_CONF" --request-timeout=4s get --raw "/api/v1/nodes/$HOST_NAME" |
+    jq -r '.status.conditions[]? | "\(.type) \(.status) \(.message)"'
+}
+
+# report_empty_dirs: prints a line `empty-dir UID NAMESPACE/NAME` for each pod that has files in an emptyDir.
+report_empty_dirs() {
+  local pod uid name
+  for pod in /var/lib/kubelet/pods/*-*; do
+    [[ -n $(find "$pod"/volumes/kubernetes.io~empty-dir -mindepth 2 -maxdepth 2 -print -quit 2>>"$LOG") ]] || continue
+    uid=${pod##*/}
+    name=$(compgen -G "/var/log/pods/*_$uid" | sed -E 's|.*/([^_]*)_([^_]*)_.*|\1/\2|') || true
+    printf 'empty-dir\t%s\t%s\n' "$uid" "${name:-$uid}"
+  done
+}

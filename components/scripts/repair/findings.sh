@@ -1,0 +1,76 @@
+# How a diagnosis reports a part that fails, and how it finds that part's own last error. The part's words also cover the causes that no
+# check knows.
+
+# finding PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
+# examined. cli/commands/status/diagnosis.ts explains the codes.
+finding() {
+  local error=${4:-}
+  error=${error//[$'\t\n']/ }
+  print_text "$1"$'\t'"$2"$'\t'"$3"$'\t'"${error:0:1000}"
+  return 1
+}
+
+# service_state SERVICE: prints `runs`, `stopped` for a service that somebody has stopped, or `fails`. A service that systemd has started
+# again within the last seconds fails, because a crash loop is active for a part of the time.
+service_state() {
+  local ActiveState Result NRestarts ActiveEnterTimestampMonotonic=0 name value uptime
+  while IFS='=' read -r name value; do
+    printf -v "$name" %s "$value"
+  done < <(systemctl show --property=ActiveState,Result,NRestarts,ActiveEnterTimestampMonotonic "$1")
+  read -r uptime _ </proc/uptime
+  if [[ $ActiveState == inactive && $Result == success ]]; then
+    echo stopped
+  elif [[ $ActiveState == @(active|reloading) ]] && ((NRestarts == 0 || ${uptime%.*} - ActiveEnterTimestampMonotonic / 1000000 > 15)); then
+    echo runs
+  else
+    echo fails
+  fi
+}
+
+# service_log SERVICE: prints the journal of its last start, and of the start before that if the service has crashed then. Earlier errors may
+# belong to damage that has been repaired since.
+service_log() {
+  journalctl --boot -u "$1" -n 5000 -o cat --no-pager 2>>"$LOG" | awk '
+    /^(Starting|Started) / && !(/^Started / && is_starting) { before = has_crashed ? last : ""; last = ""; has_crashed = 0; is_starting = /^Starting / }
+    /^Started / { is_starting = 0 }
+    /: Scheduled restart job/ { has_crashed = 1 }
+    { last = last $0 "\n" }
+    END { printf "%s%s", before, last }' || true
+}
+
+# pod_log NAME: prints the end of the log of a static pod's last container.
+pod_log() {
+  local newest
+  newest=$(find /var/log/pods/kube-system_"$1-$HOST_NAME"_*/"$1" -name '*.log' -printf '%T@ %p\n' 2>>"$LOG" | sort -n | tail -n 1) || true
+  [[ -z $newest ]] || tail -n 5000 "${newest#* }" | sed -E 's/^[^ ]+ std(out|err) [FP] //'
+}
+
+# How programs say why they end, the most telling kind first. The last pattern has systemd's words for a program that cannot say anything.
+LAST_WORDS=(
+  '^panic: |^fatal error: |^unexpected fault address|"level":"(panic|fatal)"|level=fatal|^F[0-9]{4} |command failed|^(Error|containerd): |^exec .*: '
+  '\[(ALERT|emerg)\] .*(parsing|rror|annot|failed|unknown)|Failed to start (ContainerManager|cAdvisor)|failed to load plugin.*cri'
+  '^E[0-9]{4} |"level":"error"|level=error'
+  'Failed (at step|to (execute|locate|spawn))|Main process exited|Dependency failed'
+)
+
+# last_error < LOG: prints the line that best says why a part has failed, or nothing. Of etcd's lines in JSON it keeps the words.
+last_error() {
+  local log pattern line
+  log=$(cat)
+  for pattern in "${LAST_WORDS[@]}"; do
+    line=$(grep -aE "$pattern" <<<"$log" | tail -n 1) || continue
+    sed -E 's/^\{"level":.*"caller":"[^"]*",//; s/,"stacktrace":.*//' <<<"$line"
+    return
+  done
+}
+
+# service_finding SERVICE PROBLEM: reports a service that does not work. The problem is for one that runs all the same.
+service_finding() {
+  local state
+  state=$(service_state "$1")
+  case $state in
+    stopped) finding "$1" down "$1 is stopped" ;;
+    fails) finding "$1" down "$1 does not stay up" "$(service_log "$1" | last_error)" ;;
+    runs) finding "$1" down "$1 $2" "$(service_log "$1" | last_error)" ;;
+  esac
+}

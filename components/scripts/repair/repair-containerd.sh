@@ -1,0 +1,53 @@
+# Gives containerd a new, empty store. The pods' volumes are in the kubelet's directory and elsewhere, and stay.
+
+# check_containerd: the node's etcd member is a container, and ends with the others.
+check_containerd() {
+  local root
+  root=$(containerd_root)
+  refuse_mounts "$root"/io.containerd.*
+  [[ -n $MEMBERS ]] && serves "$ADDRESS" || return 0
+  HEALTHY_MEMBER=$ADDRESS
+  can_restart "$(member_ids "$ADDRESS")" ||
+    die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; nothing was changed" \
+      "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
+}
+
+repair_containerd() {
+  local root
+  root=$(containerd_root)
+  if [[ -n $MEMBERS ]] && serves "$ADDRESS"; then hand_over_leadership "$(member_ids "$ADDRESS")" "$ADDRESS"; fi
+  run_logged systemctl stop kubelet containerd
+  end_all_containers
+  unmount_below /run/containerd/
+  unmount_below /run/netns/cni-
+  # Docker's containers have their own directories here.
+  rm -rf --one-file-system /run/containerd/io.containerd.*/k8s.io /run/containerd/io.containerd.{grpc.v1.cri,sandbox.*} /run/containerd/runc/k8s.io \
+    /run/netns/cni-*
+  # Nothing tells the pod network that the pods are gone, so it would keep their addresses and their host ports.
+  remove_network
+  put_aside "$root" "$root"/io.containerd.*
+  restart_containerd
+  attempt systemctl start kubelet
+}
+
+# end_all_containers: works without containerd. The first process of each container is a child of a shim, and gets 30 s to end.
+end_all_containers() {
+  local shims
+  shims=$(pgrep -d , -f '^[^ ]*containerd-shim[^ ]* -namespace k8s\.io ') || return 0
+  note "ending all containers"
+  # The API server ends first, or a load balancer would lead clients to it while it has no etcd.
+  if pkill -TERM -P "$shims" -x kube-apiserver; then wait_until 10 "the API server to end" lacks_processes -P "$shims" -x kube-apiserver || true; fi
+  pkill -KILL -P "$shims" -x kube-apiserver || true
+  pkill -TERM -P "$shims" || true
+  wait_until 30 "the containers to end" lacks_processes -P "$shims" || true
+  pkill -KILL -P "$shims" || true
+  # A container that shares the host's processes may have left children.
+  attempt systemctl kill --signal=KILL kubepods.slice
+  # shellcheck disable=SC2086 # a list of numbers
+  kill -KILL ${shims//,/ } 2>>"$LOG" || true
+}
+
+# lacks_processes PGREP-ARGUMENTS...
+lacks_processes() {
+  ! pgrep "$@"
+}

@@ -1,0 +1,50 @@
+# Replaces the data of the etcd member on this host with those of the others. That is only safe while the others are right.
+
+# check_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
+check_etcd() {
+  local id
+  refuse_mounts "$ETCD_DATA/member"
+  ETCD_HOSTS=$MEMBERS
+  find_healthy_member "$ADDRESS" || die "no other etcd member has quorum; no data were put aside" "$RUN_AGAIN, which then names the newest data"
+  id=$(member_ids "$ADDRESS")
+  majority_without "${id:-none}" ||
+    die "etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no data were put aside" \
+      "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
+  wait_until 30 "the other members' hashes" others_agree ||
+    die "the other etcd members do not agree on their data, so this member may have the last good copy; no data were put aside:
+$HASHES" "restore a snapshot, or the member that is right (kubeadm-ha/docs/repair/disaster-recovery.md)"
+}
+
+# others_agree: compares the hashes of the other voters that serve, at one revision. Sets HASHES. A compaction between two questions changes
+# the hash, so the caller repeats this.
+others_agree() {
+  local revision name address hash hashes=()
+  HASHES=''
+  revision=$(member_revision "$HEALTHY_MEMBER") || return 1
+  while read -r name address; do
+    address=$(host_of "$address")
+    [[ $address != "$ADDRESS" ]] && serves "$address" || continue
+    hash=$(ETCDCTL_SECONDS=120 etcdctl_at "$address" --command-timeout=2m endpoint hashkv --rev "$revision" | awk -F ', ' '{ print $2 }') || true
+    HASHES+=${HASHES:+$'\n'}"    $name has the hash ${hash:-(no answer)} at revision $revision"
+    hashes+=("${hash:-none of $name}")
+  done < <(etcd_members | pick etcd 'name peer' learner=false)
+  [[ $(printf '%s\n' "${hashes[@]}" | sort -u) == +([0-9]) ]]
+}
+
+# repair_etcd: an external member only leaves here. The step join-etcd then lets it join again.
+repair_etcd() {
+  local was_corrupt=no
+  if is_reported_corrupt; then was_corrupt=yes; fi
+  # A learner that runs only needs time to get the data.
+  if [[ $(own_entry "$(member_ids "$ADDRESS")") != learner ]] || ! tcp_open "$ADDRESS" 2379; then
+    if serves "$ADDRESS"; then hand_over_leadership "$(member_ids "$ADDRESS")" "$ADDRESS"; fi
+    if [[ $ROLE == etcd ]]; then stop_external_etcd; else stop_stacked_etcd; fi
+    put_aside "$ETCD_DATA" "$ETCD_DATA/member"
+    # The alarm outlasts its member, and etcd refuses all writes until it is disarmed.
+    [[ $was_corrupt == no ]] || run_logged etcdctl_at "$HEALTHY_MEMBER" alarm disarm
+  fi
+  [[ $ROLE == control-plane ]] || return 0
+  [[ -s $STOPPED_MANIFESTS/etcd.yaml || -f $MANIFESTS/etcd.yaml ]] || run_logged cp "$UPDATED_TEXTS$MANIFESTS/etcd.yaml" "$STOPPED_MANIFESTS/"
+  return_to_etcd
+  : >"$COMPLETE_DATA"
+}

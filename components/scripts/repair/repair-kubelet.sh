@@ -1,0 +1,87 @@
+# Repairs what the kubelet keeps on a node, and the node's place in the cluster. /var/lib/kubelet/pods, with the pods' volumes, is never
+# touched, and containers keep running.
+
+repair_checkpoints() {
+  local files
+  mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | last_error)")
+  run_logged systemctl stop kubelet
+  put_aside /var/lib/kubelet "${files[@]}"
+  restart_service kubelet
+}
+
+# repair_credential: lets the node join again in place. kubeadm's phase writes the kubelet's files, and the kubelet then requests a new
+# certificate. The Node stays, unlike after `kubeadm reset`.
+repair_credential() {
+  local bootstrap=/etc/kubernetes/bootstrap-kubelet.conf
+  # A control plane's own API server may be the only one, and needs a kubelet to start.
+  if [[ $ROLE == control-plane && $(credential_problem) == *" has expired" ]]; then
+    renew_kubelet_certificate
+    return
+  fi
+  write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
+  wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
+    die "the node cannot join again, because the Kubernetes API does not answer this host; nothing was changed" \
+      "repair the load balancers and the other control plane nodes first, then $RUN_AGAIN"
+  run_logged systemctl stop kubelet
+  put_aside /var/lib/kubelet /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
+  put_aside /etc/kubernetes "$KUBELET_CONF"
+  [[ $ROLE != worker ]] || DRAFT='' write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
+  write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$JOIN_CONFIG"
+  write_patches "$PATCHES"
+  # kubeadm refuses the name of a Node that is Ready, as this one is for most of a minute after its kubelet has stopped.
+  wait_until 120 "the Node to count as down" kubeadm join phase kubelet-start --config "$STATE/kubeadm-join.yaml" ||
+    die "kubeadm does not set the kubelet up again: $(error_lines <"$LOG" | tail -n 3)" "see $LOG on the host, then $RUN_AGAIN"
+  wait_until 180 "the kubelet's new certificate" has_credential ||
+    die "the kubelet gets no new certificate: $(service_log kubelet | last_error)" "see \`kubectl get csr\`, then $RUN_AGAIN"
+  rm -f "$bootstrap"
+  [[ $ROLE == worker ]] || use_own_api_server
+  # kubeadm has written the cluster's present settings, which a failed run may have changed since this node's last update.
+  [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
+  restart_service kubelet
+}
+
+has_credential() {
+  [[ -z $(credential_problem) ]]
+}
+
+# repair_registration: a kubelet only registers its Node when it starts. The new Node may get another range of pod addresses.
+repair_registration() {
+  own_node &>/dev/null || restart_service kubelet
+  wait_until 90 "the kubelet to register its Node" own_node ||
+    die "the kubelet does not register its Node: $(service_log kubelet | last_error)" "see journalctl -u kubelet, then $RUN_AGAIN"
+  [[ $ROLE == worker ]] || mark_control_plane
+  follow_pod_range
+}
+
+# repair_pod_network: deletes this node's pods of the pod network, whose successors write its files again.
+repair_pod_network() {
+  local namespace name
+  while read -r namespace name; do
+    note "deleting the pod $namespace/$name"
+    run_logged kube -n "$namespace" delete pod "$name" --wait=false --ignore-not-found
+  done < <(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -r "$INSTALLS_CNI"'.items[]
+    | select(.metadata.ownerReferences[0].kind == "DaemonSet" and (.spec | installs_cni)) | "\(.metadata.namespace) \(.metadata.name)"')
+}
+
+# repair_certificates: lets kubeadm issue those again that a control plane's components cannot use.
+repair_certificates() {
+  local name
+  for name in $(broken_certificates | cut -d ' ' -f 1); do
+    if [[ $name == pki/* ]]; then
+      put_aside /etc/kubernetes "/etc/kubernetes/$name".{crt,key}
+      name=${name#pki/}
+      issue_again certs "${name/\//-}"
+    else
+      put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
+      issue_again kubeconfig "$name"
+    fi
+  done
+  # kubeadm leaves only the signing CA in a kubeconfig.
+  if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
+}
+
+# issue_again PHASE NAME
+issue_again() {
+  note "issuing $2 again"
+  run_logged kubeadm init phase "$1" "$2" --config /dev/stdin <<<"$KUBEADM_CONFIG"
+}

@@ -1,0 +1,45 @@
+# Finds out why a part of this host does not work, for `kubeadm-ha status` and `kubeadm-ha repair`, and changes nothing. It examines the
+# parts from the bottom up, and prints a finding (findings.sh) for the deepest one that fails. It prints nothing for a healthy host.
+# With WAIT_SECONDS it first gives the parts that long to start.
+: "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
+
+export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3
+ETCD_TOPOLOGY=${MEMBERS:+stacked}
+
+main() {
+  local found
+  wait_until "${WAIT_SECONDS:-0}" "the host's parts" has_outcome || true
+  [[ -z $found ]] || printf '%s\n' "$found"
+  [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
+  if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
+}
+
+# has_outcome: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
+has_outcome() {
+  found=$(diagnose) || true
+  [[ -z $found || $found == *$'\t'@(damaged|credential|certificate|second-manifest|disk-*|clock|pressure)$'\t'* ]] ||
+    { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
+}
+
+diagnose() {
+  local found
+  examine_disks && examine_machine || return
+  found=$(
+    examine_load_balancer
+    examine_services
+  )
+  # A wrong clock only counts as a cause if something fails: it may be the caller's that is wrong.
+  [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }
+}
+
+examine_services() {
+  case $ROLE in
+    worker) examine_containerd && examine_kubelet && examine_node ;;
+    etcd) examine_etcd ;;
+    control-plane)
+      examine_containerd && examine_kubelet && examine_certificates || return
+      [[ -z $MEMBERS ]] || examine_etcd || return
+      examine_static_pods && examine_node
+      ;;
+  esac
+}

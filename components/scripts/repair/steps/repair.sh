@@ -1,0 +1,70 @@
+# Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. `restart:NAME` restarts a service or a
+# static pod unless it works. Each other remedy NAME has a function repair_NAME, and may have a guard check_NAME. With ONLY_CHECK, only the
+# guards run. It prints a line `aside DIRECTORY` for the files that it has put aside.
+: "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
+: "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
+
+export WITHOUT_LOCK=$ONLY_CHECK
+ETCD_TOPOLOGY=${MEMBERS:+stacked}
+RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
+
+main() {
+  local remedy
+  for remedy in $REMEDIES; do
+    case $remedy in containerd | etcd) "check_$remedy" ;; esac
+  done
+  [[ -z $ONLY_CHECK ]] || return 0
+  [[ -f $REPAIR ]] || write_file "$REPAIR" 0600 </dev/null
+  for remedy in $REMEDIES; do
+    note "remedy: $remedy"
+    case $remedy in
+      restart:*) restart_part "${remedy#*:}" ;;
+      end) end_repair ;;
+      *) apply_remedy "$remedy" ;;
+    esac
+  done
+}
+
+# end_repair: a node's step `certificates` brings the join credential, which no member keeps.
+end_repair() {
+  rm -f "$REPAIR" "$STATE/join.conf"
+  report_aside
+}
+
+# apply_remedy NAME: a remedy that is interrupted may leave a state that no diagnosis recognizes, so the marker names it until it has ended.
+apply_remedy() {
+  local others
+  others=$(grep -vxF "$1" "$REPAIR") || true
+  write_if_changed "$REPAIR" 0600 "${others:+$others$'\n'}$1"
+  "repair_${1//-/_}"
+  write_if_changed "$REPAIR" 0600 "$others"
+}
+
+# restart_part NAME: never fails because the part does not start, which the next diagnosis explains.
+restart_part() {
+  case $1 in
+    containerd) containerd_works || restart_service containerd ;;
+    kubelet)
+      undo_kubelet_edits
+      restart_service kubelet
+      ;;
+    haproxy | nginx) load_balancer_works "$1" || restart_service "$1" ;;
+    *)
+      if [[ $ROLE == etcd ]]; then
+        serves "$ADDRESS" || restart_service etcd
+      elif ! works "$1"; then
+        # A new kubelet starts a container at once, and does not wait for minutes after its crashes.
+        without_kubelet end_containers "$1"
+      fi
+      ;;
+  esac
+}
+
+# restart_service NAME: etcd's service is only ready once etcd has quorum, so nothing waits for it.
+restart_service() {
+  unmask "$1.service"
+  attempt systemctl reset-failed "$1"
+  # A process that is frozen would not end before its unit's time limit.
+  attempt systemctl kill --kill-who=main --signal=CONT "$1"
+  if [[ $1 == etcd ]]; then attempt systemctl restart --no-block etcd; else attempt systemctl restart "$1"; fi
+}

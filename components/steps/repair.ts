@@ -1,0 +1,57 @@
+import type { Role } from "../../config/facts/topology";
+import { patches } from "./common";
+import { defineSteps, optional, required } from "./definition";
+
+/** The host, as the last runs have set it up. */
+const host = {
+  ROLE: required<Role>(),
+  ADDRESS: required(),
+  /** The hosts with an etcd member, by `hostLines`; empty if this host has none. */
+  MEMBERS: required(),
+};
+
+const diagnosis = [
+  "findings",
+  "diagnose-host",
+  "diagnose-node",
+  "diagnose-control-plane",
+  "diagnose-etcd",
+];
+
+/**
+ * The steps for a damaged host. They bring their programs, because the host's own scripts may be damaged too, or be those of an earlier
+ * release.
+ */
+export const repairSteps = defineSteps({
+  diagnose: {
+    program: "role",
+    needs: diagnosis,
+    parameters: {
+      ...host,
+      /** The caller's time, in seconds since 1970. */
+      NOW: required(),
+      /** Default: any cluster's. */
+      CLUSTER_ID: optional(),
+      /** For how long a part may take to start. Default: 0. */
+      WAIT_SECONDS: optional(),
+    },
+  },
+  repair: {
+    program: "role",
+    needs: [...diagnosis, "aside", "repair-containerd", "repair-kubelet", "repair-etcd"],
+    isLong: true,
+    disturbs: true,
+    parameters: {
+      ...host,
+      /** Separated by spaces; empty to only mark the beginning of a repair. */
+      REMEDIES: required(),
+      ONLY_CHECK: optional<"yes">(),
+      /** The remedy `credential` gets the join credential, and the configuration and the patches of the node's join. */
+      JOIN_KUBECONFIG: optional(),
+      JOIN_CONFIG: optional(),
+      ...patches,
+      /** The remedy `certificates` gets the configuration of the control plane's update. */
+      KUBEADM_CONFIG: optional(),
+    },
+  },
+});
