@@ -20,7 +20,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   // lib/
   [everyHost, "lib", "commands", "wait"],
   [nodes, "words"],
-  [everyHost, "lock", "baseline", "files", "reload", "proxy", "ports"],
+  [everyHost, "lock", "baseline", "files", "flush", "reload", "proxy", "ports"],
   [nodesAndEtcd, "versions", "records"],
   [etcdMembers, "members"],
   [everyHost, "schedule"],

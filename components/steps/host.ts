@@ -108,7 +108,7 @@ export const hostSteps = defineSteps({
   "configure-registries": {
     program: "short",
     needs:
-      "lib commands lock baseline files etcd-service settings-digest adoptee prepare-base registry-files".split(
+      "lib commands lock baseline files flush etcd-service settings-digest adoptee prepare-base registry-files".split(
         " ",
       ),
     resources: ["registries"],

@@ -54,6 +54,8 @@ const recordCall = 'call="${0##*/} $*"\nprintf "%s\\n" "${call//$\'\\n\'/ }" >>/
 const clock = `unset SECONDS
 SECONDS=0
 sleep() { SECONDS=$((SECONDS + 10)); }
+# /usr is on the real machine's disk, so only a stub gets a flush of file systems.
+sync() { [[ $1 == -f && ! -e /stubs/sync ]] || command sync "$@"; }
 date() {
   local second=0
   case $* in

@@ -203,7 +203,7 @@ replace_data() {
   else
     restore_data "$FETCHED_SNAPSHOT"
   fi
-  write_if_changed "$RESTORED_DATA" 0600 "$source"
+  mark_done "$RESTORED_DATA" "$source"
 }
 
 # is_restored RESTORE: succeeds if etcd's data come from this restore. Sets HEALTHY_MEMBER if etcd serves.

@@ -126,6 +126,8 @@ login_user_kubeconfig() {
   install -d -m 0700 -o "$KUBECONFIG_USER" -g "$group" "$home/.kube"
   install -m 0600 -o "$KUBECONFIG_USER" -g "$group" /etc/kubernetes/admin.conf "$file.new"
   mv -f "$file.new" "$file"
+  # The home directory may be on another disk.
+  sync "$file" "$home/.kube"
 }
 
 # is_of_this_cluster KUBECONFIG: succeeds if it has this cluster and no other. A file with other clusters belongs to its owner, and is never

@@ -35,6 +35,7 @@ issue_api_server_certificate() {
   ln -s ../ca.crt ../ca.key "$NEW_CERTIFICATES"
   run_logged kubeadm init phase certs apiserver --config /dev/stdin \
     < <(sed "s|^kind: ClusterConfiguration$|&\ncertificatesDir: $NEW_CERTIFICATES|" "$1")
+  run_logged sync "$NEW_CERTIFICATES"/apiserver.{key,crt}
   run_logged mv -f "$NEW_CERTIFICATES"/apiserver.{key,crt} "${API_SERVER_CERTIFICATE%/*}"
   rm -rf "$NEW_CERTIFICATES"
 }
@@ -121,5 +122,5 @@ restart_with_renewed_certificates() {
     KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")
     login_user_kubeconfig
   fi
-  rm -f "$RENEWING"
+  end_work "$RENEWING"
 }

@@ -10,6 +10,7 @@ keep_former_manifests() {
     [[ ! -f $MANIFESTS/$name.yaml || -f $FORMER_MANIFESTS/$name.yaml ]] ||
       write_file "$FORMER_MANIFESTS/$name.yaml" 0600 <"$MANIFESTS/$name.yaml" || true
   done
+  flush_to_disk "$FORMER_MANIFESTS"
 }
 
 # return_to_former_manifests FAILED ERROR
@@ -21,7 +22,7 @@ return_to_former_manifests() {
     die "$failed does not work, neither with the new settings nor with the former ones: $said" \
       "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
   if [[ -f $FORMER_MANIFESTS/etcd.yaml && $failed != etcd ]]; then keep_proved "$MANIFESTS/etcd.yaml"; fi
-  rm -rf "$FORMER_MANIFESTS"
+  end_work "$FORMER_MANIFESTS"
   die "$failed does not work with the new settings: $said" \
     "correct kubernetes in the stack file, or this node's own settings, then $RUN_AGAIN;\
  this control plane has its former settings back, and the next ones were not changed"

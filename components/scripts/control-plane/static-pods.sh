@@ -41,7 +41,7 @@ stop_stacked_etcd() {
 stop_static_pods() {
   local name
   for name; do
-    if [[ -f $MANIFESTS/$name.yaml ]]; then mv -f "$MANIFESTS/$name.yaml" "$STOPPED_MANIFESTS/"; fi
+    move_manifest "$name" "$MANIFESTS" "$STOPPED_MANIFESTS"
     end_containers "$name"
   done
 }
@@ -53,9 +53,14 @@ start_static_pods() {
 
 restore_manifests() {
   local name
-  for name; do
-    if [[ -f $STOPPED_MANIFESTS/$name.yaml ]]; then mv -f "$STOPPED_MANIFESTS/$name.yaml" "$MANIFESTS/"; fi
-  done
+  for name; do move_manifest "$name" "$STOPPED_MANIFESTS" "$MANIFESTS"; done
+}
+
+# move_manifest NAME FROM TO: between two file systems, mv deletes the original while its copy is only in the page cache.
+move_manifest() {
+  [[ -f $2/$1.yaml ]] || return 0
+  mv -f "$2/$1.yaml" "$3/"
+  sync "$3/$1.yaml"
 }
 
 # replace_static_pods FOLDER NAME...: gives them the manifests and files of this folder, each as a whole. Nothing ends before all

@@ -17,7 +17,7 @@ keep_former_pods() {
     [[ ! -f $path ]] || copy_below "$FORMER_PODS/files" "$path"
     echo "$path" >>"$FORMER_PODS/paths"
   done
-  run_logged sync -f "$FORMER_PODS"
+  flush_to_disk "$FORMER_PODS"
 }
 
 return_to_former_pods() {
@@ -25,7 +25,7 @@ return_to_former_pods() {
   without_kubelet replace_user_pods "$(<"$FORMER_PODS/names")" write_former_pod_files
   write_if_changed "$POD_TRACES" 0600 "$(<"$FORMER_PODS/traces")"
   endpoint_still_answers || true
-  rm -rf "$FORMER_PODS"
+  end_work "$FORMER_PODS"
 }
 
 write_former_pod_files() {

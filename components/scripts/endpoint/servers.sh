@@ -45,7 +45,7 @@ move_node() {
     move_component kubelet "$ENDPOINT"
   fi
   if grep -qsx kubelet "$MOVING"; then restart_moved_kubelet; fi
-  rm -f "$MOVING"
+  end_work "$MOVING"
 }
 
 restart_moved_kubelet() {

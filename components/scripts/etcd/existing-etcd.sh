@@ -66,7 +66,7 @@ revive_with_new_etcd_ca() {
   if [[ ! -f $NEW_ETCD_CA ]] || works kube-apiserver; then return; fi
   note "the API server is not ready: restarting it with etcd's new CAs"
   without_kubelet end_containers kube-apiserver
-  if wait_until 120 "the API server" works kube-apiserver; then rm -f "$NEW_ETCD_CA"; fi
+  if wait_until 120 "the API server" works kube-apiserver; then end_work "$NEW_ETCD_CA"; fi
 }
 
 # find_existing_member: sets HEALTHY_MEMBER to the host and port of one that has a majority.

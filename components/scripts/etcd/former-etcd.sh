@@ -53,7 +53,7 @@ keep_former_files() {
     [[ ! -e $path && ! -L $path ]] || run_logged env -C / cp -a --parents "$path" "$new"
   done < <(files_in_the_way && former_units | sed "s|^|$UNITS/|")
   { [[ ! -d /etc/etcd ]] || find /etc/etcd ! -type l -printf '%m %p\0'; } >"$FORMER_ETCD/modes"
-  find "$new" "$FORMER_ETCD/modes" ! -type l -exec sync {} +
+  flush_to_disk "$new"
   mv -T "$new" "$FORMER_ETCD/files"
   sync "$FORMER_ETCD"
 }
@@ -140,7 +140,7 @@ return_former_file() {
   # A boot empties /run.
   mkdir -p "${1%/*}"
   run_logged cp -aT "$original" "$1.new"
-  find "$1.new" ! -type l -exec sync {} +
+  flush_to_disk "${1%/*}"
   mv -Tf "$1.new" "$1"
 }
 
@@ -151,6 +151,7 @@ start_former_etcd() {
 
 # forget_former_etcd: ends the takeover with a single rename. The originals of an earlier adoption stay, under a numbered name.
 forget_former_etcd() {
+  flush_to_disk
   mv -T --backup=numbered "$FORMER_ETCD" "$BEFORE_ADOPTION/etcd"
   sync "$STATE"
 }

@@ -18,7 +18,6 @@ adopt_host() {
   # The nodes of a released cluster may know the endpoint's name only from the former stack's `hostsEntries`.
   if [[ -z $HOSTS_ENTRIES && $(owner) == released-* ]]; then disown_hosts_entries; fi
   if has_first_format; then convert_first_format; fi
-  sync "$STATE"
 }
 
 # keep_former_configuration PATH...: saves those that exist in an archive. The paths have no leading slash.

@@ -37,6 +37,7 @@ download_containerd() {
     "remove that yourself, or set containerd.package back; then $RUN_AGAIN; containerd was not changed"
   # shellcheck disable=SC2086 # a list of names
   download_replacement "$RUNTIME_DOWNLOADS/former" $replaced
+  flush_to_disk
   : >"$RUNTIME_DOWNLOADS/for-$CONTAINERD_PACKAGE"
 }
 
@@ -70,7 +71,7 @@ end_containerd_change() {
   local ours
   ours=$(grep -svxFf <(downloaded_names "$RUNTIME_DOWNLOADS/former") "$OUR_PACKAGES") || true
   write_if_changed "$OUR_PACKAGES" 0644 "${ours:+$ours$'\n'}$(downloaded_names "$RUNTIME_DOWNLOADS/new")"
-  rm -rf "$RUNTIME_DOWNLOADS"
+  end_work "$RUNTIME_DOWNLOADS"
 }
 
 # refuse_old_containerd: the preflight cannot always know which version a package source has. A package that is about to replace the

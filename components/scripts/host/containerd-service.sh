@@ -12,9 +12,14 @@ configure_containerd_start() {
   rm -f "$CONTAINERD_UNIT/kubeadm-ha-guard.conf"
   write_if_changed "$CONTAINERD_UNIT/kubeadm-ha-start.conf" 0644 "# Written by kubeadm-ha.
 [Unit]
-RequiresMountsFor=$(toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd)
+RequiresMountsFor=$(containerd_root)
 [Service]
 ExecStartPre=-/bin/bash -c 'source $SCRIPTS/shared/containerd-version.sh && follow_containerd_version'"
+}
+
+# containerd_root: prints the directory with containerd's images and metadata.
+containerd_root() {
+  toml_lines <"$CONTAINERD_TOML" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
 }
 
 # limit_open_files: succeeds if the limit has changed. Pods inherit it from containerd, whose unit has none since 2.0: they would get 1,024.

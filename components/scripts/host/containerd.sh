@@ -48,14 +48,14 @@ configure_containerd() {
   if [[ $changed == yes ]] || ! systemctl is-active -q containerd; then restart_containerd; fi
   if wait_until 30 containerd ctr --connect-timeout 2s version && has_cri; then
     write_if_changed "$OUR_KEYS" 0600 "$(toml_keys <<<"$text" && keys_in_all_versions)"
-    rm -f "$FORMER_CONFIG" "$restart"
+    end_work "$FORMER_CONFIG" "$restart"
     return
   fi
   said=$(containerd_error)
   [[ -f $FORMER_CONFIG ]] || die "containerd does not serve the kubelet: $said" "journalctl -u containerd"
   mv -f "$FORMER_CONFIG" "$config"
   restart_containerd
-  rm -f "$restart"
+  end_work "$restart"
   die "containerd rejects its new configuration: $said" \
     "correct containerd.settings in the stack file, then $RUN_AGAIN; this host has its former configuration back"
 }
@@ -112,6 +112,7 @@ lost_settings() {
 # keep_former_config FILE: keeps the last configuration that worked. After an interrupted run the copy exists, and is not replaced.
 keep_former_config() {
   if [[ ! -f $FORMER_CONFIG ]]; then cat "$1" >"$FORMER_CONFIG" 2>/dev/null || true; fi
+  sync "$FORMER_CONFIG"
 }
 
 # restart_containerd: never fails. The caller checks whether containerd runs.

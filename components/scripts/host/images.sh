@@ -14,6 +14,8 @@ fetch_image() {
   [[ -z ${REGISTRY_MIRROR:-} ]] || from="the mirror (mirror.images)" more=$SEE_GAPS
   if grep -qs file "$BASELINES/registries/list"; then from="its registry or its mirror (registries)" more=$SEE_GAPS; fi
   run_or_die "the image $1 cannot be pulled" "check that $from answers and has the whole image, then $RUN_AGAIN$more" pull_image "$1"
+  # containerd has recorded the image on the disk, but not its unpacked files. No later run would pull the image again.
+  flush_to_disk "$(containerd_root)"
 }
 
 # pull_image IMAGE: tries three times, because a registry may fail now and then.

@@ -11,7 +11,7 @@ install_scripts() {
     rm -rf "$new"
     return
   fi
-  sync -f "$new"
+  flush_to_disk "$new"
   # The old scripts are moved away before they are deleted, because an interrupted deletion would leave some of them in use.
   [[ ! -e $SCRIPTS ]] || mv -T "$SCRIPTS" "$old"
   mv -T "$new" "$SCRIPTS"

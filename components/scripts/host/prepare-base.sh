@@ -12,7 +12,7 @@ prepare_base() {
   if is_adoptee; then adopt_host; fi
   # This comes before the marker, too: without it a teardown deletes /var/lib/etcd.
   [[ -z ${EXISTING_ETCD:-} ]] || : >"$USERS_ETCD"
-  write_if_changed "$MARKER" 0600 "cluster=$CLUSTER_ID
+  mark_done "$MARKER" "cluster=$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"
   # With the claim, a teardown cleans this host only when it leaves the stack (launch/claim.sh).

@@ -21,7 +21,7 @@ follow_kubelet_keys() {
   use_rotated_certificate
   forget_serving_certificate
   [[ ! -f $KUBELET_RESTART ]] || restart_with_new_access "the cluster's new keys" "see journalctl -u kubelet on this host"
-  [[ -z $1 ]] || DRAFT='' write_if_changed "$TOKENS_STAGE" 0600 "$1"
+  [[ -z $1 ]] || mark_done "$TOKENS_STAGE" "$1"
   await_serving_certificate
 }
 
@@ -74,5 +74,5 @@ await_serving_certificate() {
   wait_until 180 "the kubelet's serving certificate" test -f "$KUBELET_SERVING_CERTIFICATE" ||
     die "the kubelet gets no new serving certificate$(missing_certificate "$HOST_NAME")" \
       "approve its request (\`kubectl get csr\`), then $RUN_AGAIN; the next nodes were not changed"
-  rm "$AWAITS_SERVING_CERTIFICATE"
+  end_work "$AWAITS_SERVING_CERTIFICATE"
 }

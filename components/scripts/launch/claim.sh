@@ -11,6 +11,7 @@ main() {
     claim) [[ -f $state/claim ]] || : >"$state/claim" ;;
     release) rm -f "$state/claim" ;;
   esac
+  sync "$state"
 }
 
 main "$1" </dev/null

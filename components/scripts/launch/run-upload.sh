@@ -24,6 +24,7 @@ read_program() {
     printf '%s\n' "$PROGRAM_TEXT" >"$KEPT_PROGRAM.new"
     sync "$KEPT_PROGRAM.new"
     mv "$KEPT_PROGRAM"{.new,}
+    sync "${KEPT_PROGRAM%/*}"
     rm "$UPLOADED_PROGRAM"
   fi
   exit

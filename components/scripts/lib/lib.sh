@@ -12,7 +12,7 @@ PKI=$STATE/pki
 export LC_ALL=C
 
 # run_step STEP: takes the host's lock and opens the step's log, unless WITHOUT_LOCK is `yes`, and runs main. Its standard input is
-# closed: it may contain the rest of this program.
+# closed: it may contain the rest of this program. A step that holds the host's lock only succeeds when its work is on the disk.
 run_step() {
   STEP=$1
   trap 'unexpected "$LINENO" "$BASH_COMMAND"' ERR
@@ -23,6 +23,7 @@ run_step() {
   [[ -z ${BASELINE:-} ]] || begin_baseline
   main </dev/null
   [[ -z ${BASELINE:-} ]] || save_baseline "$BASELINE"
+  [[ ${FLUSH_AT_END:-no} == no ]] || flush_to_disk
   note "end"
 }
 

@@ -1,6 +1,8 @@
 # The host's lock, which lets only one step at a time work on a host, even after a connection was lost.
 
-LOCK=/run/kubeadm-ha/lock
+HOST_LOCK=/run/kubeadm-ha/lock
+# A step that leaves the host's configuration alone may choose another lock.
+LOCK=$HOST_LOCK
 
 # take_lock: waits for the lock, or with TAKE_OVER=yes ends the step that holds it. The step's log is opened only afterwards, because
 # an earlier run of the same step may still be writing to it.
@@ -11,6 +13,8 @@ take_lock() {
   flock -w 600 9 || die "another step has been running on this host for ten minutes" \
     "wait until it ends (journalctl -t kubeadm-ha shows it), then $RUN_AGAIN"
   printf '%s\n' "$$" >"$LOCK"
+  # shellcheck disable=SC2034 # run_step reads it.
+  [[ $LOCK != "$HOST_LOCK" ]] || FLUSH_AT_END=yes
   LOG=$LOG_DIRECTORY/$STEP.log
   : >"$LOG"
 }

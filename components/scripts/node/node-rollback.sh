@@ -18,6 +18,7 @@ keep_node_files() {
   # Without a former file, the first limit restarts nothing. An empty one makes it a change.
   [[ -e $CONTAINERD_LIMITS ]] || allows_open_files || run_logged install -D -m 0644 /dev/null "$CONTAINERD_LIMITS"
   for file in $(node_files); do [[ ! -f $file ]] || run_logged cp -p "$file" "$FORMER_NODE_FILES.new"; done
+  run_logged sync "$FORMER_NODE_FILES.new"/*
   run_logged mv "$FORMER_NODE_FILES.new" "$FORMER_NODE_FILES"
 }
 
@@ -25,6 +26,7 @@ keep_node_files() {
 keep_former_kubelet() {
   [[ ! -f $FORMER_KUBELET ]] || return 0
   run_logged install -D -m 0755 "$(command -v kubelet)" "$FORMER_KUBELET.new"
+  run_logged sync "$FORMER_KUBELET.new"
   run_logged mv "$FORMER_KUBELET.new" "$FORMER_KUBELET"
 }
 
@@ -51,10 +53,10 @@ ExecStart=$FORMER_KUBELET \$KUBELET_KUBECONFIG_ARGS \$KUBELET_CONFIG_ARGS \$KUBE
 
 # run_installed_kubelet: makes systemd use the package's kubelet again, from its next start on.
 run_installed_kubelet() {
-  rm -f "$FORMER_KUBELET_UNIT"
+  end_work "$FORMER_KUBELET_UNIT"
   run_logged systemctl daemon-reload
 }
 
 forget_former_node() {
-  rm -rf "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
+  end_work "$FORMER_NODE_FILES" "${FORMER_KUBELET%/*}"
 }

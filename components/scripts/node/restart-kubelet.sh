@@ -14,7 +14,7 @@ restart_kubelet() {
 # start_kubelet start|restart: a kubelet reads its keys when it starts, whatever it is started for.
 start_kubelet() {
   run_logged systemctl "$1" kubelet
-  rm -f "$KUBELET_RESTART"
+  end_work "$KUBELET_RESTART"
 }
 
 # change_kubelet WHAT FIX RESTART UNDO: runs the function RESTART. If that fails, the function UNDO gives the node its former files back,

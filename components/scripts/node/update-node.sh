@@ -94,7 +94,7 @@ undo_update() {
 # restart_node: restarts the services, and succeeds if the node works afterwards. One that was set back has nothing left to finish then.
 restart_node() {
   restart_and_prove || return 1
-  [[ $IS_SET_BACK == no ]] || rm -rf "$FORMER_NODE_FILES"
+  [[ $IS_SET_BACK == no ]] || end_work "$FORMER_NODE_FILES"
 }
 
 restart_and_prove() {

@@ -100,14 +100,14 @@ it.each([
   { ADOPT: "d1", ROLE: "worker", KERNEL_NEEDS: "", SUSPECTED: "", REACH: "", VIRTUAL_IP: "" },
 ])("a preflight with %j brings every function that it calls, once", (parameters) => {
   const { defines, calls } = parse(preflightProgram(parameters));
-  // run_step neither takes the lock nor writes a baseline for a preflight.
-  const unused = ["take_lock", "begin_baseline", "save_baseline"];
+  // run_step takes no lock, writes no baseline and flushes nothing for a preflight.
+  const unused = ["take_lock", "begin_baseline", "save_baseline", "flush_to_disk"];
   expect(calls.filter((name) => ours.has(name) && !defines.includes(name))).toEqual(unused);
   expect(twice(defines)).toEqual([]);
 });
 
 it.each([
-  ["check-registries", ["take_lock", "begin_baseline", "save_baseline"]],
+  ["check-registries", ["take_lock", "begin_baseline", "save_baseline", "flush_to_disk"]],
   // Of prepare-base.sh it only runs refuse_another_owner, and of lock.sh nothing that waits.
   [
     "configure-registries",

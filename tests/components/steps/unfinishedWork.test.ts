@@ -76,3 +76,16 @@ it.each(rows)(
     expect(words).not.toEqual([]);
   },
 );
+
+it("markers are removed with end_work, which first flushes the work to the disk", () => {
+  // These vouch for no file on the host.
+  const exceptions = ["etcd-image", "cordoned"];
+  const variables = [...scripts.matchAll(/\b(\w+)=(?:\$STATE\/)?([\w./-]+)\s/g)]
+    .filter(([, , path = ""]) => markers.includes(path) && !exceptions.includes(path))
+    .map(([, name]) => name);
+  expect(variables).toEqual(expect.arrayContaining(["NEW_KEYS", "FORMER_KUBELET_UNIT"]));
+  const removal = new RegExp(`\\brm .*"\\$(${variables.join("|")})"`);
+  // A teardown abandons the work.
+  const lines = scripts.replace(scriptText("teardown-node"), "").split("\n");
+  expect(lines.filter((line) => removal.test(line))).toEqual([]);
+});

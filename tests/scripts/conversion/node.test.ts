@@ -32,7 +32,7 @@ beforeEach(() => {
   host.write("/command/containerd", "/opt/bin/containerd\n");
   host.write("/offered", "1.7.24");
   host.write("/etc/os-release", "ID=debian\nVERSION_ID=13\n");
-  for (const name of ["ctr", "apt-mark", "sync", "journalctl"]) host.stub(name);
+  for (const name of ["ctr", "apt-mark", "journalctl"]) host.stub(name);
   host.stub(
     "systemctl",
     `case $* in *FragmentPath*) echo ${units}/\${!#}.service ;; 'restart kubelet') echo >>/starts ;; *ActiveState*) echo ActiveState=active ;; esac`,

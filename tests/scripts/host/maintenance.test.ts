@@ -84,6 +84,13 @@ describe("a control plane", () => {
     expect(plan()).toEqual({ ...nothing, begun: true, asked: true });
   });
 
+  it("flushes its disks before the reboot is scheduled, which could cut a later flush off", () => {
+    machine.stub("sync");
+    expect(begin().code).toBe(0);
+    const order = machine.calls().flatMap((call) => /^sync -f|systemctl reboot/.exec(call) ?? []);
+    expect(order).toEqual(["sync -f", "systemctl reboot"]);
+  });
+
   it("returns to service when it has rebooted and works", () => {
     begin();
     expect(verify().stdout).toBe("rebooting\n");

@@ -10,7 +10,7 @@ KUBEADM_RUNS=$STATE/kubeadm-restore
 
 main() {
   took_part "$RESTORE" || cluster_is_restored || restore_control_plane
-  write_if_changed "$LAST_RESTORE" 0600 "$RESTORE"
+  mark_done "$LAST_RESTORE" "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 
@@ -37,7 +37,7 @@ restore_control_plane() {
     note "kubeadm was interrupted here: starting again"
     end_all_user_pods
     reset_kubeadm
-    rm -f "$KUBEADM_RUNS"
+    end_work "$KUBEADM_RUNS"
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     note "restoring etcd"
@@ -78,7 +78,7 @@ start_control_plane() {
   write_patches "$PATCHES"
   : >"$KUBEADM_RUNS"
   run_logged kubeadm init --config "$STATE/kubeadm-init.yaml" --skip-phases=bootstrap-token,addon,show-join-command
-  rm -f "$KUBEADM_RUNS"
+  end_work "$KUBEADM_RUNS"
   # kubeadm has set the taint of a dedicated control plane. Without the annotation, reconcile-members applies the stack file's setting
   # again.
   run_logged kube annotate node "$HOST_NAME" kubeadm-ha/control-plane-

@@ -8,7 +8,7 @@
 main() {
   ETCD_HOSTS=$MEMBERS
   took_part "$RESTORE" || is_restored "$RESTORE" || restore_member
-  write_if_changed "$LAST_RESTORE" 0600 "$RESTORE"
+  mark_done "$LAST_RESTORE" "$RESTORE"
   rm -f "$FETCHED_SNAPSHOT"
 }
 
@@ -33,6 +33,7 @@ $(last_errors)" "journalctl -u etcd"
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
+  flush_to_disk
   write_etcd_record restored "$RESTORE"
 }
 

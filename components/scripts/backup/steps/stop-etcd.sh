@@ -19,5 +19,5 @@ main() {
     stop_external_etcd
   fi
   put_data_aside
-  write_if_changed "$LAST_RESTORE" 0600 "$RESTORE"
+  mark_done "$LAST_RESTORE" "$RESTORE"
 }

@@ -92,7 +92,7 @@ initialize_cluster() {
   run_or_die "\`${command[*]}\` failed" "$advice" "${helpers[@]}" "${command[@]}"
   note "kubeadm init has ended"
   RBAC_VERSION=$(kubeadm version -o short)
-  write_if_changed "$KUBEADM_ENDED" 0600 "$CLUSTER_ID"
+  mark_done "$KUBEADM_ENDED" "$CLUSTER_ID"
 }
 
 # with_one_reconnection KUBEADM-INIT...: repeats the phases that use the API, if kubeadm has failed although the API answers. When HAProxy
@@ -132,6 +132,7 @@ complete_cluster() {
   run_logged kube apply -f - <<<"$JOIN_RBAC"
   run_logged systemctl enable kubelet
   # The record is written last, because it says that everything before it is done.
+  flush_to_disk
   create_cluster_record "$RBAC_VERSION"
-  write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
+  mark_done "$JOINED_FILE" "$CLUSTER_ID"
 }

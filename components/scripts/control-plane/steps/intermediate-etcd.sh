@@ -29,7 +29,7 @@ main() {
   fi
   wait_for_static_pods || return_to_former_etcd
   keep_proved "$MANIFESTS/etcd.yaml"
-  rm -rf "$INTERMEDIATE"
+  end_work "$INTERMEDIATE"
 }
 
 replace_etcd_image() {
@@ -49,7 +49,7 @@ replace_etcd_image() {
     find_stacked_etcd "$ADDRESS"
     release_member can_restart
   fi
-  rm -rf "$INTERMEDIATE"
+  end_work "$INTERMEDIATE"
   for name in former new; do
     install -d -m 0700 "$INTERMEDIATE/$name"
     install -m 0600 "$MANIFESTS/etcd.yaml" "$INTERMEDIATE/$name/"
@@ -57,6 +57,7 @@ replace_etcd_image() {
     ln -s "$USED_FILES" "$INTERMEDIATE/$name/files"
   done
   sed -i -E "s|^([ -]*image: ).*/etcd:.*|\1$IMAGE|" "$INTERMEDIATE/new/etcd.yaml"
+  flush_to_disk "$INTERMEDIATE"
   note "restarting etcd with $INTERMEDIATE_ETCD"
   without_kubelet replace_static_pods "$INTERMEDIATE/new" etcd
 }
@@ -71,7 +72,7 @@ return_to_former_etcd() {
   without_kubelet replace_static_pods "$INTERMEDIATE/former" etcd
   wait_for_static_pods || die "$failed does not work, neither with etcd $INTERMEDIATE_ETCD nor with the former release: $said" \
     "see /var/log/pods/kube-system_$failed-$HOST_NAME*; the next control planes were not changed"
-  rm -rf "$INTERMEDIATE"
+  end_work "$INTERMEDIATE"
   die "$failed does not work with etcd $INTERMEDIATE_ETCD, which the upgrade needs first: $said" \
     "check the image $IMAGE, then $RUN_AGAIN; this member has its former release back, and the next ones were not changed"
 }

@@ -14,5 +14,5 @@ main() {
       "see why in /var/log/pods on the others, then $RUN_AGAIN;\
  if a restore follows, switch this host off, and put its entry back with \`gone: true\`"
   fi
-  rm -rf "$FORMER_PODS"
+  end_work "$FORMER_PODS"
 }

@@ -195,7 +195,7 @@ update_static_pods() {
     keep_former_manifests "${changed[@]}"
     without_kubelet replace_static_pods "$RENDERED" "${changed[@]}"
     RESTARTED=("${changed[@]}")
-    rm -f "$NEW_ETCD_CA" "$NEW_KEYS"
+    end_work "$NEW_ETCD_CA" "$NEW_KEYS"
   else
     install_files "$WANTED_FILES"
   fi
@@ -203,7 +203,7 @@ update_static_pods() {
   [[ -d $FORMER_MANIFESTS ]] || return 0
   prove_control_plane || return_to_former_manifests "${FAILED:?}" "$FAULT"
   keep_proved_manifests
-  rm -rf "$FORMER_MANIFESTS"
+  end_work "$FORMER_MANIFESTS"
   [[ -f $PKI/signer.crt ]] || rm -f "$SIGNER_CERTIFICATE"
 }
 

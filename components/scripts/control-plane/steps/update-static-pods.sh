@@ -23,7 +23,7 @@ main() {
   [[ -d $FORMER_PODS ]] || return 0
   user_pods_work "$(<"$FORMER_PODS/names")" || undo "$FAULT"
   endpoint_still_answers || undo "the API does not answer at $ENDPOINT with the new static pods"
-  rm -rf "$FORMER_PODS"
+  end_work "$FORMER_PODS"
 }
 
 # undo FAULT

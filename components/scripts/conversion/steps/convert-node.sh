@@ -117,7 +117,7 @@ set_node_back() {
 }
 
 end_conversion() {
-  sync -f /etc /usr /var/lib/kubelet "$STATE"
+  flush_to_disk
   mv -T "$STAGED" "$STAGED.ended.$$"
   rm -rf "$STAGED".ended.*
 }

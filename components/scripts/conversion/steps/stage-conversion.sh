@@ -14,7 +14,6 @@ main() {
   if [[ $parts == *containerd* ]]; then stage_containerd; fi
   if [[ $parts == *kubernetes* ]]; then stage_kubernetes; fi
   if [[ $parts == *keys* ]]; then stage_keys; fi
-  sync -f "$STAGED"
 }
 
 # stage_removal FILE...: convert-node removes what is in former/ and not in new/.

@@ -80,10 +80,11 @@ complete_etcd() {
   HEALTHY_MEMBER=$ADDRESS
   write_etcd_record members ""
   # The cluster's id is written last, because it says that everything before it is done.
+  flush_to_disk
   write_etcd_record cluster "$CLUSTER_ID"
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
-  write_if_changed "$INITIALIZED" 0600 "$CLUSTER_ID"
-  rm -f "$ETCD_INITIALIZING"
+  mark_done "$INITIALIZED" "$CLUSTER_ID"
+  end_work "$ETCD_INITIALIZING"
   note "initialized"
 }

@@ -25,7 +25,7 @@ main() {
   fi
   [[ -e $RESTART_NEEDED ]] || return 0
   if [[ $ROLE == etcd ]]; then restart_member; else restart_api_server; fi
-  rm "$RESTART_NEEDED"
+  end_work "$RESTART_NEEDED"
 }
 
 # trust FILE CERTIFICATES: the file is written last, because it says what is done. An API server only checks servers with it, and no

@@ -11,6 +11,8 @@ RUN_AGAIN=$RUN_MAINTENANCE_AGAIN
 CALLER='kubeadm-ha maintenance'
 
 main() {
+  # This step flushes earlier, because a flush at its end could last until the reboot cuts the connection.
+  FLUSH_AT_END=no
   # The step of an interrupted call may have begun the reboot while this one waited for the lock.
   ! going_down || return 0
   release_host
@@ -21,6 +23,7 @@ main() {
   finish_interrupted_updates
   if [[ $PACKAGES == yes ]]; then install_updates; fi
   if [[ $PACKAGES == held ]]; then install_held_updates; fi
+  flush_to_disk
   if [[ $REBOOT == yes ]] || reboot_needed; then reboot_host; else restart_outdated_services; fi
 }
 

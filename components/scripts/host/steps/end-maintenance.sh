@@ -3,5 +3,5 @@
 
 main() {
   if [[ $ROLE == control-plane || $ROLE == worker ]]; then return_this_node; fi
-  rm -f "$IN_MAINTENANCE"
+  end_work "$IN_MAINTENANCE"
 }

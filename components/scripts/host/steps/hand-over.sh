@@ -71,17 +71,15 @@ has_former_settings() {
 hold_claim() {
   [[ -d $STATE/claim ]] || rm -f "$STATE/claim"
   mkdir -p "$STATE/claim"
-  sync "$STATE"
 }
 
 # mark_released: the marker must stay. Without one, a teardown would remove the files of `registries`, and a preparation would take the host.
 mark_released() {
   local step
   write_if_changed "$SCRIPTS/run" 0755 "$(refusing_runner)"
-  write_if_changed "$MARKER" 0600 "cluster=released-$CLUSTER_ID
+  mark_done "$MARKER" "cluster=released-$CLUSTER_ID
 name=$HOST_NAME
 role=$ROLE"
-  sync "$SCRIPTS" "$STATE"
   for step in backup renew-certificates approve-kubelets write-metrics; do unschedule "$step"; done
 }
 

@@ -32,6 +32,7 @@ main() {
   note "clean"
   # The marker and the scripts go last, so that a teardown that is interrupted before can run again.
   find "$STATE" -mindepth 1 ! -path "$MARKER" -delete
+  flush_to_disk
   remove_our_folders
 }
 

@@ -23,7 +23,7 @@ main() {
     save_joined_node
   fi
   [[ $ETCD_TOPOLOGY != stacked || $ROLE == worker ]] || : >"$COMPLETE_DATA"
-  write_if_changed "$JOINED_FILE" 0600 "$CLUSTER_ID"
+  mark_done "$JOINED_FILE" "$CLUSTER_ID"
   rm -f "$JOIN_CONF"
   [[ $ROLE == worker ]] || start_user_pods
   [[ -z $KUBECONFIG_USER ]] || login_user_kubeconfig
