@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import path from "node:path";
 import { setTimeout } from "node:timers/promises";
 
@@ -11,6 +12,7 @@ import type { Progress } from "../output";
 import { attempt, start, type Result } from "../process";
 import type { Stack, WantedHost } from "../stack";
 import { vmImage } from "./image";
+import { runInMonitor } from "./monitor";
 
 /** Time limits in seconds. An emulated machine is slow. */
 const limits = { boot: 1800, life: 3 * 3600 };
@@ -21,6 +23,10 @@ export interface VirtualMachine {
   outputOf(command: string): Promise<string>;
   /** Restarts it and waits until the stack's user can log in. */
   reboot(): Promise<void>;
+  /** The same without a shutdown, as after a power failure: it loses its page cache, and keeps what has reached its disk. */
+  reset(): Promise<void>;
+  /** The socket of QEMU's monitor. */
+  readonly monitor: string;
   /** Resolves with the reason when it has ended. A panic of its kernel ends it. */
   readonly ended: Promise<string>;
   /** Stops it and deletes its data. */
@@ -53,17 +59,23 @@ export async function startVirtualMachine(
     panic = `had a kernel panic: see ${log}`;
     void emulator.stop();
   };
+  // The stack's folder may have a longer path than a socket can have.
+  const monitor = path.join(mkdtempSync(path.join(tmpdir(), "kubeadm-ha-vm-")), "monitor");
   const emulator = start(
     "timeout",
     [
       String(limits.life),
       "qemu-system-x86_64",
       ...hardware(host, image, await ensureKeyPair(stack), stack.user),
+      ...["-monitor", `unix:${monitor},server=on,wait=off`],
     ],
     { log, onLine: endAtPanic },
   );
   let ended: string | undefined;
-  const ending = emulator.ended.then((how) => (ended = panic ?? how));
+  const ending = emulator.ended.then((how) => {
+    rmSync(path.dirname(monitor), { recursive: true, force: true });
+    return (ended = panic ?? how);
+  });
   // The SSH handshake takes several seconds.
   const onMachine = (command: string, input = ""): Promise<Result> =>
     attempt("ssh", ["-o", "ConnectTimeout=60", ...sshArguments(stack, host), command], { input });
@@ -97,6 +109,11 @@ export async function startVirtualMachine(
       await onMachine("sudo systemctl reboot");
       boot = await booted(boot);
     },
+    async reset() {
+      await runInMonitor(monitor, "system_reset");
+      boot = await booted(boot);
+    },
+    monitor,
     ended: ending,
     stop: () => emulator.stop(),
   };
@@ -123,7 +140,7 @@ function hardware(host: WantedHost, image: string, publicKey: string, user: stri
   ];
   return [
     ...["-machine", "q35", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "2560"],
-    ...["-display", "none", "-monitor", "none", "-serial", "stdio"],
+    ...["-display", "none", "-serial", "stdio"],
     ...["-kernel", at("vmlinuz"), "-initrd", at("initrd"), "-append", options.join(" ")],
     ...["-drive", `file=${at("disk.img")},if=virtio,format=raw,cache=unsafe`, "-snapshot"],
     ...["-smbios", `type=11,value=io.systemd.credential.binary:tmpfiles.extra=${credential}`],
