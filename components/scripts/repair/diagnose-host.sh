@@ -14,15 +14,10 @@ examine_machine() {
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || finding host busy "a step is changing this host"
 }
 
-# containerd_root: prints the directory of containerd's images and containers.
-containerd_root() {
-  toml_lines <"$CONTAINERD_TOML" 2>>"$LOG" | sed -nE 's/^root=.([^"'\'']+).*/\1/p' | grep . || echo /var/lib/containerd
-}
-
 # used_directories: prints those that the host's parts write to, a line each.
 used_directories() {
   [[ -z $MEMBERS ]] || echo "$ETCD_DATA"
-  [[ $ROLE != @(control-plane|worker) ]] || { containerd_root && printf '%s\n' /var/lib/kubelet /var/log/pods; }
+  [[ $ROLE != @(control-plane|worker) ]] || { containerd_root 2>>"$LOG" && printf '%s\n' /var/lib/kubelet /var/log/pods; }
   printf '%s\n' "$STATE" /etc /run
 }
 

@@ -26,6 +26,7 @@ repair_containerd() {
   # Nothing tells the pod network that the pods are gone, so it would keep their addresses and their host ports.
   remove_network
   put_aside "$root" "$root"/io.containerd.*
+  flush_to_disk "$root"
   restart_containerd
   attempt systemctl start kubelet
 }

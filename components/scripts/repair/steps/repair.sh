@@ -27,7 +27,8 @@ main() {
 
 # end_repair: a node's step `certificates` brings the join credential, which no member keeps.
 end_repair() {
-  rm -f "$REPAIR" "$STATE/join.conf"
+  rm -f "$STATE/join.conf"
+  end_work "$REPAIR"
   report_aside
 }
 
@@ -37,7 +38,7 @@ apply_remedy() {
   others=$(grep -vxF "$1" "$REPAIR") || true
   write_if_changed "$REPAIR" 0600 "${others:+$others$'\n'}$1"
   "repair_${1//-/_}"
-  write_if_changed "$REPAIR" 0600 "$others"
+  mark_done "$REPAIR" "$others"
 }
 
 # restart_part NAME: never fails because the part does not start, which the next diagnosis explains.
