@@ -29,6 +29,11 @@ record_containerd_source() {
   fi
 }
 
+# containerd_source: prints the recorded source, or nothing. Docker's gets today's code name, which a release upgrade has changed.
+containerd_source() {
+  [[ ! -f $CONTAINERD_SOURCE ]] || sed "s|https://download\.docker\.com/.*|$(apt_docker_repository)|" "$CONTAINERD_SOURCE"
+}
+
 # publish_repositories: adds the sources of Kubernetes and containerd to the host's own, for upgrades without kubeadm-ha. One that the host
 # has already is left out, because apt refuses two entries of one repository with different keys.
 publish_repositories() {
@@ -39,7 +44,7 @@ publish_repositories() {
     wanted="deb [signed-by=$KEYRINGS/kubeadm-ha.asc] $KUBERNETES_REPOSITORY /"
   fi
   [[ ! -f $list ]] || return 0
-  [[ ! -f $CONTAINERD_SOURCE ]] || wanted+=$'\n'$(<"$CONTAINERD_SOURCE")
+  wanted+=$'\n'$(containerd_source)
   while read -r entry; do
     read -r _ _ url _ <<<"$entry"
     [[ -z $entry || $text == *"$entry"* ]] || grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}} || text+=$entry$'\n'

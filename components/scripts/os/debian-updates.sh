@@ -124,7 +124,7 @@ apt_of_host() {
     if read -r _ _ url _ 2>/dev/null <"$CONTAINERD_SOURCE" &&
       ! grep -qs "^[^#]*${url%/}" /etc/apt/sources.list{,.d/*.{list,sources}}; then
       list=/run/kubeadm-ha/sources.list
-      write_if_changed $list 0644 "$(cat "$CONTAINERD_SOURCE" /etc/apt/sources.list 2>/dev/null || true)"
+      write_if_changed $list 0644 "$(containerd_source | cat - /etc/apt/sources.list 2>/dev/null || true)"
     fi
     "${APT[@]}" -o "Dir::Etc::sourcelist=$list" -o Dir::Etc::sourceparts=sources.list.d \
       -o APT::Get::Upgrade-Allow-New=true "$@"

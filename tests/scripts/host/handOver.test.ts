@@ -242,7 +242,9 @@ describe("a released control plane", () => {
     const entries = () => host.read(sources)?.split("\n").slice(1, -1);
     const docker = "deb [signed-by=/key] https://download.docker.com/linux/debian bookworm stable";
     const kubernetes = `deb [signed-by=/etc/apt/keyrings/kubeadm-ha.asc] ${repository} /`;
-    host.write(`${state}/containerd.list`, `${docker}\n`);
+    // The host has had a release upgrade since the source was recorded.
+    host.write(`${state}/containerd.list`, `${docker.replace("bookworm", "bullseye")}\n`);
+    host.write("/etc/os-release", "ID=debian\nVERSION_CODENAME=bookworm\n");
     perform("mark", "clean-host", "clean-host");
     expect(entries()).toEqual([kubernetes, docker]);
 

@@ -281,6 +281,7 @@ describe("the operating system's updates", () => {
     const own = "deb http://deb.example.org/debian bookworm main\n";
     machine.write("/var/lib/kubeadm-ha/containerd.list", docker);
     machine.write("/etc/apt/sources.list", own);
+    machine.write("/etc/os-release", "ID=debian\nVERSION_CODENAME=bookworm\n");
     const lists = (): string[] => {
       machine.forget();
       plan({ PACKAGES: "yes" });
@@ -289,6 +290,17 @@ describe("the operating system's updates", () => {
     expect(lists().map((list) => machine.read(list))).toEqual([docker + own, docker + own]);
     machine.write("/etc/apt/sources.list.d/docker.list", docker);
     expect(lists()).toEqual(["sources.list", "sources.list"]);
+  });
+
+  it.each([
+    ["https://download.docker.com/linux/debian", "trixie"],
+    ["https://mirror.example.com/linux/debian", "bookworm"],
+  ])("of containerd.io come from %s %s after an upgrade to Debian 13", (url, suite) => {
+    const source = (name: string): string => `deb [signed-by=/k.asc] ${url} ${name} stable\n`;
+    machine.write("/var/lib/kubeadm-ha/containerd.list", source("bookworm"));
+    machine.write("/etc/os-release", "ID=debian\nVERSION_CODENAME=trixie\n");
+    plan({ PACKAGES: "yes" });
+    expect(machine.read("/run/kubeadm-ha/sources.list")).toBe(source(suite));
   });
 
   it("are installed on a drained node, without a reboot if none needs it", () => {
