@@ -254,3 +254,29 @@ it.each([
 ])("whether %s mentions 10.0.0.1:6443 after a move to %s: %s", (text, present, expected) => {
   expect(new RegExp(mentionPattern("10.0.0.1:6443", present)).test(text)).toBe(expected);
 });
+
+describe("a move of all hosts to another subnet (docs/operate/addresses.md)", () => {
+  it.each([
+    ["one load balancer", {}],
+    ["a virtual IP", { balancers: 2, virtualIp: true }],
+    ["external etcd", { etcd: 3 }],
+  ])("is accepted with %s, and sets every node up again", async (_, shape) => {
+    const file = stackFile(shape, agent);
+    const state = await stateAfter(file);
+    const [endpoint, port] = /ENDPOINT='(.*)'/.exec(state["verify"].stdin!)![1].split(":");
+    const finished = JSON.parse(JSON.stringify(file).replaceAll("192.168.1.", "10.20.0."));
+    const renumbered = {
+      ...finished,
+      formerLoadBalancer: { kind: "existing", endpoint, port: Number(port) },
+      restore: { from: "member", reason: "new subnet" },
+    };
+    expect((await texts(state, renumbered)).join("\n")).toContain(
+      "from scratch, if the machines are new",
+    );
+    const next = await stateAfter(renumbered, { state });
+    // The steps `certificates` bring the credential for a join.
+    const steps = ["cp2", "w1"].flatMap((name) => [`${name}-certificates`, `${name}-join`]);
+    expect(changed(state, next)).toEqual(expect.arrayContaining(["publish-endpoint", ...steps]));
+    expect((await planOf(next, finished)).refusals).toEqual([]);
+  });
+});

@@ -7,8 +7,8 @@ check_virtual_ip() {
     finding "is in another network than loadBalancer.virtualIp, $VIRTUAL_IP; choose a free address of the network of $ADDRESS (clouds: kubeadm-ha/docs/start/topologies.md)"
 }
 
-# Once a control plane has joined, or `kubeadm init` has ended, its address cannot change, and the endpoint only by a move. A move that
-# failed at its beginning has only changed the stack's own kubeconfig.
+# Once a control plane has joined, or `kubeadm init` has ended, the endpoint only changes by a move. A move that failed at its beginning has
+# only changed the stack's own kubeconfig. The address only changes without kubelet.conf, because the host is then set up again.
 check_control_plane() {
   local endpoint address
   [[ -n $ENDPOINT && -f $STATE/admin.conf && (-f $STATE/joined || -f $STATE/kubeadm-init-ended) ]] || return 0
@@ -16,8 +16,8 @@ check_control_plane() {
   [[ $endpoint == "$ENDPOINT" || -n $ENDPOINT_MOVES ]] || grep -qsx " *server: https://$ENDPOINT" /etc/kubernetes/admin.conf ||
     finding "has the endpoint $endpoint, which cannot change to $ENDPOINT without formerLoadBalancer (kubeadm-ha/docs/operate/endpoint.md); set endpoint (kind existing: loadBalancer.endpoint) to ${endpoint%:*}, and loadBalancer.port to ${endpoint#*:}"
   address=$(sed -n 's|.*--initial-advertise-peer-urls=https://\(.*\):.*|\1|p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || return 0
-  [[ $address == "$ADDRESS" ]] ||
-    finding "has the address $address in etcd, which cannot change to $ADDRESS; set it back, or reinstall this machine"
+  [[ $address == "$ADDRESS" || ! -e /etc/kubernetes/kubelet.conf ]] ||
+    finding "has the address $address in etcd, and $ADDRESS in the stack file; set \`address\` back, or follow kubeadm-ha/docs/operate/addresses.md, which keeps etcd's data and the snapshots"
 }
 
 # The address must not change, because certificates and etcd's members contain it. DHCP may have reserved it, as every cloud does.

@@ -530,6 +530,48 @@ describe("a control plane that is no member of stacked etcd any more", () => {
     expect([...host.calls("kubectl"), ...host.kubeadmCalls()]).toEqual([]);
   });
 
+  it("is restored from its own data at another address, if its kubelet.conf was deleted", () => {
+    const address = "10.20.0.22";
+    const baseline = "/var/lib/kubeadm-ha/baselines/update";
+    host.write(database, databaseAt(7));
+    host.write("/var/lib/etcd/member/wal/0.wal", "");
+    host.write(`${snapshots}/old.db`, "a snapshot\n");
+    host.delete("/etc/kubernetes/kubelet.conf");
+    expect(host.has(baseline)).toBe(true);
+    // The real `kubeadm init` refuses the manifests of an earlier one, and would keep its certificates with the previous address.
+    host.stub(
+      "kubeadm",
+      `case "$1 $2" in
+        version*) echo v1.37.2 ;;
+        reset*) rm -rf /etc/kubernetes/manifests/* /etc/kubernetes/pki/* /var/lib/etcd/member ;;
+        "init --config") [[ -z $(ls /etc/kubernetes/manifests) ]] && touch /etcd/up/${address} ;;
+      esac`,
+    );
+    host.extendStub(
+      "kubectl",
+      `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
+    );
+    host.forget();
+    const outcome = host.step("restore-control-plane", {
+      HOST_NAME: "cp2",
+      ADDRESS: address,
+      ENDPOINT: controlPlane.ENDPOINT,
+      KUBEADM_CONFIG: "kubernetesVersion: v1.37.2\n",
+      ETCD_TOPOLOGY: "stacked",
+      MEMBERS: `cp2 ${address} key/${address}/1 control-plane\n`,
+      FROM: "member",
+      RESTORE: "r1",
+    });
+    expect(outcome).toEqual(succeeded);
+    expect(host.kubeadmCalls().slice(0, 2)).toEqual(["reset", "init"]);
+    expect(host.read("/var/lib/etcd/member/restored-from")).toMatch(/^\d+ 7\n$/);
+    expect(host.list(aside)).toHaveLength(1);
+    expect(host.list(snapshots)).toEqual(["old.db"]);
+    // An update could otherwise return to the manifests with the previous address.
+    expect(host.has(baseline)).toBe(false);
+    expect(host.list("/var/lib/kubeadm-ha/stopped-manifests")).toEqual([]);
+  });
+
   it("restores the record with the members whose machines it does not know", () => {
     const line = (name: string, identity: string, role = "control-plane"): string =>
       `${name} 192.168.1.2${name.at(-1)} ${identity} ${role}\n`;

@@ -176,8 +176,15 @@ describe("a machine with another address", () => {
 
   it("is refused while its kubelet runs, with a way to join again", () => {
     const message =
-      "w1 is a member with another address than in the stack file\n  fix: if it is a worker";
+      "w1 is a member with another address than in the stack file\n  fix: set `address` back, or follow kubeadm-ha/docs/operate/addresses.md";
     expectRefused(check(cp(1) + cp(2) + cp(3) + moved), message);
+  });
+
+  it("loses its Node, so that it joins again, but is not said to lose its volumes", () => {
+    cluster.setRecord("unconfirmed", "w1");
+    cluster.applications.addVolume("data", "w1");
+    expect(check(cp(1) + cp(2) + cp(3) + moved)).toEqual(checked);
+    expect(cluster.nodes()).toEqual(["cp1", "cp2", "cp3"]);
   });
 
   it("is refused if its generation was raised: it is another machine, and the old one runs", () => {

@@ -106,8 +106,11 @@ it("refuses another endpoint for a member, whose API server has no certificate f
     "/etc/kubernetes/manifests/etcd.yaml",
     "    - --initial-advertise-peer-urls=https://192.168.1.21:2380\n",
   );
+  // The procedure for another address deletes kubelet.conf.
+  expect(host.preflight().code).toBe(0);
+  host.write("/etc/kubernetes/kubelet.conf", "");
   expect(host.findings({ ENDPOINT: "192.168.1.7:6443" })).toEqual([
-    "has the address 192.168.1.21 in etcd, which cannot change to 127.0.0.1; set it back, or reinstall this machine",
+    "has the address 192.168.1.21 in etcd, and 127.0.0.1 in the stack file; set `address` back, or follow kubeadm-ha/docs/operate/addresses.md, which keeps etcd's data and the snapshots",
   ]);
 });
 

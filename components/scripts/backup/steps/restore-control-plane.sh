@@ -38,6 +38,8 @@ restore_control_plane() {
     end_all_user_pods
     reset_kubeadm
     end_work "$KUBEADM_RUNS"
+  elif [[ -f $JOINED_FILE && ! -e /etc/kubernetes/kubelet.conf ]]; then
+    reset_former_member
   fi
   if [[ $ETCD_TOPOLOGY == stacked ]]; then
     note "restoring etcd"
@@ -65,6 +67,18 @@ restore_control_plane() {
   accept_replaced_machines
 }
 
+# reset_former_member: a member without kubelet.conf is set up like a new machine. That gives it manifests and certificates for another
+# address (docs/operate/addresses.md). The reset empties etcd's directory, so the data are put aside first.
+reset_former_member() {
+  note "this host has no kubelet.conf: setting it up again"
+  if [[ $ETCD_TOPOLOGY == stacked ]]; then
+    stop_stacked_etcd
+    put_data_aside
+  fi
+  end_all_user_pods
+  reset_kubeadm
+}
+
 start_control_plane() {
   # They may serve the endpoint.
   install_user_pods
@@ -72,7 +86,7 @@ start_control_plane() {
     start_static_pods etcd kube-apiserver
     return
   fi
-  # This is a new machine. Everything that kubeadm would create in the cluster is already in etcd's data.
+  # This machine is new, or was reset. Everything that kubeadm would create in the cluster is already in etcd's data.
   install_pki
   write_if_changed "$STATE/kubeadm-init.yaml" 0600 "$KUBEADM_CONFIG"
   write_patches "$PATCHES"

@@ -37,7 +37,10 @@ main() {
   elif [[ -n $ETCD_ENDPOINTS ]]; then
     check_existing_etcd "$recorded" "$replaced"$'\n'"$(pick member name <<<"$removed")"
   fi
-  [[ -z $replaced$superseded ]] || check_volumes "$replaced"$'\n'"$superseded" "$replaced"$'\n'"$superseded"
+  # A machine that only has another address keeps its disks.
+  local lost=$superseded
+  for name in $replaced; do is_same_machine "$name" "$recorded" || lost+=$'\n'$name; done
+  [[ -z $lost ]] || check_volumes "$lost" "$lost"
   for name in $replaced $superseded; do remove_old_machine "$name" "$recorded"; done
   if [[ $ETCD_TOPOLOGY == stacked ]]; then remove_dead_members "$(except member name "$superseded" <<<"$removed")"; fi
   # The upgrade is checked only now, so that machines that this run replaces or removes are no obstacles. MEMBERS is not set in front of the
@@ -164,7 +167,7 @@ refuse_running_machine() {
     [[ -n $(pick member name name="$1" <<<"$MEMBERS") ]] ||
       die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
     ! is_same_machine "$1" "$2" || die "$1 is a member with another address than in the stack file" \
-      "if it is a worker: set \`gone: true\` in its entry, run \`pulumi up\`, remove \`gone\` from the entry, and run \`pulumi up\` again; if it is a control plane: set \`address\` back, or reinstall the machine"
+      "set \`address\` back, or follow kubeadm-ha/docs/operate/addresses.md, which keeps the machine's data"
     die "the old machine of $1 still runs, and the stack file now has another one under this name" \
       "switch the old machine off, then $RUN_AGAIN; $IF_SAME_MACHINE"
   fi
