@@ -40,8 +40,9 @@ const kinds: readonly {
     sign: /host key mismatch|key mismatch/,
     what: ({ called }) => `${called} has another SSH host key than the known one`,
     remedy: ({ login, bastion }) =>
-      `check that it is the right machine. If it was reinstalled, compare \`${keyScan(login, bastion)}\` with its console, ` +
-      "append that key to known_hosts (or set hostKey; with ssh.trustOnFirstUse, increase the host's generation), and",
+      `check that it is the right machine: compare \`${keyScan(login, bastion)}\` with its console ` +
+      '(kubeadm-ha/docs/configure/ssh.md, "A host key has changed"). Then set hostKey, or append that key to known_hosts ' +
+      "(a reinstalled machine with ssh.trustOnFirstUse needs a higher generation instead), and",
   },
   {
     sign: /unable to authenticate/,
