@@ -1,9 +1,10 @@
 import { conversions } from "../e2e/support/manual/conversions";
+import { procedures } from "../e2e/support/manual/procedures";
 import { partsOf } from "../e2e/support/manual/section";
 import { tasks } from "../e2e/support/manual/tasks";
 import { commandsBelow } from "../e2e/support/runbooks/manual";
 
-it.each([...Object.entries(tasks), ...Object.entries(conversions)])(
+it.each([...Object.entries(tasks), ...Object.entries(conversions), ...Object.entries(procedures)])(
   "the manual has what scenarios need for the task %s",
   (_, read) => {
     expect(read).not.toThrow();

@@ -21,7 +21,7 @@ export const subjects: readonly Subject[] = [
     groups: ["ubuntu"],
     tested:
       "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12",
-    untested: "Ubuntu itself",
+    untested: "Ubuntu itself; a real [release upgrade](../operate/os-upgrades.md)",
   },
   {
     subject: "The features together",
@@ -73,7 +73,13 @@ export const subjects: readonly Subject[] = [
     groups: ["three", "endpoint", "one-to-three"],
     tested: "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP",
     untested:
-      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer, or in the run of a restore",
+      "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer",
+  },
+  {
+    subject: "[Power outages](../repair/power.md), and [other addresses](../operate/addresses.md)",
+    groups: ["procedures"],
+    untested:
+      "a move to another subnet with several control plane nodes, external etcd, a virtual IP or Cilium; another address for a single node",
   },
   {
     subject: "[Static pods](../configure/static-pods.md)",

@@ -16,6 +16,17 @@ const kubectl = `kubectl() {
     'kubectl --kubeconfig "$folder/config" --cache-dir "$folder"' "\${@@Q}" <"$file"
 }`;
 
+/** A shell function `ssh`: the user's way to log in, which leads to the suite's hosts and to no other. */
+export function sshFunction({ lab }: Suite): string {
+  const stack = readStack(lab);
+  const cases = stack.hosts.map((host) => {
+    const args = sshArguments(stack, host).map(shellQuote).join(" ");
+    return `${host.name} | ${stack.user}@${host.address}) command ssh ${args} -- "\${@:2}" ;;`;
+  });
+  const other = `*) echo "the scenario has no host $1" >&2; return 255 ;;`;
+  return ["ssh() { case $1 in", ...cases, other, "esac; }"].join("\n");
+}
+
 /** A user who follows the manual in a project's folder, for the cluster of a suite. */
 export class Reader {
   /** The name of the stack file in the project. */
@@ -38,7 +49,11 @@ export class Reader {
 
   /** Runs commands of the manual in one shell, up to the first that fails, and confirms what Pulumi asks. Accepts any exit status. */
   attempt(...commands: readonly string[]): Promise<Result> {
-    const script = [this.ssh(), kubectl, ...commands.map((command) => this.own(command))];
+    const script = [
+      sshFunction(this.suite),
+      kubectl,
+      ...commands.map((command) => this.own(command)),
+    ];
     return this.project.attempt("bash", ["-euo", "pipefail", "-c", script.join("\n")], {
       // After a failed installation, npx must not look for the package in a registry.
       env: { PULUMI_SKIP_CONFIRMATIONS: "true", npm_config_yes: "false", ...this.env },
@@ -91,16 +106,5 @@ export class Reader {
     const file = parseDocument(text);
     change(file);
     this.project.write(this.stackFile, file.toString({ lineWidth: 0 }));
-  }
-
-  /** The user's way to log in, which leads to the suite's hosts and to no other. */
-  private ssh(): string {
-    const stack = readStack(this.suite.lab);
-    const cases = stack.hosts.map((host) => {
-      const args = sshArguments(stack, host).map(shellQuote).join(" ");
-      return `${host.name} | ${stack.user}@${host.address}) command ssh ${args} -- "\${@:2}" ;;`;
-    });
-    const other = `*) echo "the scenario has no host $1" >&2; return 255 ;;`;
-    return ["ssh() { case $1 in", ...cases, other, "esac; }"].join("\n");
   }
 }

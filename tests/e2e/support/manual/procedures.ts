@@ -1,0 +1,50 @@
+import { task } from "./tasks";
+
+const up = /^pulumi up$/;
+const status = /kubeadm-ha status\b/;
+const backup = /kubeadm-ha backup$/;
+const pods = /^kubectl get pods /;
+const planned = /^from scratch, /;
+
+/** The procedures that the scenario `manual/procedures` follows. tests/docs/tasks.test.ts reads each of them without a cluster. */
+export const procedures = {
+  deadNode: task("repair/replacing-hosts.md", "A StatefulSet on a dead node", {
+    commands: { taint: /:NoExecute$/, pods, untaint: /^kubectl taint .*-$/, status },
+  }),
+  powerOutage: task("repair/power.md", "After a power outage", { commands: { status, pods } }),
+  shutdown: task("repair/power.md", "Shut down and start the whole cluster", {
+    commands: {
+      before: status,
+      backup,
+      workers: / w1 .*poweroff/,
+      others: / cp1 .*poweroff/,
+      after: status,
+    },
+  }),
+  hostKey: task("configure/ssh.md", "A host key has changed", {
+    commands: { scan: /ssh-keyscan /, print: /^echo /, fingerprint: /ssh-keygen /, up, status },
+    texts: { onConsole: /^ssh-keygen -lf /, planned },
+  }),
+  osUpgrade: task("operate/os-upgrades.md", "Upgrade a host", {
+    commands: {
+      before: status,
+      drain: /^kubectl drain /,
+      drift: /kubeadm-ha drift /,
+      uncordon: /^kubectl uncordon /,
+      after: status,
+    },
+  }),
+  subnet: task("operate/addresses.md", "Move all hosts to another subnet", {
+    commands: {
+      before: backup,
+      release: /kubelet\.conf/,
+      move: up,
+      finish: up,
+      after: backup,
+      status,
+    },
+    // The scenario's kubectl runs on a control plane node.
+    notRun: [/^kubectl config /],
+    texts: { settings: /^config:\n/, planned },
+  }),
+} as const;
