@@ -45,23 +45,21 @@ pod_log() {
   [[ -z $newest ]] || tail -n 5000 "${newest#* }" | sed -E 's/^[^ ]+ std(out|err) [FP] //'
 }
 
-# How programs say why they end, the most telling kind first. The last pattern has systemd's words for a program that cannot say anything.
-LAST_WORDS=(
-  '^panic: |^fatal error: |^unexpected fault address|"level":"(panic|fatal)"|level=fatal|^F[0-9]{4} |command failed|^(Error|containerd): |^exec .*: '
-  '\[(ALERT|emerg)\] .*(parsing|rror|annot|failed|unknown)|Failed to start (ContainerManager|cAdvisor)|failed to load plugin.*cri'
-  '^E[0-9]{4} |"level":"error"|level=error'
-  'Failed (at step|to (execute|locate|spawn))|Main process exited|Dependency failed'
-)
+# How programs say why they end. A stack trace of any length may follow.
+LAST_WORDS='^panic: |^fatal error: |^unexpected fault address|"level":"(panic|fatal)"|level=fatal|^F[0-9]{4} |command failed|^(Error|containerd): '
+LAST_WORDS+='|^exec .*: |\[ALERT\] .*(parsing|annot|failed)|\[emerg\] |Failed to start (ContainerManager|cAdvisor)|failed to load plugin.*cri'
+# Other errors only count at the end of a log, because a part that works has some too.
+OTHER_ERRORS='^E[0-9]{4} |"level":"error"|level=error'
+# What systemd says of a program that cannot say anything.
+SYSTEMD_ERRORS='Failed (at step|to (execute|locate|spawn))|Main process exited'
 
 # last_error < LOG: prints the line that best says why a part has failed, or nothing. Of etcd's lines in JSON it keeps the words.
 last_error() {
-  local log pattern line
+  local log end
   log=$(cat)
-  for pattern in "${LAST_WORDS[@]}"; do
-    line=$(grep -aE "$pattern" <<<"$log" | tail -n 1) || continue
-    sed -E 's/^\{"level":.*"caller":"[^"]*",//; s/,"stacktrace":.*//' <<<"$line"
-    return
-  done
+  end=$(tail -n 40 <<<"$log")
+  { grep -aE "$LAST_WORDS" <<<"$log" || grep -aE "$OTHER_ERRORS" <<<"$end" || grep -aE "$SYSTEMD_ERRORS" <<<"$end" || true; } |
+    tail -n 1 | sed -E 's/^\{"level":.*"caller":"[^"]*",//; s/,"stacktrace":.*//'
 }
 
 # service_finding SERVICE PROBLEM: reports a service that does not work. The problem is for one that runs all the same.

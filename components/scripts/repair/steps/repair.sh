@@ -55,10 +55,16 @@ restart_part() {
         serves "$ADDRESS" || restart_service etcd
       elif ! works "$1"; then
         # A new kubelet starts a container at once, and does not wait for minutes after its crashes.
-        without_kubelet end_containers "$1"
+        without_kubelet end_static_pod "$1"
       fi
       ;;
   esac
+}
+
+# end_static_pod NAME: an API server without its etcd member accepts requests and never answers, which delays a new kubelet by minutes.
+end_static_pod() {
+  [[ $1 != etcd ]] || end_containers kube-apiserver
+  end_containers "$1"
 }
 
 # restart_service NAME: etcd's service is only ready once etcd has quorum, so nothing waits for it.
