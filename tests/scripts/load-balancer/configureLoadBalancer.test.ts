@@ -248,6 +248,16 @@ describe("with a virtual IP", () => {
     ]);
   });
 
+  it("lets keepalived wait for the host's address, without which it would stay in FAULT", () => {
+    configureWithIp("192.0.2.12");
+    const unit = machine.read("/etc/systemd/system/keepalived.service.d/kubeadm-ha.conf") ?? "";
+    const [, wait = ""] = /^ExecStartPre=(\/bin\/sh .*)$/m.exec(unit) ?? [];
+    machine.delete("/stubs/ip");
+    machine.stub("sleep", "ip link set lo up; ip address add 192.0.2.11/24 dev lo");
+    expect(machine.run(["bash", "-c", wait], "")).toEqual(succeeded);
+    expect(machine.calls("sleep")).toHaveLength(1);
+  });
+
   it.each([
     ["its peers", ["192.0.2.12", "192.0.2.13"], "192.0.2.12,192.0.2.13"],
     ["nobody without peers", [], "127.0.0.1"],

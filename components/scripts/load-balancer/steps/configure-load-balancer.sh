@@ -161,7 +161,9 @@ configure_virtual_ip() {
   check_keepalived "$KEEPALIVED.new"
   contains "$KEEPALIVED" "$config" || need_reload keepalived
   activate "$KEEPALIVED"
+  # Before 2.3.3, a keepalived that starts before its unicast_src_ip exists stays in FAULT. network-online.target may come earlier than that.
   restart_always keepalived "ExecStartPre=/usr/sbin/nft -f $VRRP_RULES" \
+    "ExecStartPre=/bin/sh -c 'until ip -4 -oneline address show up to $ADDRESS | grep -q .; do sleep 0.5; done'" \
     "ExecStopPost=-/usr/sbin/nft delete table ip kubeadm-ha-vrrp"
   enable keepalived
   if systemctl is-active -q keepalived; then
