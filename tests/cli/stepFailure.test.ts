@@ -24,3 +24,19 @@ it("a message keeps what another program has printed before the step", () => {
   const said = "sudo: unable to resolve host\ncp1: probe: no DNS\n  fix: look at CoreDNS";
   expect(failing(1, said).message).toBe(said);
 });
+
+it("a changed host key is a sentence with the server, its fingerprint and the fix", () => {
+  const warning = `@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@
+@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @
+@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@
+The fingerprint for the ED25519 key sent by the remote host is
+SHA256:4Xb+q/Z0.
+Host key for [10.0.0.5]:2222 has changed and you have requested strict checking.
+Host key verification failed.`;
+  expect(failing(255, warning)).toMatchObject({
+    code: "unreachable",
+    problem:
+      "cannot connect by SSH: [10.0.0.5]:2222 shows another host key (SHA256:4Xb+q/Z0) than the one that the stack knows",
+    fix: expect.stringContaining("`hostKey`") as string,
+  });
+});

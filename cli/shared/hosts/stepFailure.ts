@@ -17,6 +17,7 @@ export function stackStepFailure(
   const said = reasonIn(step, result);
   if (result.code === 255) {
     if (isLate && result.stdout !== "") return new Failure(said, { host, code: "slow" });
+    if (said.includes("Host key verification failed")) return changedHostKey(host, said);
     const code = isLate ? "silent" : "unreachable";
     return new Failure(`cannot connect by SSH: ${said}`, { host, code });
   }
@@ -42,6 +43,23 @@ export function stepFailure(host: string, step: string, result: SshResult): Fail
     code: isOfSudo ? "sudo-refused" : undefined,
     printed: ownOutput(result.stdout),
   });
+}
+
+/** ssh's warning begins with a frame of `@`, and names a temporary file. It may be about the jump host, so its name of the server is kept. */
+function changedHostKey(host: string, said: string): Failure {
+  const [, server = "the host"] = /Host key for ([!-~]+) has changed/.exec(said) ?? [];
+  const [fingerprint] = /SHA256:[\w+/]+/.exec(said) ?? [];
+  const shown = fingerprint === undefined ? "" : ` (${fingerprint})`;
+  return new Failure(
+    `cannot connect by SSH: ${server} shows another host key${shown} than the one that the stack knows`,
+    {
+      host,
+      code: "unreachable",
+      fix:
+        "compare that fingerprint with `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the machine's console. If they are the same, " +
+        "trust the new key, in `hostKey` or in known_hosts (kubeadm-ha/docs/configure/ssh.md#a-host-key-has-changed)",
+    },
+  );
 }
 
 function reasonIn(step: string, { code, stderr }: SshResult): string {
