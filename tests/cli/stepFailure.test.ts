@@ -37,6 +37,6 @@ Host key verification failed.`;
     code: "unreachable",
     problem:
       "cannot connect by SSH: [10.0.0.5]:2222 shows another host key (SHA256:4Xb+q/Z0) than the one that the stack knows",
-    fix: expect.stringContaining("`hostKey`") as string,
+    fix: expect.stringContaining("`ssh.hostKey`") as string,
   });
 });

@@ -125,6 +125,12 @@ export class ObservedCluster {
     return this;
   }
 
+  /** Lets the login to a host fail. */
+  fail(name: string, failure: Failure): this {
+    this.answers.set(name, failure);
+    return this;
+  }
+
   /** Lets readings of a host reach their time limit. */
   slow(name: string, ...slow: readonly (keyof HostFacts)[]): this {
     return this.change(name, { ...Object.fromEntries(slow.map((key) => [key, undefined])), slow });

@@ -123,6 +123,7 @@ const healthy: Series = {
   [pod("ready", "kube-dns", "w1")]: constant(1),
   [pod("ready", "kube-dns", "w2")]: constant(0),
   [pod("restarts_total", "kube-scheduler", "cp3")]: constant(40),
+  [found("EtcdAlarm")]: constant(0),
   [found("ContainerdDropInConflict")]: constant(0),
   [found("StaticPodDuplicate")]: constant(0),
   [found("LastRunFailed")]: constant(0),
@@ -160,6 +161,8 @@ const healthy: Series = {
   ),
   [onHost("node_filesystem_avail_bytes")]: constant(50),
   [onHost("node_filesystem_size_bytes")]: constant(100),
+  [onHost("node_filesystem_files_free")]: constant(50),
+  [onHost("node_filesystem_files")]: constant(100),
   [onHost("node_filesystem_readonly")]: constant(0),
   [onHost("node_timex_sync_status")]: constant(1),
   [onHost("node_timex_offset_seconds")]: constant(0.001),
@@ -187,6 +190,7 @@ const faults: Readonly<Record<string, Series>> = {
     'etcd_server_has_leader{host="etcd1",job="kube-etcd"}': "_",
   },
   EtcdSpaceLow: ofMembers("etcd_mvcc_db_total_size_in_bytes", constant(900)),
+  EtcdAlarm: { [found("EtcdAlarm")]: constant(1) },
   ControllerManagerMissing: { [leader("kube-controller-manager", "cp2")]: "_" },
   SchedulerMissing: { [leader("kube-scheduler", "cp2")]: constant(0) },
   KubeletRestarting: {
@@ -214,6 +218,8 @@ const faults: Readonly<Record<string, Series>> = {
   ApiServiceUnavailable: { [apiService("cp2")]: constant(1) },
   ContainerdDropInConflict: { [found("ContainerdDropInConflict")]: constant(1) },
   StaticPodDuplicate: { [found("StaticPodDuplicate")]: constant(1) },
+  DiskSpaceLow: { [onHost("node_filesystem_avail_bytes")]: constant(9) },
+  ClockWrong: { [onHost("node_timex_sync_status")]: constant(0) },
   CertificateExpiresSoon: {
     [onHost("kubeadm_ha_certificate_expiry_timestamp_seconds")]: constant(20 * 24 * hour),
   },
@@ -228,8 +234,6 @@ const faults: Readonly<Record<string, Series>> = {
   ApiSlow: { [latency("1")]: rising(90) },
   EtcdDiskSlow: { [fsync("0.256")]: rising(90) },
   EtcdLeaderUnstable: ofMembers("etcd_server_leader_changes_seen_total", rising(1)),
-  DiskSpaceLow: { [onHost("node_filesystem_avail_bytes")]: constant(9) },
-  ClockWrong: { [onHost("node_timex_sync_status")]: constant(0) },
   MetricsOutdated: { [ownMetrics("cp1")]: constant(0), [ownMetrics("etcd1")]: "_" },
 };
 
@@ -275,6 +279,16 @@ describe("alerts", () => {
   it("KubeletUnreachable fires if an API server's requests to kubelets fail", () => {
     const logs = 'apiserver_request_total{job="apiserver",host="cp1",subresource="log",code="500"}';
     expectAlerts({ ...healthy, [logs]: rising(1) }, ["KubeletUnreachable"]);
+  });
+
+  it("DiskSpaceLow fires for inodes", () =>
+    expectAlerts({ ...healthy, [onHost("node_filesystem_files_free")]: constant(9) }, [
+      "DiskSpaceLow",
+    ]));
+
+  it("BackupTooOld is not silenced by a date in the future", () => {
+    const future = { 'kubeadm_ha_newest_backup_timestamp_seconds{host="cp2"}': constant(9e9) };
+    expectAlerts({ ...healthy, ...faults["BackupTooOld"], ...future }, ["BackupTooOld"]);
   });
 
   it("KubeletRestarting does not fire for deliberate restarts, which set systemd's count to 0", () =>

@@ -1,7 +1,7 @@
 import { haproxyBackend } from "../../../components/render/loadBalancer/haproxy";
 import { managedLoadBalancerOf } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { jobs, seriesOf } from "./jobs";
+import { backupAgeOf, jobs, seriesOf } from "./jobs";
 
 /** A panel of the dashboard: one query over time. */
 interface Panel {
@@ -127,7 +127,7 @@ function panelsOf(spec: NamedSpec): readonly Panel[] {
       ? [
           {
             title: "Age of etcd's newest backup",
-            expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")})`,
+            expr: backupAgeOf(spec),
             legend: "age",
             unit: "s",
           },

@@ -5,9 +5,9 @@ import {
   managedLoadBalancerOf,
 } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
-import { oldBackupOf, soonOf } from "../status/limits";
+import { lowDisk, oldBackupOf, soonOf } from "../status/limits";
 import { problemMetric } from "../status/metrics";
-import { seriesOf, type SeriesOf } from "./jobs";
+import { backupAgeOf, seriesOf, type SeriesOf } from "./jobs";
 import { host, namePattern, ofHosts, type Rule, type Rules } from "./rule";
 
 /** About hosts, load balancers, certificates, backups, and what only `kubeadm-ha status` knows. */
@@ -16,6 +16,8 @@ export function hostRules(spec: NamedSpec): Rules {
   const balancer = managedLoadBalancerOf(spec);
   const written = series("node_textfile_mtime_seconds", ofHosts);
   const writers = namePattern([...etcdHostsOf(spec), ...spec.controlPlanes]);
+  const isLow = (free: string, all: string): string =>
+    `${series(`node_filesystem_${free}`, 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series(`node_filesystem_${all}`)} < ${lowDisk.share}`;
   return {
     HostUnreachable: {
       expr: `${series("up", ofHosts)} == 0`,
@@ -56,12 +58,20 @@ export function hostRules(spec: NamedSpec): Rules {
     ...(spec.backup.enabled &&
       spec.etcd.topology !== "existing" && {
         BackupTooOld: {
-          expr: `time() - max(${series("kubeadm_ha_newest_backup_timestamp_seconds")}) >= ${oldBackupOf(spec) / 1000}`,
+          expr: `${backupAgeOf(spec)} >= ${oldBackupOf(spec) / 1000}`,
           for: "15m",
           severity: "warning",
           summary: "etcd has no new backup",
         },
       }),
+    ...(spec.etcd.topology !== "existing" && {
+      EtcdAlarm: {
+        expr: `${series(problemMetric, 'problem="EtcdAlarm"')} == 1`,
+        for: "1m",
+        severity: "critical",
+        summary: "etcd has raised an alarm, such as CORRUPT",
+      },
+    }),
     ContainerdDropInConflict: {
       expr: `${series(problemMetric, 'problem="ContainerdDropInConflict"')} == 1`,
       for: "15m",
@@ -93,10 +103,10 @@ export function hostRules(spec: NamedSpec): Rules {
       summary: "`kubeadm-ha status` cannot read a part of the cluster",
     },
     DiskSpaceLow: {
-      expr: `${series("node_filesystem_avail_bytes", 'fstype!~"tmpfs|overlay|squashfs|ramfs|iso9660"', ofHosts)} / ${series("node_filesystem_size_bytes")} < 0.1 and ${series("node_filesystem_readonly")} == 0`,
+      expr: `(${isLow("avail_bytes", "size_bytes")} or ${isLow("files_free", "files")}) and ${series("node_filesystem_readonly")} == 0`,
       for: "15m",
       severity: "warning",
-      summary: `${host}: {{ $labels.mountpoint }} has {{ $value | humanizePercentage }} of its space left`,
+      summary: `${host}: {{ $labels.mountpoint }} has {{ $value | humanizePercentage }} of its space or inodes left`,
     },
     ClockWrong: {
       expr: `${series("node_timex_sync_status", ofHosts)} == 0 or abs(${series("node_timex_offset_seconds", ofHosts)}) > 0.1`,

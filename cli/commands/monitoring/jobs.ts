@@ -10,6 +10,7 @@ import {
   nodesOf,
 } from "../../../config/facts/topology";
 import type { HostAddress, NamedSpec } from "../../../config/schema/spec";
+import { dateTolerance } from "../status/limits";
 import { isEnabled } from "../status/expected";
 
 /** The files with which Prometheus logs in to Kubernetes' components, beside its configuration. */
@@ -130,4 +131,10 @@ const selfSigned = { insecure_skip_verify: true };
 function secured(verification: typeof issuedByCa | typeof selfSigned, job: ScrapeJob): ScrapeJob {
   const { clientCertificate: cert_file, clientKey: key_file } = accessFiles;
   return { ...job, scheme: "https", tls_config: { ...verification, cert_file, key_file } };
+}
+
+/** The age of etcd's newest backup in seconds. A date in the future, which a host with a wrong clock reports, counts as no backup. */
+export function backupAgeOf(spec: NamedSpec): string {
+  const newest = seriesOf(spec)("kubeadm_ha_newest_backup_timestamp_seconds");
+  return `time() - (max(${newest} <= time() + ${dateTolerance / 1000}) or max(${newest}) * 0)`;
 }

@@ -135,7 +135,7 @@ export function clusterOf(spec: Spec, answers: Answers): Cluster {
   return {
     loadBalancers: loadBalancerHostsOf(spec).map((host) => {
       const { loadBalancer: seen } = factsOf(answers, host.name);
-      const works = seen?.answers && (seen.keepalived || !needsKeepalived);
+      const works = seen?.answers && ((seen.keepalived && !seen.fault) || !needsKeepalived);
       const hasVirtualIp = seen?.virtualIp === true;
       return { ...part(host, works, isSlow(host.name, "loadBalancer")), hasVirtualIp };
     }),

@@ -17,6 +17,7 @@ export const clusterProblems = {
   EtcdNoMajority: "etcd has no leader, because a majority of its members does not work.",
   EtcdMemberDown: "An etcd member does not work. The others are still a majority.",
   EtcdSpaceLow: "etcd's database has almost reached its quota, or has reached it.",
+  EtcdAlarm: "etcd has raised an alarm other than NOSPACE, such as CORRUPT.",
   ControllerManagerMissing: "No controller manager is the leader.",
   SchedulerMissing: "No scheduler is the leader.",
   KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
@@ -34,8 +35,11 @@ export const clusterProblems = {
     "A drop-in of containerd cannot be read, or undoes a setting of the stack.",
   StaticPodDuplicate:
     "A static pod has a second manifest, which the kubelet may run in place of the stack's.",
+  DiskSpaceLow: "A file system has less than 10 % of its space or of its inodes left.",
+  ClockWrong:
+    "A host's clock is wrong or not synchronized, or a certificate or a backup has a date in the future.",
   CertificateExpiresSoon:
-    "A certificate on a control plane or etcd host expires within 21 days, or a kubelet gets no new one.",
+    "A certificate expires within 21 days, a kubelet gets no new one, or a component still runs with its old one.",
   BackupTooOld: "etcd has no backup, or the newest one is older than three intervals.",
   LastRunFailed:
     "The last run of Pulumi has failed, so the cluster may differ from its stack file.",
@@ -50,8 +54,6 @@ export const lastingProblems = {
   ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
   EtcdDiskSlow: "An etcd member waits for its disk.",
   EtcdLeaderUnstable: "etcd elects a new leader again and again.",
-  DiskSpaceLow: "A file system has less than 10 % of its space left.",
-  ClockWrong: "A host's clock is not synchronized.",
   MetricsOutdated: "A host does not update its metrics about certificates and backups.",
   MaintenanceDue: "Updates, restarts of services or a reboot have waited for three days.",
 } as const;

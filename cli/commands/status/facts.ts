@@ -12,6 +12,8 @@ export interface HostFacts {
     readonly answers: boolean;
     /** Whether keepalived runs. */
     readonly keepalived: boolean;
+    /** Only there if keepalived runs on a standby, and its last message about its state says FAULT. */
+    readonly fault?: true;
     readonly virtualIp: boolean;
     /** The API servers that HAProxy sees down; `null` if it does not say. */
     readonly down: readonly string[] | null;
@@ -50,6 +52,8 @@ export interface HostFacts {
   /** Only there if the host was asked for it. */
   readonly keyReplacement?: KeyReplacementFacts;
   readonly etcd?: {
+    /** The member's id as a decimal number, which is how alarms name it. */
+    readonly id?: string;
     readonly version: string;
     readonly role: "leader" | "follower" | "learner" | "leaderless";
     readonly bytes: number;
@@ -58,16 +62,47 @@ export interface HostFacts {
     /** Alarms, for example. */
     readonly errors: readonly string[];
   };
-  /** The time of etcd's newest backup, in seconds since 1970; `null` if there is none. */
+  /** The time of etcd's newest backup that is not in this host's future, in seconds since 1970; `null` if there is none. */
   readonly newestBackup?: number | null;
-  /** When the first of the host's certificates expires, in seconds since 1970. */
+  /** By host: the time of its last backup, in seconds since 1970. */
+  readonly lastBackups?: Readonly<Record<string, number>>;
+  /** When the last of the host's certificates has become valid, or will, in seconds since 1970. The kubelet's does not count. */
+  readonly certificatesBegin?: number;
+  /** When the first of these certificates expires. */
   readonly certificatesExpire?: number;
+  /** The validity of the kubelet's client certificate, in seconds since 1970. */
+  readonly kubeletCertificate?: { readonly begins: number; readonly expires: number };
+  /** The static pods that started before their certificates were renewed. Only there if there are any. */
+  readonly staleComponents?: readonly string[];
+  /** The file systems that etcd, containerd and the kubelet use. */
+  readonly disks?: readonly DiskFacts[];
+  /** The host's clock, in seconds since 1970. */
+  readonly time?: number;
+  /** The host does not print this. It follows from `time`, and from when the host was asked. */
+  readonly clockOffset?: ClockOffset;
   /** Only there if the host was asked for it. */
   readonly waiting?: WaitingFacts;
   /** What is wrong with a node's drop-ins for containerd. It comes with `waiting`, for which workers are asked too. */
   readonly dropInProblem?: string;
   /** Further files that define one of the stack's static pods, with paths that are quoted for the shell. Only there if there are any. */
   readonly secondManifests?: readonly { readonly pod: string; readonly file: string }[];
+}
+
+/** A file system. */
+export interface DiskFacts {
+  /** Its mount point. */
+  readonly mount: string;
+  readonly usedKib: number;
+  readonly freeKib: number;
+  /** 0 if the file system has no limit. */
+  readonly inodes: number;
+  readonly freeInodes: number;
+}
+
+/** By how many milliseconds a host's clock is ahead of this machine's. A login takes time, so only the bounds are known. */
+export interface ClockOffset {
+  readonly least: number;
+  readonly most: number;
 }
 
 /** What the cluster has recorded of its last replacement of keys. */

@@ -95,13 +95,18 @@ export async function observePart(
   return answer instanceof Failure ? {} : answer;
 }
 
-function askHost(
+async function askHost(
   hosts: Pick<StackHosts, "run">,
   name: string,
   values: Values<"observe">,
   timeLimit: AbortSignal,
 ): Promise<HostFacts | Failure> {
-  return hosts.run(name, "observe", values, timeLimit).then(factsIn, asFailure);
+  const asked = Date.now();
+  const answer = await hosts.run(name, "observe", values, timeLimit).then(factsIn, asFailure);
+  if (answer instanceof Failure || answer.time === undefined) return answer;
+  // The host has read its clock at some moment between the question and the answer, and has cut off the fraction of the second.
+  const time = answer.time * 1000;
+  return { ...answer, clockOffset: { least: time - Date.now(), most: time + 1000 - asked } };
 }
 
 /** The values for each host that is not in maintenance, with everything that it has. */

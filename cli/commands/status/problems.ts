@@ -1,11 +1,15 @@
 import { endpointText, majorityOf, managedLoadBalancerOf } from "../../../config/facts/topology";
-import { Failure } from "../../../config/failure";
+import { Failure, failureText } from "../../../config/failure";
 import { duration } from "../../shared/terminal/duration";
+import { oldBackups } from "./backupProblems";
+import { certificateProblems } from "./certificateProblems";
+import { clockProblems } from "./clockProblems";
 import { factsOf, isApiDown, isSlowHost, isUp, namesOf, type Cluster, type Part } from "./cluster";
 import { clusterProblems, runbookOf, type ClusterProblem } from "./clusterProblems";
-import type { Answers } from "./facts";
-import { kubernetesRules, restartingKubelets, unapprovedKubelets } from "./kubernetesProblems";
-import { fullness, oldBackupOf, soonOf } from "./limits";
+import { diskProblems } from "./diskProblems";
+import { etcdAlarmProblems, etcdAlarmsOf } from "./etcdAlarms";
+import { kubernetesRules, restartingKubelets } from "./kubernetesProblems";
+import { fullness } from "./limits";
 import { podRules } from "./podProblems";
 import type { Seen } from "./seen";
 
@@ -42,17 +46,20 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     [...answers].flatMap(([name, answer]) => {
       if (!(answer instanceof Failure) || isSlowHost(answer)) return [];
       const [reason = ""] = answer.problem.split("\n");
-      const text = `${name}: ${reason}`;
-      return [text + (cluster.etcd.some((one) => one.name === name) ? margin(cluster) : "")];
+      const isMember = cluster.etcd.some((member) => member.name === name);
+      return [failureText(reason + (isMember ? margin(cluster) : ""), answer.fix, name)];
     }),
   LoadBalancerDown: ({ spec, answers, cluster }) =>
-    cluster.loadBalancers
-      .filter(isDown)
-      .map(({ name }) =>
-        factsOf(answers, name).loadBalancer?.answers
-          ? `keepalived does not run on ${name}, which cannot take over the virtual IP`
-          : `${spec.loadBalancer.kind} does not answer on ${name}`,
-      ),
+    cluster.loadBalancers.filter(isDown).map(({ name }) => {
+      const { loadBalancer } = factsOf(answers, name);
+      if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
+      if (!loadBalancer.keepalived)
+        return `keepalived does not run on ${name}, which cannot take over the virtual IP`;
+      return failureText(
+        `keepalived is in the state FAULT on ${name}, which cannot take over the virtual IP`,
+        `run \`kubeadm-ha ssh ${name} sudo systemctl restart keepalived\`; if FAULT returns, \`kubeadm-ha logs ${name} load-balancer\` says why`,
+      );
+    }),
   VirtualIpMissing({ spec, cluster }) {
     const { loadBalancers } = cluster;
     const virtualIp = managedLoadBalancerOf(spec)?.virtualIp;
@@ -117,8 +124,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
     });
   },
   EtcdSpaceLow({ answers, cluster: { etcd } }) {
-    const errors = etcd.flatMap(({ name }) => factsOf(answers, name).etcd?.errors ?? []);
-    if (errors.some((text) => text.includes("NOSPACE")))
+    if (etcdAlarmsOf(answers).some(({ alarm }) => alarm === "NOSPACE"))
       return ["etcd refuses all writes, because it has reached its quota (alarm NOSPACE)"];
     const used = Math.max(
       ...etcd.map(({ bytes = 0, quotaBytes = Infinity }) => bytes / quotaBytes),
@@ -127,6 +133,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       ? [`etcd uses ${Math.round(used * 100)} % of its quota, at which it refuses all writes`]
       : [];
   },
+  EtcdAlarm: etcdAlarmProblems,
   ...kubernetesRules,
   ...podRules,
   NodeNotReady(seen) {
@@ -154,27 +161,10 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
         ({ pod, file }) => `${name}: ${file} is a second manifest of ${pod}`,
       ),
     ),
-  CertificateExpiresSoon(seen) {
-    const { spec, answers, now } = seen;
-    const soon = soonOf(spec);
-    const expiring = [...answers.keys()].flatMap((name) => {
-      const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
-      return left < soon ? [{ name, left }] : [];
-    });
-    if (expiring.length === 0) return unapprovedKubelets(seen);
-    const left = Math.min(...expiring.map((one) => one.left));
-    return [
-      `certificates on ${namesOf(expiring)} ${left > 0 ? `expire in ${duration(left)}` : "have expired"}`,
-      ...unapprovedKubelets(seen),
-    ];
-  },
-  BackupTooOld({ spec, answers, now }) {
-    const newest = newestBackupOf(answers);
-    if (!spec.backup.enabled || newest === undefined) return [];
-    if (newest === null) return ["etcd has no backup"];
-    const age = now.getTime() - newest.getTime();
-    return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
-  },
+  DiskSpaceLow: diskProblems,
+  ClockWrong: clockProblems,
+  CertificateExpiresSoon: certificateProblems,
+  BackupTooOld: oldBackups,
   LastRunFailed({ lastRun, now }) {
     if (lastRun?.failed !== true) return [];
     const ago = duration(Math.max(0, now.getTime() - lastRun.ended.getTime()));
@@ -214,15 +204,6 @@ export function problemsIn(seen: Seen): readonly Problem[] {
   return names.flatMap((name) =>
     rules[name](seen).map((text) => ({ name, text, runbook: runbookOf(name) })),
   );
-}
-
-/** The time of etcd's newest backup: `null` if there is none, `undefined` if no member has answered. */
-export function newestBackupOf(answers: Answers): Date | null | undefined {
-  const times = [...answers.keys()].flatMap((name) => factsOf(answers, name).newestBackup ?? []);
-  if (times.length > 0) return new Date(Math.max(...times) * 1000);
-  return [...answers.keys()].some((name) => factsOf(answers, name).newestBackup === null)
-    ? null
-    : undefined;
 }
 
 /** The API servers that would be ready if an existing etcd served them. Nothing else is known of such an etcd. */

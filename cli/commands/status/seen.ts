@@ -5,7 +5,7 @@ import type { Answers, KubeletCrashes } from "./facts";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
 import type { Readings } from "./readings";
-import type { Waiting } from "./waiting";
+import type { WaitingAnswers } from "./waiting";
 
 /** What problems are found in. */
 export interface Seen {
@@ -20,7 +20,7 @@ export interface Seen {
   /** What could not be read, in words. */
   readonly unchecked: readonly string[];
   readonly probe: Probe | undefined;
-  readonly waiting: Waiting | undefined;
+  readonly waiting: WaitingAnswers | undefined;
   /** Empty until the hosts have been asked. */
   readonly causes: readonly Cause[];
   readonly now: Date;

@@ -2,6 +2,7 @@ import { plain, type Held } from "../../../components/lock/holder";
 import { versionWarnings, type VersionWarning } from "../../../config/checks/versionWarnings";
 import { endpointText } from "../../../config/facts/topology";
 import type { NamedSpec } from "../../../config/schema/spec";
+import { newestBackupOf } from "./backupProblems";
 import { behindOf, type Behind } from "./behind";
 import type { Cause } from "./causes";
 import { clusterOf, factsOf, isApiDown, type Cluster } from "./cluster";
@@ -9,10 +10,10 @@ import type { Answers, KubeletCrashes } from "./facts";
 import { keyReplacementOf, type KeyReplacement } from "./keyReplacement";
 import type { LastRun } from "./lastRun";
 import type { Probe } from "./probe";
-import { newestBackupOf, problemsIn, type Problem } from "./problems";
+import { problemsIn, type Problem } from "./problems";
 import { readingsOf } from "./readings";
 import type { Seen } from "./seen";
-import type { Waiting } from "./waiting";
+import type { Waiting, WaitingAnswers } from "./waiting";
 
 /** What `kubeadm-ha status` shows, and prints with `--json`. */
 export interface Status extends Cluster {
@@ -65,7 +66,7 @@ export interface Known {
   /** Missing if there is none, or if it does not matter. */
   readonly lastRun?: LastRun | "unknown" | undefined;
   readonly probe?: Probe | undefined;
-  readonly waiting?: Waiting | undefined;
+  readonly waiting?: WaitingAnswers | undefined;
   readonly causes?: readonly Cause[] | undefined;
   readonly now: Date;
 }
@@ -111,7 +112,7 @@ export function statusOf(known: Known): Status {
     problems,
     ...(problems.length > 0 && causes.length > 0 && { causes }),
     ...cluster,
-    newestBackup: newestBackupOf(answers)?.toISOString() ?? null,
+    newestBackup: newestBackupOf(answers, now)?.toISOString() ?? null,
     certificatesExpire:
       expire.length === 0 ? null : new Date(Math.min(...expire) * 1000).toISOString(),
     newerPatch: known.newerPatch ?? null,
@@ -119,7 +120,9 @@ export function statusOf(known: Known): Status {
     ...(operation && { operation }),
     unchecked,
     probe: probe ?? null,
-    ...(waiting && { waiting }),
+    ...(waiting && {
+      waiting: { hosts: waiting.hosts, unchecked: waiting.unchecked, skipped: waiting.skipped },
+    }),
     ...(keyReplacement && { keyReplacement }),
     ...(behind.length > 0 && { behind }),
     ...(warnings.length > 0 && { warnings }),

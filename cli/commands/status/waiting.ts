@@ -3,7 +3,7 @@ import { maintainedHostsOf } from "../../shared/hosts/maintainedHosts";
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { factsOf, type Cluster } from "./cluster";
-import type { Answers, WaitingFacts } from "./facts";
+import type { Answers, HostFacts, WaitingFacts } from "./facts";
 import { observePart } from "./observe";
 
 /** What waits for `kubeadm-ha maintenance` on a host. */
@@ -23,6 +23,12 @@ export interface Waiting {
   readonly skipped: readonly string[];
 }
 
+/** What waits, and all else that the hosts have said with it. */
+export interface WaitingAnswers extends Waiting {
+  /** By host. Only here do workers say something about their disks, clocks and certificates. */
+  readonly facts?: ReadonlyMap<string, HostFacts>;
+}
+
 /** How long a host may take, in milliseconds. Its apt gets three seconds. */
 const limit = 6000;
 
@@ -39,7 +45,7 @@ export async function waitingIn(
   hosts: Pick<StackHosts, "run">,
   allWorkers: boolean,
   looked: Answers,
-): Promise<Waiting> {
+): Promise<WaitingAnswers> {
   const all = maintainedHostsOf(spec);
   const workers = all.filter(({ role }) => role === "worker");
   const skipped = allWorkers ? [] : workers.slice(loginsAtOnce);
@@ -64,6 +70,7 @@ export async function waitingIn(
     waiting ? [{ name, ...waiting, ...(dropInProblem !== undefined && { dropInProblem }) }] : [],
   );
   return {
+    facts,
     hosts: answered,
     unchecked: wanted
       .map(({ name }) => name)

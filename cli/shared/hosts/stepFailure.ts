@@ -57,7 +57,7 @@ function changedHostKey(host: string, said: string): Failure {
       code: "unreachable",
       fix:
         "compare that fingerprint with `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the machine's console. If they are the same, " +
-        "trust the new key, in `hostKey` or in known_hosts (kubeadm-ha/docs/configure/ssh.md#a-host-key-has-changed)",
+        "set `ssh.hostKey` in the stack file to the new key (kubeadm-ha/docs/configure/ssh.md#a-host-key-has-changed)",
     },
   );
 }

@@ -35,10 +35,16 @@ snapshot_names() {
   [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf '%f\n' | sort
 }
 
-# newest_backup ADDRESS: prints the time of the newest backup that etcd's members have recorded, in seconds since 1970, and its name. The
-# member at this address also answers without a majority.
-newest_backup() {
-  etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --print-value-only --consistency=s | sort -n | tail -n 1
+# backup_records ADDRESS: prints what etcd has recorded of each member's last backup: the host, the time in seconds since 1970, and the
+# snapshot's name. The member at this address also answers without a majority.
+backup_records() {
+  etcdctl_at "$1" get kubeadm-ha/backup/ --prefix --consistency=s |
+    awk 'sub(/^kubeadm-ha\/backup\//, "") { host = $0; next } host ~ /^[a-z0-9.-]+$/ && $1 ~ /^[1-9][0-9]*$/ { print host, $1, $2 }'
+}
+
+# newest_record < RECORDS: prints the time and the name of the newest backup. A date more than five minutes in the future does not count.
+newest_record() {
+  awk -v limit=$((EPOCHSECONDS + 300)) 'NF && $2 <= limit { print $2, $3 }' | sort -n | tail -n 1
 }
 
 # create_snapshot ADDRESS: takes a snapshot of the etcd member there, and sets SNAPSHOT to its name. Older ones are deleted only after it is

@@ -108,6 +108,31 @@ loopback_certificate_ends() {
     openssl x509 -noout -checkend $(($1 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
+# stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
+# writes config.json when it starts a container, and deletes it when the container has ended.
+stale_components() {
+  local name file started
+  for name in controller-manager scheduler; do
+    file=/etc/kubernetes/$name.conf
+    started=$(grep -lsF -- "\"--kubeconfig=$file\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
+    started=${started%%$'\n'*}
+    if [[ $file -nt $started ]] && was_issued_after "$file" "$(stat -c %Y "$started")"; then echo "kube-$name"; fi
+  done
+}
+
+# was_issued_after KUBECONFIG TIME: fails for a file that was only edited or copied. kubeadm backdates a certificate by five minutes. In
+# 1.30 it takes the start of the CA instead, and the certificate ends after a year. No restart helps against a file from the future.
+was_issued_after() {
+  local begin end
+  read -r begin end < <(validity_of "$1") || return 1
+  (($(stat -c %Y "$1") <= EPOCHSECONDS && (begin + 300 >= $2 || end - 365 * 24 * 3600 >= $2)))
+}
+
+# validity_of FILE: prints when the certificate in this file or kubeconfig begins and ends, in seconds since 1970.
+validity_of() {
+  certificate_in "$1" 2>>"$LOG" | openssl x509 -noout -dates 2>>"$LOG" | cut -d = -f 2 | date -f - +%s | paste -d ' ' - -
+}
+
 # restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, because
 # they only read them when they start. The kubelet starts them again. The names are those that the caller has already restarted.
 restart_with_renewed_certificates() {

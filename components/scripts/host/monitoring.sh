@@ -23,12 +23,3 @@ remove_monitoring() {
   fi
   rm -rf "$OWN_METRICS"
 }
-
-# first_expiry: prints when the first certificate of Kubernetes or etcd on this host expires, in seconds since 1970, or nothing if there
-# is none. kubeadm's kubeconfigs are not read, because their certificates are issued and renewed together with these. One openssl reads
-# all files, because one for each would be too slow for `kubeadm-ha status`.
-first_expiry() {
-  find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + 2>>"$LOG" |
-    openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
-    sed -n 's/^ *Not After : //p' | date -f - +%s | sort -n | head -n 1 || true
-}

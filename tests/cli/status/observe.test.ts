@@ -53,6 +53,18 @@ describe("observe", () => {
     ]);
   });
 
+  it("knows a host's clock only within the time that its answer took", async () => {
+    jest.useFakeTimers({ now: 1_000_000 });
+    const run = (): Promise<string> =>
+      new Promise((resolve) => setTimeout(() => resolve('{"time":1060}\n'), 3000));
+    const answers = observe(specOf(stackFile()), { run });
+    await jest.runAllTimersAsync();
+    jest.useRealTimers();
+    expect((await answers).get("cp1")).toMatchObject({
+      clockOffset: { least: 57_000, most: 61_000 },
+    });
+  });
+
   it.each([
     ["four seconds longer for silent hosts than for the first answer", 1000, 5000],
     ["as long again for silent hosts if the first answer is slow", 6000, 12_000],

@@ -120,3 +120,12 @@ it("a worker's drop-in that undoes a setting of containerd makes the cluster deg
     [{ name: "ContainerdDropInConflict", text: `w2: ${dropInProblem}` }],
   ]);
 });
+
+it("a worker's full disk is a problem, also if apt does not answer there, and its facts stay out of the JSON", async () => {
+  const disks = [{ mount: "/", usedKib: 9000, freeKib: 0, inodes: 0, freeInodes: 0 }];
+  const status = await look({ w2: JSON.stringify({ disks }) });
+  expect(status.problems).toMatchObject([
+    { name: "DiskSpaceLow", text: expect.stringMatching(/^w2: /) as string },
+  ]);
+  expect(Object.keys(status.waiting ?? {})).toEqual(["hosts", "unchecked", "skipped"]);
+});

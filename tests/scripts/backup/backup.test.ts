@@ -275,6 +275,7 @@ describe("check-backups", () => {
     expect(check().stdout).toContain("warning cp1: check-backups: etcd has no backup\t");
     etcd.setRecord("backup/cp1", `${hoursAgo(40)} a.db`);
     etcd.setRecord("backup/cp2", `${hoursAgo(19)} b.db`);
+    etcd.setRecord("backup/cp3", `${hoursAgo(-9600)} future.db`);
     expect(check().stdout).toContain("the newest backup of etcd is 19 hours old: b.db\t");
     etcd.setRecord("backup/cp3", `${hoursAgo(17)} c.db`);
     expect(check()).toEqual({ code: 0, stdout: "", stderr: "" });

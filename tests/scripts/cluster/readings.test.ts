@@ -21,6 +21,7 @@ let machine: VerifiedCluster;
 beforeEach(() => {
   machine = new VerifiedCluster();
   machine.stub("systemctl", "exit 3");
+  machine.stub("df", "exit 1");
   machine.extendStub("curl", lists);
   machine.write("/lists/kubelets", "");
   const data = (text: string): string => Buffer.from(text).toString("base64");
@@ -117,6 +118,7 @@ it("no pods are reported if one of their lists is missing", () => {
     "leases",
     "nodes",
     "podsReached",
+    "time",
     "unavailableApis",
     "unplacedPods",
     "waitingPods",

@@ -137,12 +137,15 @@ describe("the metrics that a host writes", () => {
 
   it("are what `observe` reports: the newest backup and the first certificate that expires", () => {
     etcd.setRecord("backup/cp1", "1700000000 a.db");
-    etcd.setRecord("backup/cp2", "1800000000 b.db");
-    machine.stub("openssl", "echo ' Not After : Mar  1 12:00:00 2027 GMT'");
+    etcd.setRecord("backup/cp2", "1750000000 b.db");
+    etcd.setRecord("backup/cp3", "4000000000 future.db");
+    const dates = ["Not Before: Mar  1 12:00:00 2026 GMT", "Not After : Mar  1 12:00:00 2027 GMT"];
+    const text = `${dates.map((line) => `${" ".repeat(12)}${line}\n`).join("")}        Subject: CN=a`;
+    machine.stub("openssl", `echo '${text}'`);
     machine.write("/etc/kubernetes/pki/apiserver.crt", "");
     expect(write()).toEqual([
       "kubeadm_ha_certificate_expiry_timestamp_seconds 1803902400",
-      "kubeadm_ha_newest_backup_timestamp_seconds 1800000000",
+      "kubeadm_ha_newest_backup_timestamp_seconds 1750000000",
     ]);
     const parameters = { HOST_NAME: "cp1", ADDRESS: "192.168.1.21", PARTS: "etcd" };
     const observed = machine.step(
@@ -151,7 +154,7 @@ describe("the metrics that a host writes", () => {
       "control-plane",
     );
     expect(observed.stdout).toContain('{"certificatesExpire":1803902400}\n');
-    expect(observed.stdout).toContain('{"newestBackup":1800000000}\n');
+    expect(observed.stdout).toContain('{"newestBackup":1750000000}\n');
   });
 
   it("say 0 if etcd has no backup, and nothing about backups if the member does not answer", () => {

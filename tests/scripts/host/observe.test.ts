@@ -1,4 +1,4 @@
-import { certificate } from "../../support/certificate";
+import { certificate, datedCertificate, kubeconfigWith } from "../../support/certificate";
 import { factsIn, type HostFacts } from "../../../cli/commands/status/facts";
 import type { StepParameters } from "../../../components/steps/steps";
 import type { Role } from "../../../config/facts/topology";
@@ -16,14 +16,20 @@ function observe(machine: Sandbox, role: Role, more: Partial<Parameters>): HostF
     role,
   );
   expect([outcome.code, outcome.stderr]).toEqual([0, ""]);
-  return factsIn(outcome.stdout);
+  const { time, ...facts } = factsIn(outcome.stdout);
+  expect(time).toBeCloseTo(Date.now() / 1000, -2);
+  return facts;
 }
+
+/** A time so many days from now, give or take some minutes. */
+const inDays = (days: number): unknown => expect.closeTo(Date.now() / 1000 + days * 86_400, -3);
 
 describe("on a control plane with stacked etcd", () => {
   let machine: VerifiedCluster;
   beforeEach(() => {
     machine = new VerifiedCluster();
     machine.stub("systemctl", "exit 3");
+    machine.stub("df", "exit 1");
     // The Nodes are read through the load balancer. readings.test.ts has the other lists of the API.
     const kubeconfig = "/var/lib/kubeadm-ha/admin.conf";
     machine.write(kubeconfig, "    server: https://balancer:6443\n");
@@ -41,7 +47,8 @@ describe("on a control plane with stacked etcd", () => {
     machine.cluster.addNode("w1", { ready: "Unknown" });
     machine.etcd.setLeader("cp1");
     machine.etcd.setRecord("backup/cp1", "1700000000 a.db");
-    machine.etcd.setRecord("backup/cp2", "1800000000 b.db");
+    machine.etcd.setRecord("backup/cp2", "1750000000 b.db");
+    machine.etcd.setRecord("backup/cp3", "4000000000 c.db");
     const days = { "apiserver.crt": 20, "ca.crt": 3650, "etcd/server.crt": 10 };
     for (const [name, valid] of Object.entries(days)) {
       machine.write(`/etc/kubernetes/pki/${name}`, certificate(valid));
@@ -57,14 +64,17 @@ describe("on a control plane with stacked etcd", () => {
         { name: "cp3", version: "v1.37.2", ready: true, pressure },
         { name: "w1", version: "v1.37.2", ready: false, pressure },
       ],
+      certificatesBegin: inDays(0),
       etcd: {
+        id: expect.any(String) as string,
         version: "3.7.3",
         role: "leader",
         bytes: 1048576,
         quotaBytes: 2147483648,
         errors: [],
       },
-      newestBackup: 1800000000,
+      newestBackup: 1750000000,
+      lastBackups: { cp1: 1700000000, cp2: 1750000000, cp3: 4000000000 },
       podsReached: {},
     });
     expect(certificatesExpire / 86_400 - Date.now() / 86_400_000).toBeCloseTo(10, 1);
@@ -79,6 +89,46 @@ describe("on a control plane with stacked etcd", () => {
     expect(observed().etcd?.role).toBe("leaderless");
     expect(observed().nodes).toBeUndefined();
   });
+
+  it("prints the member's id with all its digits", () => {
+    const id = "18249187646912138824";
+    const status = `[{"Status":{"header":{"member_id":${id}},"leader":${id},"errors":["memberID:${id} alarm:CORRUPT "]}}]`;
+    const etcdctl = `#!/bin/bash\necho '${status}'\n`;
+    machine.write("/.usr-local/lib/kubeadm-ha/etcdctl", etcdctl, 0o755);
+    expect(observed().etcd).toMatchObject({ id, role: "leader" });
+  });
+
+  it("prints the last start of a certificate, also in a kubeconfig", () => {
+    machine.write("/etc/kubernetes/pki/ca.crt", datedCertificate(-9, 3650));
+    machine.write("/etc/kubernetes/scheduler.conf", kubeconfigWith(datedCertificate(400, 765)));
+    expect(observed()).toMatchObject({
+      certificatesBegin: inDays(400),
+      certificatesExpire: inDays(765),
+    });
+  });
+
+  it.each([
+    ["renewed since", "now", [0, 365], ["kube-scheduler"]],
+    [
+      "renewed since by kubeadm 1.30, which takes the CA's start",
+      "now",
+      [-900, 365],
+      ["kube-scheduler"],
+    ],
+    ["renewed before", "2 hours ago", [-1, 364], undefined],
+    ["only edited since", "now", [-10, 355], undefined],
+    ["written by a clock that was ahead", "next year", [365, 730], undefined],
+  ] as const)(
+    "names a scheduler whose kubeconfig was %s",
+    (_, written, [begins, expires], stale) => {
+      const file = "/etc/kubernetes/scheduler.conf";
+      const container = "/run/containerd/io.containerd.runtime.v2.task/k8s.io/1f/config.json";
+      machine.write(container, JSON.stringify({ process: { args: [`--kubeconfig=${file}`] } }));
+      machine.write(file, kubeconfigWith(datedCertificate(begins, expires)));
+      machine.bash(`touch -d '1 hour ago' ${container}; touch -d '${written}' ${file}`);
+      expect(observed().staleComponents).toEqual(stale);
+    },
+  );
 
   it("names a second manifest of a static pod", () => {
     const file = "/etc/kubernetes/manifests/kube-apiserver.yaml.bak";
@@ -138,6 +188,45 @@ describe("on a control plane with stacked etcd", () => {
   });
 });
 
+describe("on a worker", () => {
+  let machine: Sandbox;
+  beforeEach(() => {
+    machine = new Sandbox();
+    machine.stub("systemctl", "exit 3");
+  });
+  afterEach(() => machine.remove());
+  const observed = (): HostFacts => observe(machine, "worker", { PARTS: "waiting" });
+
+  it("prints each file system of the kubelet and of containerd's root once", () => {
+    machine.write("/etc/containerd/config.toml", 'version = 2\nroot = "/data/images"\n');
+    for (const path of ["/var/lib/kubelet", "/var/log/pods", "/data/images"])
+      machine.write(`${path}/file`, "");
+    machine.stub(
+      "df",
+      `printf '%s\\n' 'Used Avail Inodes IFree Mounted on' '7000000000 5 100 9 /' '1 2 - - /my "data"' '7000000000 5 100 9 /'; exit 1`,
+    );
+    expect(observed().disks).toEqual([
+      { mount: "/", usedKib: 7_000_000_000, freeKib: 5, inodes: 100, freeInodes: 9 },
+      { mount: "/my ?data?", usedKib: 1, freeKib: 2, inodes: 0, freeInodes: 0 },
+    ]);
+    expect(machine.calls("df").join()).toContain("/var/lib/kubelet /data/images ");
+    machine.delete("/stubs/df");
+    expect(observed().disks).toMatchObject([{ freeKib: expect.any(Number) as number }]);
+  });
+
+  it("prints the validity of the kubelet's client certificate apart from the others", () => {
+    machine.write("/etc/kubernetes/pki/ca.crt", datedCertificate(-900, 2750));
+    machine.write(
+      "/var/lib/kubelet/pki/kubelet-client-current.pem",
+      `${datedCertificate(-360, 5, "system:node:w1")}the key\n`,
+    );
+    expect(observed()).toMatchObject({
+      kubeletCertificate: { begins: inDays(-360), expires: inDays(5) },
+      certificatesExpire: inDays(2750),
+    });
+  });
+});
+
 describe("on a load balancer", () => {
   let machine: Sandbox;
   beforeEach(() => {
@@ -162,6 +251,19 @@ describe("on a load balancer", () => {
     ).toEqual({
       loadBalancer: { answers: true, keepalived: true, virtualIp: true, down: ["cp2", "cp3"] },
     });
+  });
+
+  it.each([
+    ["(kubernetes): entering FAULT state (src address not configured)", true],
+    ["(kubernetes) Entering FAULT STATE", true],
+    ["(kubernetes) Entering BACKUP STATE (init)", undefined],
+    ["", undefined],
+  ])("on a standby whose keepalived has last said %j, the fault is %s", (message, fault) => {
+    machine.stub(
+      "journalctl",
+      `printf '%s\\n' 'Reload complete' '${message}' ${message && "'(kubernetes) Entering FAULT STATE'"}`,
+    );
+    expect(observe(machine, "load-balancer", parameters).loadBalancer?.fault).toBe(fault);
   });
 
   it("does not say that no server is down if HAProxy gives no statistics", () => {

@@ -67,8 +67,8 @@ case "$*" in
         + if $alarms == "" then {} else {errors: [$alarms]} end)}]'
     exit
     ;;
-  'get '*' --prefix --print-value-only --consistency=s')
-    cat "/etcd/keys/$2"* 2>/dev/null || true
+  'get '*' --prefix --consistency=s')
+    for file in "/etcd/keys/$2"*; do [[ ! -f $file ]] || printf '%s\n' "${file#/etcd/keys/}" "$(<"$file")"; done
     exit
     ;;
 esac

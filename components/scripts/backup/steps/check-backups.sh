@@ -4,15 +4,19 @@
 : "${HOST_NAME:?}" "${MEMBERS:?}" "${INTERVAL_HOURS:?}"
 
 main() {
-  local newest age
+  local records newest age
   [[ ! -f $BACKUP_WARNINGS ]] || cat "$BACKUP_WARNINGS"
   ETCD_HOSTS=$MEMBERS
   if ! find_healthy_member; then
     not_checked "the age of etcd's newest backup, because no member answers" "\`kubeadm-ha status\` shows etcd and its backups"
     return
   fi
-  newest=$(newest_backup "$HEALTHY_MEMBER")
-  if [[ -z $newest ]]; then
+  records=$(backup_records "$HEALTHY_MEMBER")
+  newest=$(newest_record <<<"$records")
+  if [[ -n $records && -z $newest ]]; then
+    not_checked "the age of etcd's newest backup, because all backups have a date in the future" "\`kubeadm-ha status\` shows which clock is wrong"
+    return
+  elif [[ -z $newest ]]; then
     warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`kubeadm-ha backup\` creates one now"
     return
   fi

@@ -3,7 +3,7 @@
 # A part that runs, but has not answered in that time, is named as slow.
 # PARTS are load-balancer, control-plane, etcd, existing-etcd, key-replacement and waiting, separated by spaces. The part `waiting` says what
 # waits for `kubeadm-ha maintenance`, and what is wrong with the drop-ins of containerd. Beside other parts it is missing if apt would have
-# to be asked. If it is the only part, this host may be a worker, and says nothing else.
+# to be asked. If it is the only part, this host may be a worker, and only adds its time, disks and certificates.
 # Or PARTS is `kubelet`: then this node only says how often its kubelet has crashed.
 # BACKEND is the section of HAProxy's statistics; empty without one.
 # NODE_NAMES are the nodes whose kubelets are asked, and NETWORK_PODS further lists for read_system_pods, a line each.
@@ -16,17 +16,22 @@ export WITHOUT_LOCK=yes API_SECONDS=$READ_SECONDS ETCDCTL_SECONDS=$READ_SECONDS
 
 main() {
   if [[ $PARTS == waiting ]]; then
-    cat <(waiting 3) <(wrong_drop_ins)
+    cat <(own_readings) <(waiting 3) <(wrong_drop_ins)
     return
   fi
   if [[ $PARTS == kubelet ]]; then
     kubelet_crashes
     return
   fi
-  cat <(certificates) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
+  cat <(own_readings) <(changes) <(for_part load-balancer load_balancer) <(for_part etcd etcd_member) <(for_part etcd backups) \
     <(for_part control-plane api_server) <(for_part control-plane read_nodes) <(for_part control-plane kubernetes) \
-    <(for_part control-plane duplicate_manifests) <(for_part existing-etcd apart_from_etcd) \
+    <(for_part control-plane duplicate_manifests) <(for_part control-plane stale_certificates) <(for_part existing-etcd apart_from_etcd) \
     <(for_part key-replacement read_key_replacement) <(for_part waiting waiting 0) <(for_part waiting wrong_drop_ins)
+}
+
+own_readings() {
+  read_time
+  cat <(read_disks) <(read_certificate_dates)
 }
 
 kubernetes() {
@@ -84,13 +89,19 @@ duplicate_manifests() {
   [[ -z $found ]] || jq -Rnc '{secondManifests: [inputs | split("\t") | {pod: .[0], file: .[1]}]}' <<<"$found"
 }
 
+stale_certificates() {
+  local found
+  found=$(stale_components)
+  [[ -z $found ]] || printf '{"staleComponents":%s}\n' "$(json_list "$found")"
+}
+
 # for_part NAME COMMAND...: runs the command if this host has that part.
 for_part() {
   [[ " $PARTS " != *" $1 "* ]] || "${@:2}"
 }
 
 load_balancer() {
-  local answers=false keepalived=false virtual_ip=false down='[]'
+  local answers=false keepalived=false virtual_ip=false down='[]' fault=''
   if timeout "$READ_SECONDS" "$LIBRARY/check-load-balancer" once 2>>"$LOG"; then
     answers=true
   elif (($? == 124)); then
@@ -98,11 +109,17 @@ load_balancer() {
   fi
   if systemctl is-active -q keepalived; then keepalived=true; fi
   if [[ -n $VIRTUAL_IP ]] && has_address "$VIRTUAL_IP"; then virtual_ip=true; fi
+  if [[ -n $VIRTUAL_IP && $keepalived == true && $virtual_ip == false ]] && keepalived_in_fault; then fault=',"fault":true'; fi
   if [[ $answers == true && -n $BACKEND ]]; then
     down=[$(server_states "$BACKEND" 2>>"$LOG" | awk '$2 == "DOWN" { printf "%s\"%s\"", comma, $1; comma = "," } END { exit !NR }')] ||
       down=null
   fi
-  printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down"
+  printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down" "$fault"
+}
+
+# keepalived_in_fault: keepalived logs each change of its state. To tell its state on request, it would write a file and another message.
+keepalived_in_fault() {
+  [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
 }
 
 # 28 is curl's status after its time limit.
@@ -131,8 +148,10 @@ connection_fails() {
   (($? != 124))
 }
 
+# member_status: the ids become texts, because jq would round them.
 member_status() {
-  etcdctl_at "$ADDRESS" endpoint status -w json | jq -c '.[]?.Status | {etcd: {
+  etcdctl_at "$ADDRESS" endpoint status -w json | sed -E 's/("(member_id|leader)": *)([0-9]+)/\1"\3"/g' | jq -c '.[]?.Status | {etcd: {
+    id: .header.member_id,
     version,
     role: (if .isLearner then "learner" elif .leader == null then "leaderless"
       elif .leader == .header.member_id then "leader" else "follower" end),
@@ -142,14 +161,10 @@ member_status() {
 }
 
 backups() {
-  local newest
-  newest=$(newest_backup "$ADDRESS" 2>>"$LOG") || return 0
+  local records newest
+  records=$(backup_records "$ADDRESS" 2>>"$LOG") || return 0
+  newest=$(newest_record <<<"$records")
   newest=${newest%% *}
   printf '{"newestBackup":%s}\n' "${newest:-null}"
-}
-
-certificates() {
-  local first
-  first=$(first_expiry)
-  [[ -z $first ]] || printf '{"certificatesExpire":%s}\n' "$first"
+  awk 'NF { all = all comma "\"" $1 "\":" $2; comma = "," } END { print "{\"lastBackups\":{" all "}}" }' <<<"$records"
 }

@@ -20,7 +20,7 @@ metrics() {
   expiry=$(first_expiry)
   [[ -z $expiry ]] || gauge certificate_expiry "When the first certificate on this host expires." "$expiry"
   # Only hosts with an etcd member know the newest backup. Its time is 0 if there is none.
-  if [[ ! -f $STATE/existing-etcd ]] && newest=$(newest_backup "$ADDRESS" 2>>"$LOG"); then
+  if [[ ! -f $STATE/existing-etcd ]] && newest=$(backup_records "$ADDRESS" 2>>"$LOG" | newest_record); then
     newest=${newest%% *}
     gauge newest_backup "When the newest backup of etcd was created." "${newest:-0}"
   fi

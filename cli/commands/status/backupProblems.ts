@@ -1,0 +1,55 @@
+import { failureText } from "../../../config/failure";
+import { duration } from "../../shared/terminal/duration";
+import { factsOf } from "./cluster";
+import type { Answers, HostFacts } from "./facts";
+import { isInFuture, oldBackupOf } from "./limits";
+import type { Seen } from "./seen";
+
+/** The texts of BackupTooOld. */
+export function oldBackups({ spec, answers, now }: Seen): readonly string[] {
+  const newest = newestBackupOf(answers, now);
+  if (!spec.backup.enabled || newest === undefined) return [];
+  if (newest === null) {
+    return backupTimesOf(answers).length === 0
+      ? ["etcd has no backup"]
+      : ["the age of etcd's newest backup is unknown, because its date is in the future"];
+  }
+  const age = now.getTime() - newest.getTime();
+  return age < oldBackupOf(spec) ? [] : [`the newest backup of etcd is ${duration(age)} old`];
+}
+
+/** A text for each member whose last backup has a date in the future. The record of a former member can never change, and is ignored. */
+export function futureBackups({ spec, answers, cluster, now }: Seen): readonly string[] {
+  if (!spec.backup.enabled) return [];
+  const times = new Map(
+    allFacts(answers).flatMap(({ lastBackups = {} }) => Object.entries(lastBackups)),
+  );
+  return cluster.etcd.flatMap(({ name }) => {
+    const time = times.get(name);
+    if (time === undefined || !isInFuture(time, now)) return [];
+    return failureText(
+      `its last backup has a date ${duration(time * 1000 - now.getTime())} in the future`,
+      `when the host's clock is right, run \`kubeadm-ha ssh ${name} sudo systemctl start kubeadm-ha-backup\``,
+      name,
+    );
+  });
+}
+
+/** The time of etcd's newest backup, without those in the future: `null` if there is none, `undefined` if no member has answered. */
+export function newestBackupOf(answers: Answers, now: Date): Date | null | undefined {
+  const times = backupTimesOf(answers).filter((time) => !isInFuture(time, now));
+  if (times.length > 0) return new Date(Math.min(Math.max(...times) * 1000, now.getTime()));
+  return allFacts(answers).some(({ newestBackup }) => newestBackup !== undefined)
+    ? null
+    : undefined;
+}
+
+function backupTimesOf(answers: Answers): readonly number[] {
+  return allFacts(answers).flatMap(({ lastBackups, newestBackup }) =>
+    lastBackups === undefined ? (newestBackup ?? []) : Object.values(lastBackups),
+  );
+}
+
+function allFacts(answers: Answers): readonly HostFacts[] {
+  return [...answers.keys()].map((name) => factsOf(answers, name));
+}

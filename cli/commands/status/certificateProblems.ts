@@ -1,0 +1,80 @@
+import { failureText } from "../../../config/failure";
+import { duration } from "../../shared/terminal/duration";
+import { factsOf, namesOf } from "./cluster";
+import { hostFactsOf } from "./hostFacts";
+import { unapprovedKubelets } from "./kubernetesProblems";
+import { isInFuture, kubeletSoonOf, soonOf } from "./limits";
+import type { Seen } from "./seen";
+
+/** The texts of CertificateExpiresSoon. */
+export function certificateProblems(seen: Seen): readonly string[] {
+  return [
+    ...expiringCertificates(seen),
+    ...staleCertificates(seen),
+    ...expiringKubeletCertificates(seen),
+    ...unapprovedKubelets(seen),
+  ];
+}
+
+/** The texts about certificates that are not valid yet. */
+export function futureCertificates(seen: Seen): readonly string[] {
+  const { spec, answers, now } = seen;
+  return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
+    const isControlPlane = spec.controlPlanes.some(({ name }) => name === host);
+    const describe = (what: string, begins: number | undefined): readonly string[] => {
+      if (begins === undefined || !isInFuture(begins, now)) return [];
+      const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
+      const fix = `when the host's clock is right, ${startRenewal(host)}`;
+      return [failureText(problem, isControlPlane ? fix : undefined, host)];
+    };
+    return [
+      ...describe("a certificate", factsOf(answers, host).certificatesBegin),
+      ...describe("the kubelet's client certificate", kubeletCertificate?.begins),
+    ];
+  });
+}
+
+function expiringCertificates({ spec, answers, now }: Seen): readonly string[] {
+  const soon = soonOf(spec);
+  const expiring = [...answers.keys()].flatMap((name) => {
+    const left = (factsOf(answers, name).certificatesExpire ?? Infinity) * 1000 - now.getTime();
+    return left < soon ? [{ name, left }] : [];
+  });
+  if (expiring.length === 0) return [];
+  const left = Math.min(...expiring.map((host) => host.left));
+  return [
+    `certificates on ${namesOf(expiring)} ${left > 0 ? `expire in ${duration(left)}` : "have expired"}`,
+  ];
+}
+
+/** A step that renews certificates restarts their components a little later, so a host that is being changed does not count. */
+function staleCertificates(seen: Seen): readonly string[] {
+  return hostFactsOf(seen).flatMap(([host, { staleComponents = [], changing }]) =>
+    (changing ? [] : staleComponents).map((component) =>
+      failureText(
+        `${component} still runs with an older certificate than the one on the disk`,
+        startRenewal(host),
+        host,
+      ),
+    ),
+  );
+}
+
+function expiringKubeletCertificates(seen: Seen): readonly string[] {
+  return hostFactsOf(seen).flatMap(([host, { kubeletCertificate }]) => {
+    if (kubeletCertificate === undefined) return [];
+    const { begins, expires } = kubeletCertificate;
+    const left = expires * 1000 - seen.now.getTime();
+    if (left <= 0) return `${host}: the kubelet's client certificate has expired`;
+    if (left >= kubeletSoonOf((expires - begins) * 1000)) return [];
+    return failureText(
+      `the kubelet has not renewed its client certificate, which expires in ${duration(left)}`,
+      `run \`kubeadm-ha ssh ${host} sudo systemctl restart kubelet\`, and approve its request if \`kubectl get csr\` shows it as Pending`,
+      host,
+    );
+  });
+}
+
+function startRenewal(host: string): string {
+  return `run \`kubeadm-ha ssh ${host} sudo systemctl start kubeadm-ha-renew-certificates\``;
+}

@@ -1,0 +1,58 @@
+import { failureText } from "../../../config/failure";
+import { duration } from "../../shared/terminal/duration";
+import { futureBackups } from "./backupProblems";
+import { futureCertificates } from "./certificateProblems";
+import type { ClockOffset } from "./facts";
+import { hostFactsOf } from "./hostFacts";
+import { clockTolerance, dateTolerance } from "./limits";
+import type { Seen } from "./seen";
+
+/** The clock of the machine that runs this command. */
+const ownClock: ClockOffset = { least: 0, most: 0 };
+
+/** The texts of ClockWrong: clocks that differ, and the dates that a wrong clock has left. */
+export function clockProblems(seen: Seen): readonly string[] {
+  const clocks = hostFactsOf(seen).flatMap(([host, { clockOffset }]) =>
+    clockOffset === undefined ? [] : [{ host, clockOffset }],
+  );
+  const common = medianOf(clocks.map(({ clockOffset }) => clockOffset));
+  const texts = clocks.flatMap(({ host, clockOffset }) => {
+    const gap = gapBetween(clockOffset, common);
+    if (Math.abs(gap) <= clockTolerance) return [];
+    return failureText(
+      `its clock is ${describeGap(gap)} the other hosts' clocks`,
+      `run \`kubeadm-ha ssh ${host} sudo timedatectl set-ntp true\`, and let the host reach its NTP servers`,
+      host,
+    );
+  });
+  const commonGap = gapBetween(common, ownClock);
+  if (Math.abs(commonGap) > dateTolerance) {
+    texts.push(
+      failureText(
+        `the hosts' clocks are ${describeGap(commonGap)} the clock of this machine`,
+        "synchronize the clocks that are wrong with `sudo timedatectl set-ntp true`, on this machine or on the hosts",
+      ),
+    );
+  }
+  // If this machine's clock may be behind, it cannot tell which dates are in the future.
+  if (commonGap > dateTolerance) return texts;
+  return [...texts, ...futureCertificates(seen), ...futureBackups(seen)];
+}
+
+/** The clock that most hosts agree with. This machine's clock breaks a tie. */
+function medianOf(clocks: readonly ClockOffset[]): ClockOffset {
+  const voters = clocks.length % 2 === 0 ? [...clocks, ownClock] : [...clocks];
+  voters.sort((a, b) => a.least + a.most - (b.least + b.most));
+  return voters[(voters.length - 1) / 2] ?? ownClock;
+}
+
+/** By how many milliseconds a clock is certainly ahead of another; negative if it is behind. */
+function gapBetween(clock: ClockOffset, other: ClockOffset): number {
+  return Math.max(0, clock.least - other.most) + Math.min(0, clock.most - other.least);
+}
+
+function describeGap(gap: number): string {
+  const size = Math.abs(gap);
+  const amount = size < 120_000 ? `${Math.floor(size / 1000)} s` : duration(size);
+  return `${amount} ${gap > 0 ? "ahead of" : "behind"}`;
+}

@@ -1,0 +1,54 @@
+import { failureText } from "../../../config/failure";
+import { factsOf } from "./cluster";
+import type { Answers } from "./facts";
+import type { Seen } from "./seen";
+
+/** An alarm of etcd, which all members report. */
+export interface EtcdAlarm {
+  /** Such as `NOSPACE` or `CORRUPT`. */
+  readonly alarm: string;
+  /** The member's id, as a decimal number. etcd names none if it cannot tell which member is at fault. */
+  readonly memberId: string | undefined;
+  /** The member's host, if the member has answered with its id. */
+  readonly host: string | undefined;
+}
+
+/** The alarms that etcd's members report, each once. */
+export function etcdAlarmsOf(answers: Answers): readonly EtcdAlarm[] {
+  const members = [...answers.keys()].map((host) => ({ host, ...factsOf(answers, host).etcd }));
+  const alarms = new Map<string, EtcdAlarm>();
+  for (const error of members.flatMap(({ errors = [] }) => errors)) {
+    const [, memberId, alarm] = /(?:memberID: *(\d+) +)?alarm: *(\w+)/.exec(error) ?? [];
+    if (alarm === undefined) continue;
+    const host = members.find(({ id }) => id !== undefined && id === memberId)?.host;
+    alarms.set(`${alarm} ${memberId ?? ""}`, { alarm, memberId, host });
+  }
+  return [...alarms.values()];
+}
+
+/** The texts of EtcdAlarm. NOSPACE is the problem EtcdSpaceLow. */
+export function etcdAlarmProblems({ answers }: Seen): readonly string[] {
+  return etcdAlarmsOf(answers)
+    .filter(({ alarm }) => alarm !== "NOSPACE")
+    .map((found) => {
+      const member = describeMember(found);
+      if (found.alarm !== "CORRUPT") {
+        return failureText(
+          `etcd has raised the alarm ${found.alarm} for ${member}`,
+          `see what \`kubeadm-ha logs ${found.host ?? "HOST"} etcd\` says about the alarm`,
+        );
+      }
+      return failureText(
+        `etcd refuses all writes, because the data of ${member} differ from those of the other members (alarm CORRUPT)`,
+        found.host === undefined
+          ? "find the member's host with `kubeadm-ha etcd members` and in etcd's logs, and run `kubeadm-ha repair` for that host"
+          : undefined,
+      );
+    });
+}
+
+function describeMember({ memberId, host }: EtcdAlarm): string {
+  if (host !== undefined) return `the member on ${host}`;
+  // etcd's own tools show ids as hexadecimal numbers.
+  return memberId === undefined ? "a member" : `the member ${BigInt(memberId).toString(16)}`;
+}

@@ -1,0 +1,55 @@
+# What `kubeadm-ha status` and the metrics read on a host itself. Each function read_* prints a line of JSON (cli/commands/status/facts.ts),
+# or nothing if this host has nothing to report.
+
+read_time() {
+  printf '{"time":%s}\n' "$EPOCHSECONDS"
+}
+
+# read_disks: prints the file systems that etcd, containerd and the kubelet write to. Some file systems do not count inodes.
+read_disks() {
+  local root
+  root=$(sed -nE '/^\s*\[/q; s/^\s*root\s*=\s*.([^"'\'']+).*/\1/p' /etc/containerd/config.toml 2>>"$LOG") || true
+  { timeout "${READ_SECONDS:-2}" df -k --output=used,avail,itotal,iavail,target /var/lib/{etcd,kubelet} "${root:-/var/lib/containerd}" \
+    /run/containerd /var/log/pods 2>>"$LOG" || true; } | awk '
+    function number(text) { return text ~ /^[0-9]+$/ ? text : 0 }
+    NR > 1 {
+      mount = substr($0, index($0, "/"))
+      gsub(/[^ -~]|["\\]/, "?", mount)
+      if (seen[mount]++) next
+      all = all comma "{\"mount\":\"" mount "\",\"usedKib\":" number($1) ",\"freeKib\":" number($2)
+      all = all ",\"inodes\":" number($3) ",\"freeInodes\":" number($4) "}"
+      comma = ","
+    }
+    END { if (all) print "{\"disks\":[" all "]}" }'
+}
+
+read_certificate_dates() {
+  certificate_dates | awk '
+    $3 { print "{\"kubeletCertificate\":{\"begins\":" $1 ",\"expires\":" $2 "}}"; next }
+    !count++ { begin = $1; end = $2 }
+    $1 > begin { begin = $1 }
+    $2 < end { end = $2 }
+    END { if (count) print "{\"certificatesBegin\":" begin "}\n{\"certificatesExpire\":" end "}" }'
+}
+
+# first_expiry: prints when the first certificate of the control plane or etcd on this host expires, or nothing if there is none.
+first_expiry() {
+  certificate_dates | awk '!$3 { print $2 }' | sort -n | sed -n 1p
+}
+
+# certificate_dates: prints a line for each certificate of Kubernetes and etcd on this host: when it begins and when it expires, in seconds
+# since 1970, and 1 for the kubelet's client certificate or else 0. One openssl reads them all, because one for each would be too slow for
+# `kubeadm-ha status`.
+certificate_dates() {
+  local encoded
+  {
+    find /etc/kubernetes/pki /etc/etcd/pki -name '*.crt' -exec awk 1 {} + || true
+    for encoded in $(sed -n 's/^ *client-certificate-data: //p' /etc/kubernetes/{admin,controller-manager,scheduler}.conf || true); do
+      base64 -d <<<"$encoded" || true
+      echo
+    done
+    sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' /var/lib/kubelet/pki/kubelet-client-current.pem || true
+  } 2>>"$LOG" | openssl storeutl -noout -text -certs /dev/stdin 2>>"$LOG" |
+    sed -nE 's/^ {12}Not (Before|After ): //p; s/^ {8}Subject:.*system:node:.*/@1/p; s/^ {8}Subject:.*/@0/p' |
+    date -f - +%s | paste -d ' ' - - - || true
+}
