@@ -689,7 +689,7 @@ export interface BackupArgs {
    * `backupCredentials`.
    */
   readonly repository?: string;
-  /** How many days the repository keeps snapshots. Default: `30`. */
+  /** How many days the repository keeps snapshots. Days without a backup do not count. Default: `30`. */
   readonly keepDays?: number;
 }
 

@@ -52,7 +52,9 @@ export const backup = z
       .min(1)
       .max(3650)
       .default(30)
-      .describe("How many days the repository keeps snapshots."),
+      .describe(
+        "How many days the repository keeps snapshots. Days without a backup do not count.",
+      ),
   })
   .prefault({});
 

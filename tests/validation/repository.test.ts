@@ -73,7 +73,7 @@ it("a restore needs no write access, and works with a password that an earlier r
 
 it("a cluster deletes only its own old copies", () => {
   // The last twenty are always kept. Here it is one, and the age does not count.
-  const keepOne = `run_restic() { restic --quiet "\${@:1:5}" --keep-last 1; }`;
+  const keepOne = `run_restic() { [[ $1 != forget ]] || set -- "\${@:1:5}" --keep-last 1; restic --quiet "$@"; }`;
   send("aaaa", 5);
   expect(asCluster("aaaa", `${keepOne}; forget_old_copies etcd`).stdout).toBe("");
   expect(machine.list("/store/snapshots")).toHaveLength(4);

@@ -1,5 +1,6 @@
 import { duration } from "../../shared/terminal/duration";
 import { table } from "../../shared/terminal/table";
+import { dateTolerance } from "../status/limits";
 
 /** A backup, and where copies of it are. */
 export interface Backup {
@@ -12,9 +13,9 @@ export interface Backup {
 /**
  * Combines what the step `list-backups` has printed on several hosts: a line `place name bytes` for each backup.
  *
- * @returns the newest first.
+ * @returns the newest first. A date in the future counts as the oldest, and among snapshots the revision decides, as for `from: latest`.
  */
-export function backupsIn(printed: readonly string[]): readonly Backup[] {
+export function backupsIn(printed: readonly string[], now: Date): readonly Backup[] {
   const found = new Map<string, { bytes: number; places: Set<string> }>();
   for (const line of printed.flatMap((text) => text.split("\n")).filter(Boolean)) {
     const [place = "", name = "", bytes = ""] = line.split(" ");
@@ -22,9 +23,17 @@ export function backupsIn(printed: readonly string[]): readonly Backup[] {
     found.set(name, entry);
     entry.places.add(place);
   }
-  return [...found]
+  const rankOf = ({ name }: Backup): string => `${isInFuture(name, now) ? 0 : 1}${name}`;
+  const byDate = [...found]
     .map(([name, { bytes, places }]) => ({ name, bytes, places: [...places].sort() }))
-    .sort((a, b) => (a.name < b.name ? 1 : -1));
+    .sort((a, b) => (rankOf(a) < rankOf(b) ? 1 : -1));
+  const snapshots = byDate
+    .filter(({ name }) => revisionOf(name) !== undefined)
+    .sort((a, b) => Number(revisionOf(b.name)) - Number(revisionOf(a.name)));
+  // The copies of the stack have no revision, and keep their places.
+  return byDate.map((backup) =>
+    revisionOf(backup.name) === undefined ? backup : (snapshots.shift() ?? backup),
+  );
 }
 
 /** The backups as a table: name, age, etcd's revision, size, places. */
@@ -33,8 +42,8 @@ export function backupTable(backups: readonly Backup[], now: Date): string {
     ["NAME", "AGE", "REVISION", "SIZE", "WHERE"],
     ...backups.map(({ name, bytes, places }) => [
       name,
-      ageOf(name, now),
-      /-r(\d+)\.db$/.exec(name)?.[1] ?? "-",
+      isInFuture(name, now) ? "in the future" : duration(Math.max(0, ageOf(name, now))),
+      revisionOf(name) ?? "-",
       `${(bytes / 1024 ** 2).toFixed(1)} MiB`,
       places.join(", "),
     ]),
@@ -42,8 +51,16 @@ export function backupTable(backups: readonly Backup[], now: Date): string {
   return table(rows);
 }
 
-/** A name begins with the time of its backup, such as 20270301T120000Z. */
-function ageOf(name: string, now: Date): string {
+function revisionOf(name: string): string | undefined {
+  return /-r(\d+)\.db$/.exec(name)?.[1];
+}
+
+function isInFuture(name: string, now: Date): boolean {
+  return ageOf(name, now) < -dateTolerance;
+}
+
+/** In milliseconds. A name begins with the time of its backup, such as 20270301T120000Z. */
+function ageOf(name: string, now: Date): number {
   const time = name.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z.*/, "$1-$2-$3T$4:$5:$6Z");
-  return duration(now.getTime() - Date.parse(time));
+  return now.getTime() - Date.parse(time);
 }

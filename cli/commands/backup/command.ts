@@ -110,12 +110,11 @@ async function list(hosts: StackHosts, members: readonly HostSpec[]): Promise<st
       }),
     ),
   );
-  const backups = backupsIn(printed);
+  const now = new Date();
+  const backups = backupsIn(printed, now);
   if (backups.length === 0 && failed === members.length)
     throw new Failure("no host lists its backups");
-  return backups.length === 0
-    ? "no backups were found"
-    : backupTable(backups, new Date()).trimEnd();
+  return backups.length === 0 ? "no backups were found" : backupTable(backups, now).trimEnd();
 }
 
 async function rehearse(hosts: StackHosts, members: readonly HostSpec[]): Promise<string> {

@@ -120,13 +120,33 @@ send_to_repository() {
   done
 }
 
-# forget_old_copies KIND [--prune]: deletes this cluster's copies that are older than REPOSITORY_DAYS, but never the last twenty. With
+# forget_old_copies KIND [--prune]: deletes this cluster's copies that are older than days_to_keep, but never the last twenty. With
 # `--prune` their space is released, which may take long. A failure is only a warning, because a store may forbid deletions on purpose.
 forget_old_copies() {
   local said
-  said=$(run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "${REPOSITORY_DAYS}d" --keep-last 20 "${@:2}" 2>&1) ||
+  said=$({ read_copies "$1" &&
+    run_restic forget --tag "$1,cluster-$(cluster_id)" --group-by '' --keep-within "$(days_to_keep)d" --keep-last 20 "${@:2}"; } 2>&1) ||
     backup_warning "old copies cannot be deleted from the backup repository: $(restic_words <<<"$said" | tr -s '\t\n' ' ')" \
       "if the store is append-only, delete them from another machine; otherwise $REPOSITORY_HELP"
+}
+
+# days_to_keep: prints how many days back the last REPOSITORY_DAYS days reach on which one of COPIES was made. restic ignores copies from
+# the future. But if this host's clock has jumped ahead, restic would count from the new copy, and delete all good ones.
+days_to_keep() {
+  local dates days=0
+  mapfile -t dates < <(pick copy name owner=own <<<"$COPIES" | grep -oE '^[0-9]{8}' |
+    awk -v today="$(date -u +%Y%m%d)" '$0 <= today' | sort -ru)
+  if ((${#dates[@]} > REPOSITORY_DAYS)); then
+    days=$(days_since "${dates[REPOSITORY_DAYS]}")
+  elif ((${#dates[@]} > 0)); then
+    days=$(($(days_since "${dates[-1]}") + 1))
+  fi
+  echo $((days > REPOSITORY_DAYS ? days : REPOSITORY_DAYS))
+}
+
+# days_since YYYYMMDD
+days_since() {
+  echo $(((EPOCHSECONDS - $(date -u -d "$1" +%s)) / 86400))
 }
 
 # cluster_id: prints this cluster's id. Several clusters may use one repository, so each copy has it as a tag.

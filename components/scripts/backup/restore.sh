@@ -115,7 +115,7 @@ require_space_for_old_data() {
 
 # newest_snapshot: prints its name. Copies without a cluster's id only count until this cluster has sent one with its id.
 newest_snapshot() {
-  { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | sort | tail -n 1
+  { snapshot_names && { pick copy name owner=own <<<"$COPIES" | grep . || pick copy name <<<"$COPIES"; }; } | oldest_first | tail -n 1
 }
 
 # highest_revision [REVISION...]: prints the highest of these, of the snapshots that this host knows, and of earlier restores.

@@ -32,7 +32,14 @@ load_backup_settings() {
 
 # snapshot_names: prints the names of the snapshots on this host, the oldest first.
 snapshot_names() {
-  [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf '%f\n' | sort
+  [[ ! -d $SNAPSHOTS ]] || find "$SNAPSHOTS" -maxdepth 1 -name '2*.db' -printf '%f\n' | oldest_first
+}
+
+# oldest_first < NAMES: sorts snapshots by their revisions, which only grow, also in a restore. The dates may come from wrong clocks, so they
+# only decide between snapshots of the same data, and a date in the future comes first.
+oldest_first() {
+  awk -v now="$(date -u -d '5 minutes' +%Y%m%dT%H%M%SZ)" '
+    NF { print (match($0, /-r[0-9]+\.db$/) ? substr($0, RSTART + 2, RLENGTH - 5) : 0), ($0 < now), $0 }' | sort -k 1,1n -k 2 | cut -d ' ' -f 3-
 }
 
 # backup_records ADDRESS: prints what etcd has recorded of each member's last backup: the host, the time in seconds since 1970, and the
@@ -126,11 +133,16 @@ member_revision() {
   etcdctl_at "$1" endpoint status -w fields 2>>"$LOG" | status_field Revision | grep .
 }
 
-# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT of them, and at most SNAPSHOTS_MIB. The newest one always stays.
+# delete_old_snapshots: keeps at most SNAPSHOTS_KEPT of them, and at most SNAPSHOTS_MIB. The new SNAPSHOT always stays. Snapshots with a
+# higher revision are from before somebody has rolled etcd back by hand. They are deleted first, because they would otherwise stay for ever.
 delete_old_snapshots() {
   local names
-  mapfile -t names < <(snapshot_names)
-  while ((${#names[@]} > 1 && (${#names[@]} > SNAPSHOTS_KEPT || $(du -sm "$SNAPSHOTS" | cut -f 1) > SNAPSHOTS_MIB))); do
+  mapfile -t names < <(snapshot_names | awk -v new="$SNAPSHOT" '
+    $0 == new { is_past = 1; next }
+    is_past { print; next }
+    { older = older $0 "\n" }
+    END { printf "%s", older }')
+  while ((${#names[@]} > 0 && (${#names[@]} >= SNAPSHOTS_KEPT || $(du -sm "$SNAPSHOTS" | cut -f 1) > SNAPSHOTS_MIB))); do
     rm -f "$SNAPSHOTS/${names[0]}"
     names=("${names[@]:1}")
   done

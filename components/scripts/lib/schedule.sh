@@ -4,8 +4,8 @@ UNITS=/etc/systemd/system
 # This folder has the parameters of each scheduled step, as shell assignments.
 SCHEDULED=$STATE/scheduled
 
-# schedule STEP CALENDAR PARAMETERS [TYPE]: installs a timer. A run that the host has missed follows at its next boot. A step that runs
-# for long has the type `exec`, because a boot is not complete until each `oneshot` has ended.
+# schedule STEP CALENDAR PARAMETERS [TYPE [TIMER-SETTING]]: installs a timer. A run that the host has missed follows at its next boot. A
+# step that runs for long has the type `exec`, because a boot is not complete until each `oneshot` has ended.
 schedule() {
   local name=kubeadm-ha-$1
   write_if_changed "$SCHEDULED/$1" 0600 "$3"
@@ -29,7 +29,8 @@ Description=kubeadm-ha: when to run $1
 
 [Timer]
 OnCalendar=$2
-Persistent=true
+Persistent=true${5:+
+$5}
 
 [Install]
 WantedBy=timers.target
@@ -49,4 +50,26 @@ unschedule() {
   systemctl reset-failed "$name.service" >>"$LOG" 2>&1 || true
   rm -f "$UNITS/$name".{timer,service} "$SCHEDULED/$1" "/var/lib/systemd/timers/stamp-$name.timer"
   systemctl daemon-reload >>"$LOG" 2>&1 || true
+}
+
+# await_synchronized_clock: lets a step that systemd has started at a boot wait for NTP, until the host has been up for five minutes. Then
+# the step goes on, because a host that reaches no time server needs backups and certificates too. time-sync.target cannot do that: by
+# default it does not wait for NTP, and with systemd-time-wait-sync it waits without a limit.
+await_synchronized_clock() {
+  local uptime
+  read -r uptime _ </proc/uptime
+  uptime=${uptime%.*}
+  [[ -n ${INVOCATION_ID:-} ]] && ((uptime < 300)) || return 0
+  wait_until $((300 - uptime)) "the clock's synchronization" has_settled_clock || note "the clock is still not synchronized; continuing"
+}
+
+# has_settled_clock: succeeds if the clock is synchronized, or if no service is trying to synchronize it.
+has_settled_clock() {
+  local properties
+  properties=$(clock_state)
+  [[ $properties != *NTP=yes* || $properties == *NTPSynchronized=yes* ]]
+}
+
+clock_state() {
+  timeout 5 timedatectl show --property NTP --property NTPSynchronized 2>>"$LOG" || true
 }

@@ -95,6 +95,27 @@ describe("a backup", () => {
   });
 });
 
+describe("a backup by the timer", () => {
+  it.each([
+    ["waits for a clock that is being synchronized after a boot", 20, "yes", 3, 3],
+    ["waits at most until five minutes after the boot", 270, "yes", 99, 4],
+    ["does not wait on a host without NTP", 20, "no", 99, 1],
+    ["does not wait long after the boot", 9000, "yes", 99, 0],
+  ])("%s", (_, uptime, hasNtp, synchronizedAt, questions) => {
+    const file = "/var/lib/kubeadm-ha/backup.env";
+    machine.write(file, `${machine.read(file) ?? ""}INVOCATION_ID=1\n`);
+    machine.proc("uptime", `${uptime}.50 1.00\n`);
+    machine.stub(
+      "timedatectl",
+      `echo NTP=${hasNtp}; echo >>/tmp/asked
+      if (($(wc -l </tmp/asked) < ${synchronizedAt})); then echo NTPSynchronized=no; else echo NTPSynchronized=yes; fi`,
+    );
+    expect(backup().code).toBe(0);
+    expect(machine.calls("timedatectl")).toHaveLength(questions);
+    expect(snapshots()).toHaveLength(1);
+  });
+});
+
 describe("old snapshots", () => {
   const old = ["20260101T000000Z-cp1-r1.db", "20260102T000000Z-cp1-r2.db"];
   beforeEach(() => old.forEach((name) => machine.write(`${folder}/${name}`, "x".repeat(2 ** 21))));
@@ -109,6 +130,35 @@ describe("old snapshots", () => {
     machine.write("/var/lib/kubeadm-ha/backup.env", "SNAPSHOTS_KEPT=9\nSNAPSHOTS_MIB=3\n");
     expect(backup().stdout.trim()).toBe(snapshots().at(-1));
     expect(snapshots()).toHaveLength(2);
+  });
+});
+
+describe("a snapshot with a date in the future", () => {
+  const latest = (): string => machine.bash("newest_snapshot").stdout.trim();
+
+  it.each([1, 7, 900])("and the revision %d does not displace the new one", (revision) => {
+    machine.write(`${folder}/20990101T000000Z-cp1-r${revision}.db`, "x");
+    settings({ keep: 1 });
+    const name = backup().stdout.trim();
+    expect(snapshots()).toEqual([name]);
+  });
+
+  it("is deleted before a good one with newer data", () => {
+    const good = "20260101T000000Z-cp1-r6.db";
+    for (const name of [good, "20990101T000000Z-cp1-r5.db"])
+      machine.write(`${folder}/${name}`, "x");
+    settings({ keep: 2 });
+    const name = backup().stdout.trim();
+    expect(snapshots()).toEqual([good, name]);
+  });
+
+  it("is only `latest` if it has newer data, as when this host's clock is behind", () => {
+    const good = "20260101T000000Z-cp1-r10.db";
+    for (const name of [good, "20990101T000000Z-cp1-r9.db", "20990102T000000Z-cp1-r10.db"])
+      machine.write(`${folder}/${name}`, "x");
+    expect(latest()).toBe(good);
+    machine.write(`${folder}/20980101T000000Z-cp1-r11.db`, "x");
+    expect(latest()).toBe("20980101T000000Z-cp1-r11.db");
   });
 });
 
@@ -128,9 +178,37 @@ describe("a repository", () => {
       expect.stringMatching(
         /^restic --quiet backup --stdin --stdin-filename TIME-cp1-r7.db --host cp1 --tag etcd,bytes-\d+,cluster-c1$/,
       ),
+      "restic --quiet snapshots --no-lock --json --tag=etcd",
       "restic --quiet forget --tag etcd,cluster-c1 --group-by  --keep-within 30d --keep-last 20 --prune",
     ]);
     expect(machine.calls().join("\n")).not.toContain("secret");
+  });
+
+  const daysFrom = (first: number, count: number): number[] =>
+    Array.from({ length: count }, (_, i) => first + i);
+
+  it.each([
+    ["a copy on each day", daysFrom(0, 40), 30],
+    ["copies from the future", daysFrom(-50, 90), 30],
+    ["a clock that has jumped ahead by 400 days", [0, ...daysFrom(400, 31)], 429],
+    ["that jump and few copies", [0, ...daysFrom(400, 5)], 405],
+  ])("keeps the last 30 days that have copies, with %s", (_, ages, days) => {
+    const copies = ages.map((age) => {
+      const time = new Date(Date.now() - age * 86_400_000).toISOString();
+      const path = `/${time.replaceAll(/[-:]|\.\d+/g, "")}-cp1-r1.db`;
+      return { paths: [path], id: "a1", tags: ["etcd", "bytes-9", "cluster-c1"] };
+    });
+    machine.write("/tmp/copies", JSON.stringify(copies));
+    machine.extendStub("restic", "[[ $2 != snapshots ]] || exec cat /tmp/copies");
+    expect(backup().code).toBe(0);
+    expect(machine.calls("restic").at(-1)).toContain(` --keep-within ${days}d `);
+  });
+
+  it("loses no copy if its list cannot be read", () => {
+    machine.extendStub("restic", "[[ $2 != snapshots ]] || exit 1");
+    const { code, stdout } = backup();
+    expect([code, stdout]).toEqual([0, expect.stringContaining("old copies cannot be deleted")]);
+    expect(machine.calls("restic").join()).not.toContain("forget");
   });
 
   it("is created at its first use", () => {

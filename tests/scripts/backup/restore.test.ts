@@ -54,11 +54,11 @@ describe("an external etcd", () => {
   const loseMajority = (): void => ["etcd2", "etcd3"].forEach((name) => etcd.stop(addressOf(name)));
 
   const revision = (): number => Number(machine.read("/var/lib/etcd/member/revision"));
-  /** Restores the newest snapshot while the host's clock shows this many microseconds. @returns etcd's new revision. */
-  const restoreAt = (clock: number, RESTORE: string): number => {
+  /** Restores a snapshot while the host's clock shows this many microseconds. @returns etcd's new revision. */
+  const restoreAt = (clock: number, RESTORE: string, FROM = "latest"): number => {
     machine.stub("date", `[[ $1 != +%s%6N ]] || exec echo ${clock}\nexec /usr/bin/date "$@"`);
-    expect(fetch({ RESTORE, EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
-    expect(restore({ RESTORE })).toMatchObject({ code: 0, stderr: "" });
+    expect(fetch({ RESTORE, FROM, EVEN_IF_HEALTHY: "yes" })).toEqual(succeeded);
+    expect(restore({ RESTORE, FROM })).toMatchObject({ code: 0, stderr: "" });
     return revision();
   };
 
@@ -79,8 +79,9 @@ describe("an external etcd", () => {
 
   it("continues above the snapshots that it knows if the clock is behind", () => {
     snapshot(7);
+    const [older] = machine.list(snapshots);
     machine.write(`${snapshots}/20260101T000000Z-etcd1-r1900000000000000.db`, "");
-    expect(restoreAt(1.8e15, "r1")).toBe(1.9e15 + 1e9);
+    expect(restoreAt(1.8e15, "r1", older)).toBe(1.9e15 + 1e9);
   });
 
   it("of an adopted cluster gets its record again from a snapshot of before the takeover", () => {

@@ -14,7 +14,8 @@ main() {
   records=$(backup_records "$HEALTHY_MEMBER")
   newest=$(newest_record <<<"$records")
   if [[ -n $records && -z $newest ]]; then
-    not_checked "the age of etcd's newest backup, because all backups have a date in the future" "\`kubeadm-ha status\` shows which clock is wrong"
+    not_checked "the age of etcd's newest backup, because all backups have a date in the future" \
+      "\`kubeadm-ha status\` shows which clock is wrong"
     return
   elif [[ -z $newest ]]; then
     warn "etcd has no backup" "journalctl -u kubeadm-ha-backup on an etcd member says why; \`kubeadm-ha backup\` creates one now"
