@@ -66,6 +66,7 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
   [controlPlanes, "static-pods", "user-pods", "user-pods-proof", "running-pods"],
   [controlPlanes, "control-plane-files", "encryption", "static-pod-rollback"],
   [controlPlanes, "control-plane-baseline", "join-control-plane", "kubeadm-certificates"],
+  [controlPlanes, "certificate-dates"],
   [controlPlanes, "kubeadm-upgrade", "check-upgrade", "check-network", "check-pod-security"],
   [controlPlanes, "cluster-proof", "test-pods", "kubelet-proof", "network-proof", "ipv6-proof"],
   [controlPlanes, "policy-proof", "user-policies", "cilium", "control-plane-proof", "daemon-trial"],

@@ -53,11 +53,12 @@ api_server_shows_certificate() {
   [[ $shown == "$(openssl x509 -noout -fingerprint -in "$API_SERVER_CERTIFICATE.crt")" ]]
 }
 
-# renew_kubelet_certificate: issues a new one if it has expired. Otherwise the kubelet would not start, and neither would etcd and the API
+# renew_kubelet_certificate: issues a new one if it is not valid. Otherwise the kubelet would not start, and neither would etcd and the API
 # server.
 renew_kubelet_certificate() {
   local kubeconfig
-  kubelet_certificate_expired || return 0
+  kubelet_certificate_invalid || return 0
+  refuse_wrong_clock
   note "a new certificate for the kubelet"
   kubeconfig=$(kubeadm kubeconfig user --client-name "system:node:$HOST_NAME" --org system:nodes 2>>"$LOG")
   kubectl --kubeconfig /dev/stdin config view --raw -o json <<<"$kubeconfig" |
@@ -65,22 +66,24 @@ renew_kubelet_certificate() {
   run_logged systemctl restart kubelet
 }
 
-# certificates_ending END: prints the names of those that expire before END, which is in seconds since 1970.
-certificates_ending() {
-  local names
+# certificates_due END: prints the names of those that are not valid yet, or expire before END, which is in seconds since 1970.
+certificates_due() {
+  local name names
   names=$(kubeadm certs check-expiration -o json 2>>"$LOG" | jq -r --argjson limit "$1" '.certificates[]
     | select((.missing or .externallyManaged) | not) | select((.expirationDate | fromdateiso8601) < $limit) | .name') || names=$OWN_CERTIFICATES
+  for name in $(future_certificates); do names+=$'\n'$name; done
   # An interrupted run may have renewed some without restarting their components.
   if [[ -f $RENEWING ]]; then names+=$'\n'$(<"$RENEWING"); fi
   printf '%s' "$names"
 }
 
-# renew_certificates END [OPTION...]: renews those that expire before END. The options are for `kubeadm certs renew`. Pulumi renews the
+# renew_certificates END [OPTION...]: renews those that are due by END. The options are for `kubeadm certs renew`. Pulumi renews the
 # certificates of an external etcd.
 renew_certificates() {
   local name names
-  names=$(certificates_ending "$1")
+  names=$(certificates_due "$1")
   [[ -n $names ]] || return 0
+  refuse_wrong_clock
   write_if_changed "$RENEWING" 0600 "$names"
   note "renewing certificates: ${names//$'\n'/ }"
   for name in $names; do run_logged kubeadm certs renew "$name" "${@:2}"; done
@@ -108,40 +111,16 @@ loopback_certificate_ends() {
     openssl x509 -noout -checkend $(($1 * 24 * 3600)) 2>>"$LOG") == *"will expire"* ]]
 }
 
-# stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
-# writes config.json when it starts a container, and deletes it when the container has ended.
-stale_components() {
-  local name file started
-  for name in controller-manager scheduler; do
-    file=/etc/kubernetes/$name.conf
-    started=$(grep -lsF -- "\"--kubeconfig=$file\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
-    started=${started%%$'\n'*}
-    if [[ $file -nt $started ]] && was_issued_after "$file" "$(stat -c %Y "$started")"; then echo "kube-$name"; fi
-  done
-}
-
-# was_issued_after KUBECONFIG TIME: fails for a file that was only edited or copied. kubeadm backdates a certificate by five minutes. In
-# 1.30 it takes the start of the CA instead, and the certificate ends after a year. No restart helps against a file from the future.
-was_issued_after() {
-  local begin end
-  read -r begin end < <(validity_of "$1") || return 1
-  (($(stat -c %Y "$1") <= EPOCHSECONDS && (begin + 300 >= $2 || end - 365 * 24 * 3600 >= $2)))
-}
-
-# validity_of FILE: prints when the certificate in this file or kubeconfig begins and ends, in seconds since 1970.
-validity_of() {
-  certificate_in "$1" 2>>"$LOG" | openssl x509 -noout -dates 2>>"$LOG" | cut -d = -f 2 | date -f - +%s | paste -d ' ' - -
-}
-
-# restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, because
-# they only read them when they start. The kubelet starts them again. The names are those that the caller has already restarted.
+# restart_with_renewed_certificates [NAME...]: ends the controller manager and the scheduler if their certificates were renewed, also by
+# hand, because they only read them when they start. The kubelet starts them again. The caller has already restarted the named ones.
 restart_with_renewed_certificates() {
-  local name names
+  local name names='' stale
   restart_pods_older_than /etc/kubernetes/admin.conf
-  [[ -f $RENEWING ]] || return 0
-  names=$(<"$RENEWING")
+  [[ ! -f $RENEWING ]] || names=$(<"$RENEWING")
+  stale=$(stale_components)
   for name in kube-controller-manager kube-scheduler; do
-    [[ $names != *"${name#kube-}.conf"* || " $* " == *" $name "* ]] || end_containers "$name"
+    [[ " $* " != *" $name "* ]] || continue
+    if [[ $names == *"${name#kube-}.conf"* || $stale == *"$name"* ]]; then end_containers "$name"; fi
   done
   if [[ $names == *admin.conf* && -s $KUBECONFIG_USER_FILE ]]; then
     KUBECONFIG_USER=$(<"$KUBECONFIG_USER_FILE")

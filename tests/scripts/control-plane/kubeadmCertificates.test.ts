@@ -1,4 +1,4 @@
-import { certificate } from "../../support/certificate";
+import { certificate, datedCertificate, kubeconfigWith } from "../../support/certificate";
 import { RunningControlPlane } from "../../support/runningControlPlane";
 import { succeeded, type Outcome } from "../../support/sandbox";
 
@@ -234,6 +234,59 @@ describe("the timer on a control plane", () => {
     });
   });
 
+  it("restarts a scheduler whose certificate was renewed by hand", () => {
+    const file = "/etc/kubernetes/scheduler.conf";
+    const container = "/run/containerd/io.containerd.runtime.v2.task/k8s.io/1f/config.json";
+    host.write(container, JSON.stringify({ process: { args: [`--kubeconfig=${file}`] } }));
+    host.write(file, kubeconfigWith(datedCertificate(0, 365)));
+    host.run(["touch", "-d", "1 hour ago", container], "");
+    expect(run()).toEqual(succeeded);
+    expect(host.started()).toEqual(["kube-scheduler"]);
+    expect(host.calls("kubeadm").join()).not.toContain("certs renew");
+  });
+
+  describe("with a certificate that is not valid yet", () => {
+    const renewals = (): string[] => host.calls("kubeadm").filter((call) => call.includes("renew"));
+    beforeEach(() => {
+      host.write("/etc/kubernetes/pki/ca.key", "");
+      host.write("/etc/kubernetes/pki/apiserver.crt", datedCertificate(400, 765));
+      // The CA of an external etcd has no key here.
+      host.write("/etc/kubernetes/pki/apiserver-etcd-client.crt", datedCertificate(400, 765));
+      host.write("/etc/kubernetes/admin.conf", "    server: https://balancer:6443\n");
+      host.stub("timedatectl", "echo NTPSynchronized=no");
+    });
+    /** Lets the API servers behind the endpoint answer in turn, with clocks that are so many days ahead. */
+    const answerWithClocks = (...days: number[]): void =>
+      host.extendStub(
+        "curl",
+        `if [[ $* == *balancer:6443/livez ]]; then
+          days=(${days.join(" ")}); turn=$(grep -c livez /stubs/calls)
+          printf 'HTTP/2 200\\r\\ndate: %s\\r\\n' "$(date -Ru -d "\${days[turn % 3]} days")"; exit
+        fi`,
+      );
+
+    it("renews it, although one other API server has a wrong clock", () => {
+      answerWithClocks(0, 500, 0);
+      expect(run()).toEqual(succeeded);
+      expect(renewals()).toEqual(["kubeadm certs renew apiserver"]);
+    });
+
+    it("renews nothing if this host's clock is behind the other API servers', unless it is synchronized", () => {
+      answerWithClocks(0, 500, 500);
+      expect(run().stderr).toContain("this host's clock differs by more than a day");
+      expect(renewals()).toEqual([]);
+      host.stub("timedatectl", "echo NTPSynchronized=yes");
+      expect(run()).toEqual(succeeded);
+      expect(renewals()).toHaveLength(1);
+    });
+
+    it("renews nothing if this host's clock is before the start of the CA", () => {
+      host.write("/etc/kubernetes/pki/ca.crt", datedCertificate(300, 3950));
+      expect(run().stderr).toContain("this host's clock is before the start of the cluster's CA");
+      expect(renewals()).toEqual([]);
+    });
+  });
+
   it("writes no kubeconfig for a user who shall have none any more", () => {
     host.update({}, { KUBECONFIG_USER: "admin" });
     expect(host.has(kubeconfig)).toBe(true);
@@ -244,7 +297,10 @@ describe("the timer on a control plane", () => {
     expect(host.has(kubeconfig)).toBe(false);
   });
 
-  it("issues a certificate for the kubelet if its own has expired while the host was down", () => {
+  it.each([
+    ["has expired while the host was down", -366, -1],
+    ["is not valid yet", 400, 765],
+  ])("issues a certificate for the kubelet if its own %s", (_, begins, expires) => {
     const file = "/var/lib/kubelet/pki/kubelet-client-current.pem";
     const base64 = (text: string): string => Buffer.from(text).toString("base64");
     const user = {
@@ -257,7 +313,7 @@ describe("the timer on a control plane", () => {
     host.write(file, certificate(1));
     expect(run()).toEqual(succeeded);
     expect(host.calls("systemctl")).toEqual([]);
-    host.write(file, certificate(-1));
+    host.write(file, datedCertificate(begins, expires));
     expect(run()).toEqual(succeeded);
     expect(host.read(file)).toBe("certificate\nkey\n");
     expect(host.calls("kubeadm")).toContain(

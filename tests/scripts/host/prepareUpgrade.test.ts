@@ -120,6 +120,7 @@ it("control planes renew certificates every week, on different days", () => {
       succeeded,
     );
     const timer = host.read("/etc/systemd/system/kubeadm-ha-renew-certificates.timer") ?? "";
+    expect(timer).toContain("\nOnClockChange=true\n");
     return /^OnCalendar=(\w{3}) \*-\*-\* 03:00:00$/m.exec(timer)?.[1];
   };
   const days = ["cp1", "cp2", "cp3"].map(day);

@@ -1,5 +1,6 @@
-# Renews kubeadm's certificates on a control plane that expire within 30 days, and the kubelet's if it has expired. systemd runs it every
-# week, or at the next boot: `pulumi up` renews them earlier, but nobody may have run it for a long time.
+# Renews kubeadm's certificates on a control plane that expire within 30 days or are not valid yet, and the kubelet's if it is not valid.
+# It also restarts the components whose certificates somebody has renewed by hand. systemd runs it every week or at the next boot, and when
+# the clock is set: `pulumi up` renews certificates earlier, but nobody may have run it for a long time.
 : "${HOST_NAME:?}"
 
 # The host's lock follows the cluster's. Otherwise this step would keep the holder of the cluster's lock from this host while it waits.
@@ -8,7 +9,9 @@ HOLDER="the renewal of certificates by the timer on $HOST_NAME"
 UNFINISHED=''
 
 main() {
-  [[ -f /etc/kubernetes/admin.conf ]] && is_due_within 30 || return 0
+  [[ -f /etc/kubernetes/admin.conf ]] || return 0
+  await_synchronized_clock
+  is_due_within 30 || [[ -n $(stale_components) ]] || return 0
   # The next attempt is in a week, so a certificate that ends before that cannot wait.
   if ! wait_until 900 "the cluster's lock" may_renew && ! is_due_within 8; then
     note "another operation is under way, or has left a control plane down; the certificates are renewed next week"
@@ -26,7 +29,7 @@ main() {
 }
 
 is_due_within() {
-  [[ -n $(certificates_ending $(($(date +%s) + $1 * 24 * 3600))) ]] || kubelet_certificate_expired || loopback_certificate_ends "$1"
+  [[ -n $(certificates_due $(($(date +%s) + $1 * 24 * 3600))) ]] || kubelet_certificate_invalid || loopback_certificate_ends "$1"
 }
 
 # may_renew: also succeeds if the API does not answer, which the renewal may repair. An operation that has not finished may have left

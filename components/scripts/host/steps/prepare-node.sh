@@ -31,7 +31,8 @@ main() {
   write_registry_mirror
   # This reloads systemd, also for the changes of the kubelet's unit.
   configure_containerd
-  if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME"; fi
+  # When a wrong clock is corrected, the certificates that it has dated may stop being valid.
+  if [[ $ROLE == control-plane ]]; then schedule renew-certificates "$(weekly)" "HOST_NAME=$HOST_NAME" oneshot OnClockChange=true; fi
   schedule_approvals
   pull_images
   if [[ $HAS_ETCD == yes || (-n $EXISTING_ETCD && $ROLE == control-plane) ]]; then install_etcd_programs; fi

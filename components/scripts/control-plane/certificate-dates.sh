@@ -1,0 +1,70 @@
+# What the dates of a control plane's certificates say, and whether this host's clock can judge them.
+
+# future_certificates: prints kubeadm's names for those that are not valid yet, and that this host can sign. kubeadm only lists when they end.
+future_certificates() {
+  local name file ca
+  # One openssl for all certificates shows whether they must be read one by one.
+  [[ -n $(certificate_dates | awk -v now="$EPOCHSECONDS" '$1 > now') ]] || return 0
+  while read -r name file ca; do
+    if [[ -f $KUBEADM_PKI/$ca.key ]] && begins_after "/etc/kubernetes/$file" "$EPOCHSECONDS"; then echo "$name"; fi
+  done <<<"$KUBEADM_CERTIFICATES"
+}
+
+kubelet_certificate_invalid() {
+  kubelet_certificate_expired || begins_after "$KUBELET_CERTIFICATE" "$EPOCHSECONDS"
+}
+
+# refuse_wrong_clock: ends the step if this host's clock is wrong by more than a day. Good certificates then seem invalid here, and new ones
+# would be invalid everywhere else. A smaller error is tolerated, so that hosts without NTP keep getting their renewals.
+refuse_wrong_clock() {
+  local day=86400 time problem
+  if begins_after "$KUBEADM_PKI/ca.crt" $((EPOCHSECONDS + day)); then
+    problem="is before the start of the cluster's CA"
+  else
+    time=$(api_time)
+    [[ -n $time ]] && ((time > EPOCHSECONDS + day || time < EPOCHSECONDS - day)) || return 0
+    problem="differs by more than a day from the API servers' clocks"
+  fi
+  [[ $(clock_state) == *NTPSynchronized=yes* ]] || die "this host's clock $problem: it shows $(date -u '+%F %R') UTC; no certificate was renewed" \
+    "correct the clock that is wrong (\`kubeadm-ha status\` names it), for example with \`timedatectl set-ntp true\`, then try again"
+}
+
+# api_time: prints the median time of three answers at the endpoint, which usually come from different API servers, or nothing. Their
+# certificates are not verified, because that needs the right time.
+api_time() {
+  local server i
+  server=$(server_in /etc/kubernetes/admin.conf)
+  for ((i = 0; i < 3; i++)); do curl -sk -m 2 -o /dev/null -D - "https://$server/livez" || true; done |
+    sed -n 's/^date: \([^\r]*\).*/\1/Ip' | date -f - +%s | sort -n | sed -n 2p || true
+}
+
+# stale_components: prints the controller manager and the scheduler if they started before their certificates were renewed. containerd
+# writes config.json when it starts a container, and deletes it when the container has ended.
+stale_components() {
+  local name file started
+  for name in controller-manager scheduler; do
+    file=/etc/kubernetes/$name.conf
+    started=$(grep -lsF -- "\"--kubeconfig=$file\"" /run/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json) || continue
+    started=${started%%$'\n'*}
+    if [[ $file -nt $started ]] && was_issued_after "$file" "$(stat -c %Y "$started")"; then echo "kube-$name"; fi
+  done
+}
+
+# was_issued_after KUBECONFIG TIME: fails for a file that was only edited or copied. kubeadm backdates a certificate by five minutes. In
+# 1.30 it takes the start of the CA instead, and the certificate ends after a year. No restart helps against a file from the future.
+was_issued_after() {
+  local begin end
+  read -r begin end < <(validity_of "$1") || return 1
+  (($(stat -c %Y "$1") <= EPOCHSECONDS && (begin + 300 >= $2 || end - 365 * 24 * 3600 >= $2)))
+}
+
+# begins_after FILE TIME
+begins_after() {
+  local begin
+  [[ -f $1 ]] && read -r begin _ < <(validity_of "$1") && ((begin > $2))
+}
+
+# validity_of FILE: prints when the certificate in this file or kubeconfig begins and ends, in seconds since 1970.
+validity_of() {
+  certificate_in "$1" 2>>"$LOG" | openssl x509 -noout -dates 2>>"$LOG" | cut -d = -f 2 | date -f - +%s | paste -d ' ' - - || true
+}
