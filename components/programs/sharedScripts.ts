@@ -78,8 +78,8 @@ const sharedScripts: readonly (readonly [roles: readonly Role[], ...names: strin
 
   // turns/
   [nodes, "selectors.jq", "turn-record", "drain"],
-  [controlPlanes, "survey", "survey.jq", "placement.jq", "judgement.jq", "user-commands", "turn"],
-  [controlPlanes, "leaving-volumes"],
+  [controlPlanes, "survey", "survey.jq", "placement.jq", "health.jq", "budgets.jq"],
+  [controlPlanes, "judgement.jq", "recovery.jq", "user-commands", "turn", "leaving-volumes"],
 
   // keys/
   [allButWorkers, "key-digests"],

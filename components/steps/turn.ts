@@ -31,6 +31,8 @@ export const turnSteps = defineSteps({
       DRAIN_SECONDS: required(),
       /** `KubeletLimits` in JSON, if the kubelet gets other ones. */
       KUBELET: optional(),
+      /** Set if the host may go down after its drain, and with it the pods of DaemonSets. */
+      REBOOTS: optional<"true">(),
       // This step only parses the commands for the end.
       ...userCommands,
     },

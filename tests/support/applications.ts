@@ -1,7 +1,12 @@
 import type { Sandbox } from "./sandbox";
 
-/** `starting` has only just become unready, and `broken` long ago. */
-export type PodState = "ready" | "starting" | "broken" | "ending" | "unschedulable" | "gone";
+/**
+ * `starting` has only just become unready, and `broken` long ago. `stuck` has been Terminating for years. Three states have only just become
+ * Ready: `new` without a restart, `crashed` after its first crash, and `flapping` after its third.
+ */
+export type PodState =
+  | ("ready" | "new" | "crashed" | "flapping")
+  | ("starting" | "broken" | "ending" | "stuck" | "unschedulable" | "gone");
 
 /** The API versions of the kinds that own pods. A `Pod` has no owner, and a `Node` owns static pods. */
 const versions = {
@@ -13,6 +18,8 @@ const versions = {
 export interface Template {
   /** Default: `Deployment`. */
   readonly kind?: keyof typeof versions;
+  /** Further fields of the owner's spec. */
+  readonly owner?: object;
   /** Further fields of the pods' spec. */
   readonly spec?: object;
   /** Further fields of their container. */
@@ -30,7 +37,18 @@ export const budgetRefusal =
 
 /** When the pods were created and started, unless they replace an evicted one. */
 export const longAgo = "2020-01-01T00:00:00Z";
-const justNow = new Date().toISOString().replace(/\.\d+/, "");
+
+/** The time so many seconds ago, as the API writes it. */
+export const ago = (seconds: number): string =>
+  new Date(Date.now() - seconds * 1000).toISOString().replace(/\.\d+/, "");
+
+function containerStatus(state: PodState, created: string): object {
+  const restartCount = { crashed: 1, flapping: 3 }[state as string];
+  if (restartCount === undefined)
+    return { state: { running: { startedAt: created === longAgo ? longAgo : ago(60) } } };
+  const terminated = { reason: "Error", startedAt: ago(50), finishedAt: ago(10) };
+  return { restartCount, state: { running: { startedAt: ago(0) } }, lastState: { terminated } };
+}
 
 /** A term of a node affinity, or a label selector, with one expression. */
 export const term = (key: string, operator: string, ...values: string[]): object => ({
@@ -59,7 +77,8 @@ export class Applications {
   /** Sets how many pods the owner wants. */
   scale(name: string, count: number): void {
     const spec = this.templates.get(name)?.kind === "Cluster" ? "instances" : "replicas";
-    const owner = { metadata: { namespace: "shop", name }, spec: { [spec]: count } };
+    const more = this.templates.get(name)?.owner;
+    const owner = { metadata: { namespace: "shop", name }, spec: { [spec]: count, ...more } };
     this.machine.write(this.ownerFile(name), JSON.stringify(owner));
   }
 
@@ -75,7 +94,7 @@ export class Applications {
 
   /** Lets a new pod with these states follow the eviction of another one, whose name it may have. */
   afterEviction(evicted: string, name: string, node: string, ...states: readonly PodState[]): void {
-    const lines = this.lines(name, node, states, justNow);
+    const lines = this.lines(name, node, states, ago(0));
     this.machine.write(`/cluster/successors/${evicted}`, `${name}\n${lines}`);
   }
 
@@ -90,6 +109,22 @@ export class Applications {
     const metadata = { namespace: "shop", name };
     const budget = { metadata, spec: { selector }, status: { disruptionsAllowed } };
     this.machine.write(`/cluster/budgets/${name}`, JSON.stringify(budget));
+  }
+
+  /** Adds a budget for all pods of an application, with the status that its controller would write. */
+  addMinAvailable(
+    app: string,
+    desiredHealthy: number,
+    [currentHealthy, expectedPods]: readonly [ready: number, all: number],
+    more: { readonly metadata?: object; readonly spec?: object } = {},
+  ): void {
+    const disruptionsAllowed = Math.max(currentHealthy - desiredHealthy, 0);
+    const budget = {
+      metadata: { namespace: "shop", name: app, ...more.metadata },
+      spec: { selector: { matchLabels: { app } }, ...more.spec },
+      status: { disruptionsAllowed, desiredHealthy, currentHealthy, expectedPods },
+    };
+    this.machine.write(`/cluster/budgets/${app}`, JSON.stringify(budget));
   }
 
   /** Binds the volume `pv-CLAIM`, which only this node has, or the nodes that match a term. */
@@ -133,10 +168,11 @@ export class Applications {
     const { kind = "Deployment", spec, container, localVolumes } = this.templates.get(app) ?? {};
     const owner =
       kind === "Deployment" ? { kind: "ReplicaSet", name: `${app}-5d8f` } : { kind, name: app };
+    const isJustReady = ["new", "crashed", "flapping"].includes(state);
     const ready = {
       type: "Ready",
-      status: state === "ready" || state === "ending" ? "True" : "False",
-      lastTransitionTime: state === "starting" ? justNow : longAgo,
+      status: isJustReady || state === "ready" || state === "ending" ? "True" : "False",
+      lastTransitionTime: isJustReady || state === "starting" ? ago(0) : longAgo,
     };
     const unscheduled = { type: "PodScheduled", status: "False", reason: "Unschedulable" };
     return JSON.stringify({
@@ -146,7 +182,8 @@ export class Applications {
         labels: { app, ...(kind === "Deployment" && { "pod-template-hash": "5d8f" }) },
         ownerReferences:
           kind === "Pod" ? [] : [{ ...owner, apiVersion: versions[kind], controller: true }],
-        ...(state === "ending" && { deletionTimestamp: justNow }),
+        ...(state === "ending" && { deletionTimestamp: ago(0) }),
+        ...(state === "stuck" && { deletionTimestamp: longAgo }),
       },
       spec: {
         ...(state !== "unschedulable" && { nodeName: node }),
@@ -165,7 +202,7 @@ export class Applications {
           : {
               phase: "Running",
               conditions: [ready],
-              containerStatuses: [{ state: { running: { startedAt: created } } }],
+              containerStatuses: [containerStatus(state, created)],
             },
     });
   }

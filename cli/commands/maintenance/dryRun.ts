@@ -11,7 +11,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
 import { previewLines, withMayInterrupt, type TurnPreview } from "../../shared/turns/preview";
 import type { MaintenanceOptions } from "./maintain";
-import { askNeeds, needsWork } from "./needs";
+import { askNeeds, mayReboot, needsWork } from "./needs";
 
 /** What a host would get. */
 export interface HostPreview {
@@ -52,9 +52,13 @@ export async function previewMaintenance(
       return { host, needs: { ...needs, reboot } };
     })
     .filter(({ needs }) => needsWork(needs));
-  const drains = due.flatMap(({ host }) =>
-    isNode(host) ? [{ nodes: [host.name], kind: "drain" } as const] : [],
-  );
+  const drains = due
+    .filter(({ host }) => isNode(host))
+    .map(({ host, needs }) => ({
+      nodes: [host.name],
+      kind: "drain" as const,
+      reboots: mayReboot(needs, options),
+    }));
   return {
     hosts: due.map(({ host, needs: { reboot, updates, restarts = [] } }) => ({
       ...{ name: host.name, reboot, updates, restarts: reboot ? [] : restarts },

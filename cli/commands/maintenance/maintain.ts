@@ -22,7 +22,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
 import type { NodeTurns } from "../../shared/turns/nodeTurns";
 import { requireProof } from "../status/probe";
-import { askNeeds, needsWork, type Needs } from "./needs";
+import { askNeeds, mayReboot, needsWork, type Needs } from "./needs";
 
 /** What to do on each host. */
 export interface MaintenanceOptions {
@@ -173,7 +173,7 @@ class Round {
     await guardExistingEtcd(spec, hosts, name, "restart");
     if (isNode(host)) {
       print(`${name}: draining`);
-      await this.turns.begin(name, "drain");
+      await this.turns.begin(name, "drain", { reboots: mayReboot(plan, options) });
     }
     if (plan.updates > 0) print(`${name}: installing package updates: ${plan.updates}`);
     if (!plan.reboot && restarts.length > 0) print(`${name}: restarting ${restarts.join(", ")}`);

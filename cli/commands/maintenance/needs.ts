@@ -24,6 +24,11 @@ export async function askNeeds(
   return JSON.parse(printed) as Needs;
 }
 
+/** Whether a host may go down. With `--packages`, only the installation shows whether an update needs a reboot. */
+export function mayReboot(needs: Needs, options: { always: boolean; packages: boolean }): boolean {
+  return needs.reboot || options.always || (options.packages && needs.updates > 0);
+}
+
 /** Whether a host has to leave service. */
 export function needsWork({ reboot, updates, restarts = [] }: Needs): boolean {
   return reboot || updates > 0 || restarts.length > 0;

@@ -23,12 +23,18 @@ export class NodeTurns {
     private readonly print: (line: string) => void,
   ) {}
 
-  /** Judges the applications of a node, and moves its pods. @returns whether {@link end} has anything to wait for. @throws Failure */
-  async begin(node: string, kind: TurnKind): Promise<boolean> {
+  /**
+   * Judges the applications of a node, and moves its pods.
+   *
+   * @returns whether {@link end} has anything to wait for.
+   * @throws Failure
+   */
+  async begin(node: string, kind: TurnKind, { reboots = false } = {}): Promise<boolean> {
     const { rollout } = this.spec.kubernetes;
     const printed = await this.onControlPlane("begin-turn", {
       ...this.parameters(node, kind),
       DRAIN_SECONDS: String(rollout.drainSeconds),
+      REBOOTS: reboots ? "true" : undefined,
       ...userCommandsOf(rollout),
     });
     return hasBegun(printed) === "yes";

@@ -12,6 +12,8 @@ export interface TurnQuestion extends Partial<Pick<Rollout, "leaving" | "lost" |
     readonly nodes: readonly string[];
     readonly kind: TurnKind;
     readonly kubelet?: KubeletLimits | undefined;
+    /** The host may go down after its drain. */
+    readonly reboots?: boolean;
   }[];
 }
 
@@ -35,6 +37,8 @@ export interface AffectedApplication {
   readonly kind: string;
   readonly effect: keyof typeof effects;
   readonly why?: string;
+  /** What helps if it blocks or waits, unless that is another Ready pod or `mayInterrupt`. */
+  readonly fix?: string;
   /** The names of its pods that are disturbed. */
   readonly pods: readonly string[];
   /** Its PodDisruptionBudgets that allow no eviction now. The drain waits for them. */
@@ -81,9 +85,11 @@ const headings: Readonly<Record<TurnKind, string>> = {
 export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => string): string[] {
   const { turns, volumes, unfinished } = preview;
   const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
-  const blocking = turns.flatMap(({ applications }) =>
-    applications.flatMap(({ application, effect }) => (effect === "blocks" ? application : [])),
-  );
+  const blockers = turns
+    .flatMap(({ applications }) => applications)
+    .filter(({ effect }) => effect === "blocks");
+  const fixes = new Set(blockers.flatMap(({ fix }) => fix ?? []));
+  const blocking = blockers.flatMap(({ application, fix }) => (fix ? [] : application));
   const kept = volumes.flatMap(({ claim, effect }) => (effect === "blocks" ? claim : []));
   const lines = [
     ...unfinished.map(
@@ -99,6 +105,7 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
       ({ claim, volume, nodes, effect }) =>
         `the claim ${claim} ${effect === "blocks" ? "blocks" : "loses its data"}: its volume ${volume} is only on ${formatList(nodes)}`,
     ),
+    ...[...fixes].map((fix) => `fix: ${fix}`),
     ...(blocking.length === 0
       ? []
       : [
@@ -117,7 +124,7 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
 
 function applicationLine({ application, kind, effect, why, budgets }: AffectedApplication): string {
   const held =
-    budgets.length === 0
+    budgets.length === 0 || effect === "blocks"
       ? ""
       : `; the PodDisruptionBudget ${formatList(budgets)} allows no eviction now, and the drain waits for it`;
   return `  the ${kind} ${application} ${effects[effect]}${why === undefined ? "" : `: ${why}`}${held}`;

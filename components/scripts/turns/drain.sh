@@ -75,8 +75,8 @@ drain_this_node() {
     cannot_check "whether $HOST_NAME can be drained" "see that the API answers"
   if [[ -n $interrupted ]]; then
     return_this_node
-    die "this change needs a drain, which would leave these applications without a Ready pod: $interrupted" \
-      "move one pod of each to another node, or add them to kubernetes.rollout.mayInterrupt; then $RUN_AGAIN"
+    die "this change needs a drain, which these applications cannot take now: $interrupted" \
+      "give each a Ready pod on another node, repair its other pods, and let its PodDisruptionBudget allow an eviction; or add them to kubernetes.rollout.mayInterrupt; then $RUN_AGAIN"
   fi
   cordon_node "$HOST_NAME" drain "${CALLER:-pulumi up}"
   can_end_pods "$HOST_NAME" || return 0
@@ -89,12 +89,13 @@ drain_this_node() {
 }
 
 # choose_own_pods: keeps to the pods that it saw first, in the caller's UIDS, because one that tolerates the cordon may return for ever.
+# This drain may be a rollback, so it does not await a pod that is stuck in Terminating.
 choose_own_pods() {
   local pods
   pods=$(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -ec '[.items[]
     | select(.status.phase != "Succeeded" and .status.phase != "Failed" and all(.metadata.ownerReferences[]?; .kind != "DaemonSet" and .kind != "Node"))
     | .metadata + {grace: .spec.terminationGracePeriodSeconds} | {namespace, name, uid, grace, deletionTimestamp}]') || return 1
-  [[ $UIDS != null ]] || UIDS=$(jq -c 'map(.uid)' <<<"$pods")
+  [[ $UIDS != null ]] || UIDS=$(TZ=UTC jq -c 'map(select(.deletionTimestamp | . == null or now - fromdate <= 300).uid)' <<<"$pods")
   CHOSEN=$(jq -r --argjson uids "$UIDS" '.[] | select(.uid | IN($uids[]))
     | "\(if .deletionTimestamp then "ending" else "evict" end) \(.namespace) \(.name) \(.uid) has \(.grace) s to end"' <<<"$pods")
 }

@@ -1,8 +1,9 @@
 # What a turn does to the applications on its nodes (docs/develop/design.md#turns). The run and its preview both use these functions.
-# They need placement.jq, and $cluster and $rules of `ask_survey`. A turn is an object with these fields:
+# They need placement.jq, health.jq, budgets.jq, and $cluster and $rules of `ask_survey`. A turn is an object with these fields:
 #   nodes, kind   see turn-record.sh
 #   kubelet       for a restart: what the new KubeletConfiguration says about room and sysctls
 #   podsBefore    for the kind `pods`: the time before which a pod has started with an old key
+#   reboots       for a drain: the host may go down afterwards
 #   dead          the kubelet does not run, so no pod can be moved
 #   unplanned     a drain that the node may find it needs, as may the other nodes that have a turn now
 #   evicts        once the drain has begun: the UIDs of the pods that the drain awaits
@@ -11,32 +12,34 @@
 
 # These functions take a turn or its record. A turn without a cordon is over after an hour, because its step is.
 def is_drain: .kind == "drain" or .kind == "remove";
-def is_recent: now - ((.since | numbers) // 0) < 3600;
+def is_recent: (.since // 0 | age) < 3600;
+
+# A record stays until its command runs again. After a day, it no longer says what the applications should have.
+def is_expired: (.since // now | age) > 86400;
+def recorded_counts: if is_expired then {} else .ready // {} end;
 
 # The other nodes that are disturbed now.
-def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not) and (.cordoned or (.turn | is_recent));
+def is_in_turn: .turn and (.turn.kind | IN("returned", "leaving") | not) and (if .cordoned then .turn | is_expired | not else .turn | is_recent end);
 def busy_nodes($turn): [$cluster.nodes[] | select(is_in_turn and (.name | IN($turn.nodes[]) | not))];
 
 # These functions take an application's id, or a number from a record. A kubelet can write anything into its Node's record.
 def short_name: split("/") | "\(.[0])/\(.[2])";
 def may_interrupt: $rules.emergency or (short_name | IN($rules.mayInterrupt[]?));
-def is_application_id: test("^[a-z0-9][a-z0-9-]*/[A-Za-z][A-Za-z0-9.-]*/[a-z0-9][a-z0-9.-]*\\z");
+def is_application_id: test("^[a-z0-9][a-z0-9-]*/[A-Za-z%][\\w%.~!*'()-]*/[\\w%.~!*'()-]+\\z");
 def is_count: type == "number" and . >= 0 and . < 1e6;
 
 # These functions take a pod.
-def is_serving: .ready and (.ending | not);
 def is_recreated: .role == "replica" or .role == "daemon";
-def is_on_dead_node: .node != null and ($cluster.nodes[.node].ready | not);
-def is_starting: (is_on_dead_node | not) and (.ending or ((.ready | not) and now - (.changed | fromdate) < ($rules.readySeconds // 600)));
+def is_replaced: .ending and (.application | test("/(Deployment|ReplicaSet)[.]apps/"));
 def has_old_token($turn): $turn.kind == "pods" and .tokenSince != null and .tokenSince < $turn.podsBefore;
-def blocking_budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {})).name;
 def is_disrupted_by_other_turn($turn; $busy): .uid as $uid | $busy[.node // ""].turn
   | . != null and ($turn.unplanned or is_drain or any(.disturbs[]?; . == $uid));
 
+# The drain does not await a pod that was stuck in Terminating before. That pod blocks the turn, unless the user has waived its application.
 def must_leave($turn):
   if $turn.evicts then .uid | IN($turn.evicts[])
   elif $turn.kind == "pods" then has_old_token($turn) and is_recreated
-  else (is_node_bound | not) and (($turn | is_drain) or .rejection != null) end;
+  else (is_node_bound or is_stuck_terminating | not) and (($turn | is_drain) or .rejection != null) end;
 
 # Before 1.35, a kubelet that starts reports every pod with a probe as not Ready until the kubelet has probed the pod again.
 def loses_readiness($turn; $node): .evicted or ($turn | is_drain) or ($turn.kind == "restart" and .probed and $node.minor < 35);
@@ -45,69 +48,123 @@ def loses_readiness($turn; $node): .evicted or ($turn | is_drain) or ($turn.kind
 def pods_of($turn): [$cluster.nodes[$turn.nodes[]] | values | . as $node | $cluster.onNode[.name] // []
   | (if $turn.kind == "restart" and $turn.kubelet then crowded_out($node | shrunk_room($turn.kubelet)) else {} end) as $crowded
   | .[] | select(.role != "static" or $crowded[.uid])
-  | . + {crowded: ($crowded[.uid] != null), rejection: (if $turn.kind == "restart" then rejection($node; $turn.kubelet; $crowded) else null end)}
+  | . + {crowded: $crowded[.uid], rejection: (if $turn.kind == "restart" then rejection($node; $turn.kubelet; $crowded) else null end)}
   | . + {evicted: must_leave($turn)}
   | . + {disturbed: loses_readiness($turn; $node)}];
 
 # The functions from here to `effect` take an application: see `assess` for its fields.
 # An operator may create the successor of a pod only when that pod has gone, so the turns that have begun say how many there were.
-def replicas: .id as $id | $cluster.replicas[$id] // ([($cluster.ofApplication[$id] | length), ($cluster.records[].ready[$id] | select(is_count))] | max);
-def is_replicated: .role == "replica" and replicas > 1;
+def replicas: .id as $id | $cluster.owners[$id].replicas
+  // ([($cluster.ofApplication[$id] | length), ($cluster.records[] | recorded_counts[$id] | select(is_count))] | max);
+
+# A DaemonSet counts as replicated if it has a pod on another node that stays in the cluster.
+def is_replicated($turn): if .role != "daemon" then .role == "replica" and replicas > 1
+  else any($cluster.ofApplication[.id][]; (.ending or (.node | IN($turn.nodes[])) or ($cluster.nodes[.node // ""].turn.kind | IN("leaving", "remove"))) | not) end;
 
 # The promise that a pod stays Ready holds for an application with several replicas, unless the user has waived the promise.
 def is_guarded($turn): .replicated and (.id | (may_interrupt or IN($turn.unguarded[]?)) | not);
 
-# Are the application's last Ready pods among the affected pods? A pod that another turn disturbs does not count as Ready.
-def is_at_risk($turn; $busy): (.affected | map({(.uid): true}) | add) as $is_affected | .role != "daemon" and .serving != []
-  and all($cluster.ofApplication[.id][] | select(is_serving); $is_affected[.uid] or is_disrupted_by_other_turn($turn; $busy));
+# A drain leaves a DaemonSet's pod running. A pod of the class system-node-critical, such as kube-proxy or the pod network, only serves its node.
+def loses_daemon($turn): ($turn.reboots or $turn.kind == "remove" or .leaving != []) and .affected[0].priority != 2000001000;
+
+# Are the application's last Ready pods among the affected pods? Another pod must serve, and must not be disturbed by another turn.
+def is_at_risk($turn; $busy): (.affected | map({(.uid): true}) | add) as $is_affected | .ready != [] and (.role != "daemon" or loses_daemon($turn))
+  and all($cluster.ofApplication[.id][]; $is_affected[.uid] or (is_serving | not) or is_disrupted_by_other_turn($turn; $busy));
 
 # A pinned pod must leave, and no other node takes the pod now. A stranded pod is pinned, and no node will suit it after the turn, either.
 def pinned_pods($targets): if .role == "replica" then .leaving | map(select(can_move_to($targets) | not)) else [] end;
 def stranded_pods($turn; $targets): .pinned
   | map(. as $pod | select($turn.kind == "remove" or (any($cluster.nodes[.node], $targets[]; . as $node | $pod | suits($node)) | not)));
 
-# The pod that moves first, while the other Ready pods on these nodes keep serving, or null.
-def canary($turn; $targets): if .atRisk and .guarded and (.serving | length) > 1 and ($turn.dead | not)
-  then first((.serving | sort_by(.evicted | not)[] | select(can_move_to($targets))), null) else null end;
+# The claims of a pod that no other node can attach while another of these pods stays.
+def shared_claims($pods): . as $pod | .claims[] | . as $claim | $cluster.exclusive["\($pod.namespace)/\($claim)"] | values
+  | select((.attachment | . == null or IN($cluster.nodes[$pod.node].attached[])) and ($claim | IN($pods[] | select(.uid != $pod.uid).claims[])))
+  | $claim;
+
+# The pod that moves first, while the other Ready pods on these nodes keep serving, or null. The only pod that serves is not that pod.
+def canary($turn; $targets): .ready as $ready | if .role == "replica" and .atRisk and .guarded and ($ready | length) > 1 and ($turn.dead | not)
+  then ($ready | map(select(is_serving)) | length) as $serving
+    | first(($ready | sort_by(is_serving, (.evicted | not))[]
+      | select(($serving > 1 or (is_serving | not)) and can_move_to($targets) and [shared_claims($ready)] == [])), null)
+  else null end;
 def has_outage: .atRisk and .canary == null;
 
-# Why the turn would break the promise, in words, or null.
-def obstacle($turn):
-  if is_node_bound then first((.affected[] | select(.crowded) | "\(.rejection), and it cannot run elsewhere"), null)
-  elif .guarded and .stranded != [] and $turn.kind != "remove" then .stranded[0] | "\(.name) would end and could start on no node: \(
-    first(.rejection // empty, "\(.node) no longer has \(missing_labels($cluster.nodes[.node]))", "no node suits it any more"))"
-  elif (.guarded and has_outage) | not then null
-  elif $turn.dead then "all its Ready pods are on \($turn.nodes | join(", ")), whose kubelet does not run, so they cannot be moved"
-  elif (.serving | length) == 1 then "\(.serving[0].name) is its last Ready pod"
-  else "all its Ready pods are on \($turn.nodes | join(", ")), and no other node takes them (see cordons, taints, selectors and volumes)" end;
+# The pods that the turn evicts. A pod on a dead node is lost already, so it holds up no repair.
+def evictions($turn): if $turn.dead then [] else [.leaving[], .canary | values | select(is_on_dead_node | not)] end;
+
+# An obstacle has these fields:
+#   why       in words
+#   fix       what helps, unless that is another Ready pod or the user's consent to an interruption
+#   mayClear  waiting may remove the obstacle, because a pod is starting, or another node has a turn
+#   ends      the evicted pods would not return
+
+# A StatefulSet with the policy OrderedReady creates no pod while one with a lower ordinal is missing or not Ready.
+def ordinal_obstacle($turn; $busy): .id as $id | ($cluster.owners[$id].firstOrdinal | values) as $first
+  | (evictions($turn) | map(.name | capture("^(?<prefix>.*-)(?<ordinal>[0-9]+)$") | .ordinal |= tonumber) | max_by(.ordinal) | values) as $last
+  | ($cluster.ofApplication[$id] | INDEX(.name)) as $pods
+  | first("\($last.prefix)\(range($first; $last.ordinal))" | select($pods[.] | . == null or (is_serving | not)))
+  | {why: "\($last.prefix)\($last.ordinal) would not be created again while \(.) is not Ready", ends: true,
+    fix: "repair the StatefulSet's pod that is not Ready (kubectl describe pod)", mayClear: ($busy != {} or ($pods[.] | . != null and is_starting))};
+
+def unreliable_pod: (.ready | map(.uid)) as $own | $cluster.ofApplication[.id][] | select(.uid | IN($own[]) | not)
+  | if keeps_crashing then "\(.name) keeps crashing" elif is_ready and (is_serving | not) then "\(.name) has not stayed Ready yet" else empty end;
+
+# An affected pod that has just crashed may crash again, and then leaves nothing to protect.
+def outage_obstacle($turn; $busy): select(.guarded and has_outage) | .ready as $ready | "all its Ready pods are on \($turn.nodes | join(", "))" as $all_here
+  | {why: (if $turn.dead then "\($all_here), whose kubelet does not run, so they cannot be moved"
+      elif ($ready | length) == 1 then "\($ready[0].name) is its last Ready pod\(first("; \(unreliable_pod)", ""))"
+      else first("\($all_here), and they share the claim \($ready[] | shared_claims($ready)), which only one node can attach",
+        "\($all_here), and no other node takes them (see cordons, taints, selectors and volumes)") end),
+    mayClear: (.stranded == [] and ($turn.dead | not) and ($busy != {}
+      or any($cluster.ofApplication[.id][]; if .uid | IN($ready[].uid) then has_just_crashed(1) else is_starting end)))};
+
+# Why the turn would break the promise, or null. The user can waive these obstacles.
+def obstacle($turn; $busy): first(
+  (select(is_node_bound).affected[] | {why: "\(lack_of_room(.crowded | values)), and it cannot run elsewhere"}),
+  (select(.guarded and $turn.kind != "remove").stranded[] | {why: "\(.name) would end and could start on no node: \(
+    first(.rejection // empty, "\(.node) no longer has \(missing_labels($cluster.nodes[.node]))", "no node suits it any more"))"}),
+  ordinal_obstacle($turn; $busy), outage_obstacle($turn; $busy), null);
 def is_excused($turn): .obstacle != null and ((.id | may_interrupt) or ($rules.alone and $turn.unguarded == null));
+
+# Why the drain would never end, or null. An emergency tries all the same, and a drain that has begun shows its refusals itself.
+def drain_obstacle($turn; $busy): if $rules.emergency or $turn.dead or $turn.unguarded then null else evictions($turn) as $pods | first(
+  (select(($turn | is_drain) and (is_node_bound or (.id | may_interrupt) | not)).affected[] | select(is_stuck_terminating and (is_on_dead_node | not))
+    | {why: "\(.name) has been Terminating since \(.ending)",
+      fix: "see why the pod does not end (kubectl describe pod), or remove its finalizers and delete it with --force"}),
+  overlapping_budgets($pods), (exhausted_budgets($pods) | .mayClear = (.dependsOnTurns and $busy != {})), null) end;
+
+# The obstacle that stops the turn, or null. An obstacle that waiting does not remove comes first.
+def blocker($turn; $busy): [(select(.excused | not).obstacle), drain_obstacle($turn; $busy) | values] | first((.[] | select(.mayClear | not)), .[0]);
 
 # Makes an application of its pods that a turn affects. Each field may use those above it. $targets are the nodes that may take pods.
 def assess($turn; $busy; $targets):
-  {id: .[0].application, role: .[0].role, affected: ., serving: map(select(is_serving)), leaving: map(select(.evicted and (.ending | not)))}
-  | . + {replicated: is_replicated, atRisk: is_at_risk($turn; $busy), pinned: pinned_pods($targets)}
+  {id: .[0].application, role: .[0].role, affected: ., ready: map(select(is_ready)), leaving: map(select(.evicted and (.ending | not)))}
+  | . + {replicated: is_replicated($turn), atRisk: is_at_risk($turn; $busy), pinned: pinned_pods($targets)}
   | . + {guarded: is_guarded($turn), stranded: stranded_pods($turn; $targets)}
   | . + {canary: canary($turn; $targets)}
-  | . + {obstacle: obstacle($turn)}
-  | . + {excused: is_excused($turn)};
+  | . + {obstacle: obstacle($turn; $busy)}
+  | . + {excused: is_excused($turn)}
+  | . + {blocker: blocker($turn; $busy)};
 
-# While the application depends on the affected pods, the drain holds them: only the canary is evicted, and only if no pod is on its way.
+# While the application depends on the affected pods, the drain holds them. Only the canary is evicted, and only if no other pod is on its
+# way. A new pod that keeps crashing may be the last canary's successor, and the next successor would crash too.
 def holds_pods: .atRisk and .guarded and (.excused | not);
-def has_starting_pod: any($cluster.ofApplication[.id][]; is_starting);
-def to_evict: if holds_pods | not then .leaving elif .canary and (has_starting_pod | not) then [.canary] else [] end;
+def awaits_successor: .canary.uid as $canary
+  | any($cluster.ofApplication[.id][]; .uid != $canary and (is_starting or (keeps_crashing and (.created | is_recent_change))));
+def to_evict: if holds_pods | not then .leaving elif .canary and (awaits_successor | not) then [.canary] else [] end;
 
-# Waiting may remove an obstacle while a pod is starting, or while another node has a turn.
-def may_clear($turn; $busy): .atRisk and .stranded == [] and ($turn.dead | not) and (has_starting_pod or $busy != {});
-
+def pause($why_single): {effect: "pauses", why: (.obstacle.why // if .replicated then "you allow that" else $why_single end)};
 def effect($turn; $stays_schedulable):
-  if .obstacle and (.excused | not) then {effect: "blocks", why: .obstacle}
+  if .blocker then {effect: "blocks"} + (.blocker | {why, fix, mayClear})
+  elif .obstacle.ends then {effect: "ends", why: .obstacle.why}
   elif $turn.kind == "pods" and .leaving == [] and any(.affected[]; .ending | not) then {effect: "stays", why: "nothing would start it again where it has stopped"}
-  elif is_node_bound then {effect: (if .leaving == [] then "none" else "restarts" end)}
+  elif is_node_bound and .leaving != [] then {effect: "restarts"}
+  elif is_node_bound then if .atRisk and $turn.reboots then pause("it runs on no other node") else {effect: "none"} end
   elif .leaving == [] and ((.atRisk and .replicated) | not) then {effect: "none"}
   elif .role == "bare" then {effect: "ends", why: "the pod has no owner that would create it again"}
   elif .role == "task" then {effect: "ends", why: "the pod is ended before it has finished"}
   elif .stranded != [] then {effect: "ends", why: "no node is left that suits \(.stranded | map(.name) | join(", "))"}
-  elif has_outage then {effect: "pauses", why: (.obstacle // if .replicated then "you allow that" else "it has a single replica" end)}
+  elif has_outage then pause("it has a single replica")
   elif .pinned != [] then {effect: "returns"}
   else {effect: (if $stays_schedulable then "restarts" else "moves" end)} end;
 
@@ -117,31 +174,13 @@ def judge($turn): pods_of($turn) as $pods | (busy_nodes($turn) | INDEX(.name)) a
   | [$cluster.nodes[] | select($stays_schedulable or (.name | IN($turn.nodes[]) | not))] as $targets
   | $pods | map(select(.disturbed or has_old_token($turn) or .crowded)) | group_by(.application)
   | map(assess($turn; $busy; $targets) | effect($turn; $stays_schedulable) + {
-    id, application: (.id | short_name), kind: (.id | split("/")[1] | split(".")[0]), pods: (.affected | map(.name)), serving, excused,
-    budgets: ([.leaving[] | blocking_budgets] | unique), cordons: ($stays_schedulable | not), mayClear: may_clear($turn; $busy),
+    id, application: (.id | short_name), kind: (.id | split("/")[1] | split(".")[0]), pods: (.affected | map(.name)), ready, guarded, excused,
+    budgets: ([.leaving[] | blocking_budgets] | unique), cordons: ($stays_schedulable | not),
     holds: holds_pods, evict: (to_evict | map(.uid)), awaits: (.affected | map(select(.evicted)))});
 
-# For each application with a Ready pod on this node, how many Ready pods it has. A turn that has not ended knows what there was before.
-def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
-  | ($cluster.nodes[$name].turn.ready // {}) + ([$cluster.onNode[$name][]? | select(is_serving and is_recreated)
-    | .application as $id | {($id): (if .role == "daemon" then 1
-      else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
-
-# After the turn of a node, a stuck pod cannot start, and waiting does not change that.
-def is_stuck($node): . as $pod | (is_serving | not) and (
-  (.node != $node.name and is_on_dead_node)
-  or ($node.turn.kind == "remove" and .node == $node.name and (.ending | not))
-  or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))));
-
-# The applications of a node's turn that have fewer Ready pods than before. The pods that became stuck in this turn were Ready before.
-def behind($name): $cluster.nodes[$name] as $node | $node.turn.ready // {} | to_entries[]
-  | select((.key | is_application_id and (may_interrupt | not)) and (.value | is_count))
-  | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
-  | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
-  | [$cluster.ofApplication[$id][]? | select(($daemon | not) and is_stuck($node))] as $stuck
-  | {$id, ready: ($pods | map(select(.ready)) | length), stuck: ($stuck | length), before: (if $daemon then [.value, ($pods | length)] | min
-    else (.value | floor) - ($stuck | map(select((.changed | fromdate) >= ($node.turn.since // now))) | length) end)}
-  | select(.ready < .before);
+# The highest priority of the pods that this drain still sends to the scheduler. Such a pod may preempt the replicas that other evictions rely
+# on. This function takes the result of `judge`.
+def preempting_priority: [(.[].awaits[] | select(is_replaced | not)), ($cluster.onNode[""][]? | select(.queued)) | .priority] | max;
 
 # The bound volumes that any of these nodes has, and no other node. A volume that only lives as long as its pod is no loss.
 def volumes_only_on($names): [$names[] | $cluster.nodes[.] // {name: ., labels: {"kubernetes.io/hostname": .}}] as $leaving

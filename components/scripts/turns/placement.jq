@@ -4,6 +4,7 @@
 def is_node_bound: .role == "daemon" or .role == "static";
 def tolerates($taint): any(.wants.tolerations[]; ((.effect // "") == "" or .effect == $taint.effect)
   and if .operator == "Exists" then (.key // "") == "" or .key == $taint.key else .key == $taint.key and (.value // "") == ($taint.value // "") end);
+def tolerates_cordon: tolerates({key: "node.kubernetes.io/unschedulable", effect: "NoSchedule"});
 def untolerated_taints($node): $node.taints[] as $taint | select(tolerates($taint) | not) | $taint;
 
 # What the labels of a node lack for this pod, in words.
@@ -16,8 +17,7 @@ def suits($node): all(.wants.volumes[]?; .terms | matches($node)) and [missing_l
   and all(untolerated_taints($node); .effect == "PreferNoSchedule" or (.key | startswith("node.kubernetes.io/")));
 
 # Can this pod start on the node now?
-def can_start_on($node): $node.ready and suits($node)
-  and (($node.cordoned | not) or tolerates({key: "node.kubernetes.io/unschedulable", effect: "NoSchedule"}));
+def can_start_on($node): $node.ready and suits($node) and (($node.cordoned | not) or tolerates_cordon);
 
 # The nodes that are worth a look for this pod. Most volumes with an affinity name their hosts, which saves a look at all others.
 def candidates($nodes): (.wants.volumes[0].terms // []) as $terms | "kubernetes.io/hostname" as $key
@@ -29,8 +29,10 @@ def can_move_to($nodes): . as $pod | any(candidates($nodes); . as $node | $pod |
 # The number in a quantity of Kubernetes, such as 500m or 2Gi.
 def amount: tostring | first((capture("^(?<number>[0-9.]+(?:[eE][-+]?[0-9]+)?)(?<unit>[a-zA-Z]*)$") | (.number | tonumber) * ({"": 1, n: 1e-9, u: 1e-6,
   m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, P: 1e15, Ki: 1024, Mi: 1048576, Gi: 1073741824, Ti: 1099511627776, Pi: 1125899906842624}[.unit] // 0)), 0);
-def requested($resource): if $resource == "pods" then 1
-  else [([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max end;
+
+# A request of the whole pod takes the place of its containers' requests.
+def requested($resource): if $resource == "pods" then 1 else (.overhead[$resource] // 0 | amount) + ((.podRequests[$resource] | values | amount)
+  // ([([.requests[][$resource] | values | amount] | add // 0), (.initRequests[][$resource] | values | amount)] | max)) end;
 
 # What a node with this capacity has for pods under a KubeletConfiguration.
 def allocatable($kubelet): . as $capacity
@@ -55,11 +57,13 @@ def crowded_out($room): if $room == {} then {} else
     | first(($left | to_entries[] | select(.value < -1e-6).key), null) as $short
     | if $short then .out[$pod.uid] = $short else .left = $left end) | .out end;
 
+def lack_of_room($resource): "\(.node) would have no room for it (\($resource))";
+
 # Why the kubelet of a node would or might end this pod when the kubelet starts, or null.
 def rejection($node; $kubelet; $crowded): first(
   "\($node.name) no longer has \(missing_labels($node))",
   (untolerated_taints($node) | select(.effect == "NoExecute") | "\($node.name) has the taint \(.key)"),
-  ($crowded[.uid] | values | "\($node.name) would have no room for it (\(.))"),
+  lack_of_room($crowded[.uid] | values),
   (.sysctls[] as $name | $kubelet.droppedSysctls[]? | select(. == $name or (endswith("*") and (.[:-1] as $prefix | $name | startswith($prefix))))
     | "the sysctl \($name) would be forbidden"),
   (.initRequests[] | keys[] | select(contains("/")) | "the kubelet may fail to give its init container the device \(.) again"),

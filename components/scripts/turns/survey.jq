@@ -2,7 +2,7 @@
 
 def node_entry($turn): {node: {name: .metadata.name, labels: (.metadata.labels // {}), taints: (.spec.taints // []), cordoned: (.spec.unschedulable == true),
   ready: any(.status.conditions[]?; .type == "Ready" and .status == "True"), capacity: .status.capacity, allocatable: .status.allocatable,
-  minor: (.status.nodeInfo.kubeletVersion // "" | split(".")[1] // "0" | tonumber), $turn}};
+  minor: (.status.nodeInfo.kubeletVersion // "" | split(".")[1] // "0" | tonumber), attached: [.status.volumesAttached[]?.name], $turn}};
 
 def controller: first(.metadata.ownerReferences[]? | select(.controller)) // {kind: "Pod", apiVersion: "v1", name: .metadata.name};
 
@@ -19,30 +19,46 @@ def role($owner): {Node: "static", DaemonSet: "daemon", Pod: "bare"}[$owner.kind
 def token_since: if any(.spec.volumes[]?.projected.sources[]?; .serviceAccountToken)
   then [.status.containerStatuses[]?.state.running.startedAt | values] | min else null end;
 
+# The runs of a pod's containers, without the init containers that have finished.
+def container_entries: [.status.containerStatuses[]?, (.status.initContainerStatuses[]? | select(.state.terminated | not))
+  | {since: .state.running.startedAt, restarts: .restartCount, lastRun: (.lastState.terminated | if . then {reason, startedAt, finishedAt} else . end)}];
+
 # The pods of the smoke test, whose name is $probe, are left out.
 def pod_entry($probe): .metadata as $meta | .spec as $spec | select($meta.labels["app.kubernetes.io/name"] != $probe or $meta.namespace != "kube-system")
   | controller as $owner | (first(.status.conditions[]? | select(.type == "Ready")) // {}) as $ready
   | {pod: {namespace: $meta.namespace, name: $meta.name, uid: $meta.uid, labels: $meta.labels, node: $spec.nodeName,
     application: application_id($owner), role: role($owner),
-    ending: ($meta.deletionTimestamp != null), grace: $spec.terminationGracePeriodSeconds, created: $meta.creationTimestamp,
+    ending: $meta.deletionTimestamp, grace: $spec.terminationGracePeriodSeconds, created: $meta.creationTimestamp,
     ready: ($ready.status == "True"), changed: ($ready.lastTransitionTime // $meta.creationTimestamp),
+    containers: container_entries, sandbox: first((.status.conditions[]? | select(.type == "PodReadyToStartContainers").lastTransitionTime), null),
+    pending: (.status.phase == "Pending"), priority: ($spec.priority // 0), queued: ($spec.nodeName == null and .status.conditions == null),
     unschedulable: ($spec.nodeName == null and any(.status.conditions[]?; .reason == "Unschedulable")),
     probed: ([$spec.containers[] | .readinessProbe // .startupProbe // empty] != []), tokenSince: token_since,
-    requests: [($spec.containers[], ($spec.initContainers[]? | select(.restartPolicy == "Always"))).resources.requests, $spec.overhead | values],
+    requests: [($spec.containers[], ($spec.initContainers[]? | select(.restartPolicy == "Always"))).resources.requests | values],
+    podRequests: $spec.resources.requests, overhead: $spec.overhead,
     initRequests: [$spec.initContainers[]? | .resources.requests | values], sysctls: [$spec.securityContext.sysctls[]?.name],
     claims: [$spec.volumes[]?.persistentVolumeClaim.claimName | values], scratch: [$spec.volumes[]? | select(.ephemeral).name],
     wants: {selector: $spec.nodeSelector, terms: $spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms,
       tolerations: ($spec.tolerations // [])}}};
 
-def volume_entry: select(.status.phase == "Bound" and .spec.nodeAffinity.required)
-  | {volume: {name: .metadata.name, claim: "\(.spec.claimRef.namespace)/\(.spec.claimRef.name)", terms: .spec.nodeAffinity.required.nodeSelectorTerms}};
-def owner_entry($kind): {owner: {key: "\(.metadata.namespace)/\($kind).apps/\(.metadata.name)", value: .spec.replicas}};
-def budget_entry: select(.status.disruptionsAllowed == 0) | {budget: {namespace: .metadata.namespace, name: .metadata.name, selector: .spec.selector}};
+# A volume is `exclusive` if only one node can attach it. Of a CSI driver's volume, only the Node says whether it is attached at all.
+def volume_entry: select(.status.phase == "Bound") | .metadata.name as $name | .spec | "\(.claimRef.namespace)/\(.claimRef.name)" as $claim
+  | (.nodeAffinity.required | values | {volume: {$name, $claim, terms: .nodeSelectorTerms}}),
+    (select(.accessModes == ["ReadWriteOnce"] and (.nfs or .hostPath | not))
+      | {exclusive: {$claim, attachment: (.csi | if . then "kubernetes.io/csi/\(.driver)^\(.volumeHandle)" else . end)}});
+
+# `firstOrdinal` is only set for a StatefulSet that creates its pods in order.
+def owner_entry($kind): {owner: {key: "\(.metadata.namespace)/\($kind).apps/\(.metadata.name)", value: (.spec | {replicas, minReady: .minReadySeconds,
+  firstOrdinal: (if .podManagementPolicy == "OrderedReady" then .ordinals.start // 0 else null end)})}};
+
+def budget_entry: (.status.desiredHealthy // 0) as $desired | {budget: {namespace: .metadata.namespace, name: .metadata.name, selector: .spec.selector,
+  managed: (.metadata.ownerReferences != null), allowed: .status.disruptionsAllowed, $desired, expected: .status.expectedPods,
+  evictsUnready: (.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" or ($desired > 0 and .status.currentHealthy >= $desired))}};
 
 # Makes $cluster of an array of all entries.
 def grouped(key): group_by(key) | map({key: (.[0] | key), value: .}) | from_entries;
 def indexed_cluster: ([.[].volume | values] | INDEX(.claim)) as $volumes
   | [.[].pod | values | if .claims == [] then . else .wants.volumes = [$volumes["\(.namespace)/\(.claims[])"] | values] end] as $pods
-  | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, records: [.[].node.turn | values],
-    replicas: ([.[].owner | values] | from_entries), budgets: ([.[].budget | values] | grouped(.namespace)),
+  | {nodes: ([.[].node | values] | INDEX(.name)), $volumes, exclusive: ([.[].exclusive | values] | INDEX(.claim)), records: [.[].node.turn | values],
+    owners: ([.[].owner | values] | from_entries), budgets: ([.[].budget | values] | grouped(.namespace)),
     onNode: ($pods | grouped(.node // "")), ofApplication: ($pods | grouped(.application)), question: ([.[].question | values][0])};

@@ -30,7 +30,8 @@ survey_volumes() {
 }
 
 survey_owners() {
-  survey_list /apis/apps/v1/deployments? 'owner_entry("Deployment")' && survey_list /apis/apps/v1/statefulsets? 'owner_entry("StatefulSet")'
+  local kind
+  for kind in Deployment StatefulSet DaemonSet; do survey_list "/apis/apps/v1/${kind,,}s?" "owner_entry(\"$kind\")" || return 1; done
 }
 
 survey_budgets() {
@@ -57,5 +58,5 @@ pages_of() {
 # ask_survey FILTER [JQ-OPTION...]: runs a filter that has the functions of the .jq files, the survey as $cluster, and RULES as $rules.
 ask_survey() {
   TZ=UTC jq -nrc "${@:2}" --argjson rules "${RULES:-null}" \
-    "$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster | $JQ_JUDGEMENT $1" <<<"${SURVEY[*]}"
+    "$JQ_SURVEY $JQ_SELECTORS $JQ_PLACEMENT ([inputs] | indexed_cluster) as \$cluster | $JQ_HEALTH $JQ_BUDGETS $JQ_JUDGEMENT $JQ_RECOVERY $1" <<<"${SURVEY[*]}"
 }

@@ -7,7 +7,7 @@
 #   disturbs   the UIDs of the pods that a restart disturbs
 #   drained    the pods have left
 #   emergency  a restart was not judged, so the kubelet may end pods
-#   undrainable  the applications that a drain would interrupt, if the turn is only for a restart
+#   undrainable  the applications that a drain would interrupt or that would block it, if the turn is only for a restart
 # A kubelet can write its Node's annotations, so no field may reach the shell unchecked, and `turn` replaces control characters.
 TURN=kubeadm-ha/turn
 

@@ -7,7 +7,8 @@
 TURNS_LOCK=/run/kubeadm-ha/turns-lock
 
 # For so long, single replicas stay while a pod with a budget that allows nothing is leaving. One of them may be the operator that moves it.
-# They must not stay for ever: Longhorn's budget, for example, waits for the pods that use its volumes.
+# They must not stay for ever: Longhorn's budget, for example, waits for the pods that use its volumes. Replicas stay just as long
+# while pods of a higher priority are leaving, which may preempt the other replicas.
 HEAD_START_SECONDS=30
 
 # rule NAME DEFAULT: prints a field of RULES.
@@ -28,11 +29,12 @@ way_on() {
   fi
 }
 
-# describe_turn KIND NODE...: prints a turn for judgement.jq. KUBELET is its field `kubelet`.
+# describe_turn KIND NODE...: prints a turn for judgement.jq. KUBELET is its field `kubelet`, and REBOOTS its field `reboots`.
 describe_turn() {
   local before=''
   [[ $1 != pods ]] || before=$(pods_before)
-  printf '{"kind":"%s","nodes":%s,"kubelet":%s,"podsBefore":"%s"}' "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "$before"
+  printf '{"kind":"%s","nodes":%s,"kubelet":%s,"reboots":%s,"podsBefore":"%s"}' \
+    "$1" "$(json_list "$(printf '%s\n' "${@:2}")")" "${KUBELET:-null}" "${REBOOTS:-false}" "$before"
 }
 
 # pods_before: prints the time before which a pod has started with an old key, or nothing.
@@ -84,14 +86,14 @@ is_resumed() {
 # await_clearance TURN [COMMAND...]: sets VERDICT, and ends the step if an application blocks the turn. It waits if another turn or a pod that
 # is starting may change that. The command runs before any other turn is judged.
 await_clearance() {
-  local begin=$SECONDS limit state blocked others before='' reasons
+  local begin=$SECONDS limit state blocked waivable fixes others before='' reasons
   limit=$((DRAIN_SECONDS + $(rule readySeconds 600)))
   install -d -m 0700 "${TURNS_LOCK%/*}"
   while :; do
     exec 8>"$TURNS_LOCK"
     flock 8
     judge_turn "$1"
-    { read -r state && read -r blocked && read -r others && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
+    { read -r state && read -r blocked && read -r waivable && read -r fixes && read -r others && read -r VERDICT && reasons=$(cat); } <<<"$VERDICT"
     if [[ $state == clear ]]; then "${@:2}"; fi
     exec 8>&-
     [[ $state != clear ]] || return 0
@@ -99,23 +101,27 @@ await_clearance() {
     ((SECONDS - begin < limit)) || state=stop
     [[ $state == wait ]] ||
       die "$(jq -r '.nodes | join(", ")' <<<"$1") cannot be taken out of service now, and no pod there was touched:"$'\n'"$(first_lines "$reasons")" \
-        "${others:+let the turn of $others end, or if it was interrupted, \`kubectl uncordon\` that node; or }give each application a Ready pod on another node, or a node that takes its pods;\
- or accept the interruption: $(way_on "$blocked"); then $RUN_AGAIN"
+        "${others:+let the turn of $others end, or if it was interrupted, \`kubectl uncordon\` that node; or }${fixes:+$fixes; }$(interruption_advice "$waivable")then $RUN_AGAIN"
     awaiting "${others:+the turn of $others, or }another Ready pod of ${blocked// /, }"
     sleep 2
   done
 }
 
-# judge_turn TURN: sets VERDICT to lines: clear, wait or stop; the applications that block; the other turns; JSON; and the reasons.
+# interruption_advice APPLICATIONS: prints what helps these applications, if there are any.
+interruption_advice() {
+  [[ -z $1 ]] || printf 'give each application a Ready pod on another node, or a node that takes its pods; or accept the interruption: %s; ' "$(way_on "$1")"
+}
+
+# judge_turn TURN: sets VERDICT to lines: clear, wait or stop; the applications that block; those of them that have no fix of their own;
+# the fixes of the others; the other turns; JSON; and the reasons.
 judge_turn() {
-  local budgets=()
-  [[ $1 != *'"kind":"pods"'* ]] || budgets=(budgets)
-  wait_until 60 "the API" survey nodes pods volumes owners "${budgets[@]}" ||
+  wait_until 60 "the API" survey nodes pods volumes owners budgets ||
     cannot_check "which applications run on the nodes, so none was touched" "see that the API answers"
   VERDICT=$(ask_survey 'judge($turn) as $all | ($all | map(select(.effect == "blocks"))) as $blocked
     | (($turn.dead | not) and any($all[]; .evict != [] or .holds or .awaits != [])) as $moves
     | if $blocked == [] then "clear" elif all($blocked[]; .mayClear) then "wait" else "stop" end,
-      ($blocked | map(.application) | join(" ")),
+      ($blocked, ($blocked | map(select(.fix | not))) | map(.application) | join(" ")),
+      ([$blocked[].fix | values] | unique | join("; ")),
       (busy_nodes($turn) | map("\(.name) (\(.turn.by))") | join(", ")),
       {$moves, unguarded: [$all[] | select(.excused).id],
         pauses: [$all[] | select(.effect == "pauses" or .effect == "ends") | "the \(.kind) \(.application) \(.effect) (\(.why))"],
@@ -164,15 +170,16 @@ return_moved_node() {
 # return for ever.
 choose_pods() {
   local answer
-  [[ -v 'SURVEY[budgets]' ]] || survey budgets || return 1
   survey nodes pods || return 1
   answer=$(ask_survey 'judge($turn) as $all | ($turn.first // [$all[] | select(.budgets != []).id]) as $first
     | ($early == 1 and any($all[]; .awaits != [] and (.id | IN($first[])))) as $others_first
+    | (if $early == 1 then $all | preempting_priority else null end) as $preempting
     | ($turn + {$first, evicts: (($turn.evicts // [$all[].awaits[].uid]) + [$all[].evict[]] | unique)}),
       ([$all[] | select(.awaits != [] or .holds).id | split("/")[0]] | unique | join(" ")),
-      ($all[] | . as $one | .awaits + if .holds then .serving else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
+      ($all[] | . as $one | .awaits + if .holds then .ready else [] end | unique_by(.uid)[] | "\(.namespace) \(.name) \(.uid)" as $pod
         | if .ending then "ending \($pod) has \(.grace) s to end"
           elif $others_first and $one.effect == "pauses" and ($one.id | IN($first[]) | not) then "held \($pod) goes after the pods with a budget"
+          elif $one.guarded and .ready and .priority < $preempting then "held \($pod) goes after the pods with a higher priority"
           elif .uid | IN($one.evict[]) then "evict \($pod)"
           else "held \($pod) may be the last Ready pod of \($one.application), until another one is Ready elsewhere" end)' \
     --argjson turn "$MOVING_TURN" --argjson early $((SECONDS < HEAD_START_ENDS))) || return 1
@@ -196,8 +203,9 @@ await_applications() {
   until find_behind "$1" 2>>"$LOG" && [[ -z $LAGGING ]]; do
     [[ -n $LAGGING ]] || ((SECONDS - begin < limit)) || cannot_check "whether the applications of $1 are Ready again" "see that the API answers"
     ((SECONDS - begin < limit)) || die "$limit s after the turn of $1, these applications are not as Ready as before:
-$(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why; repair them, or raise kubernetes.rollout.readySeconds, or go on without them:\
- $(way_on "$(cut -d : -f 1 <<<"$LAGGING" | xargs)"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
+$(first_lines "    ${LAGGING//$'\n'/$'\n'    }")" "\`kubectl describe pod\` shows why, and a pod that keeps crashing does not count; repair them, or raise\
+ kubernetes.rollout.readySeconds, or accept that the next nodes may take their last Ready pods:\
+ $(way_on "$(cut -d : -f 1 <<<"$LAGGING" | paste -sd ' ')"); then $RUN_AGAIN, which goes on here; the next nodes were not changed"
     awaiting "applications after the turn of $1: $(in_one_line "${LAGGING:-the API does not list the pods}")"
     sleep 2
   done
@@ -209,6 +217,7 @@ find_behind() {
   local found id before ready stuck wanted lines=()
   # Only a pod that does not start needs the volumes.
   [[ -z $LAGGING || -v 'SURVEY[volumes]' ]] || survey volumes || return 1
+  [[ -v 'SURVEY[owners]' ]] || survey owners || return 1
   survey nodes pods || return 1
   found=$(ask_survey 'behind($node) | "\(.id) \(.before) \(.ready) \(.stuck)"' --arg node "$1") || return 1
   while read -r id before ready stuck; do

@@ -20,6 +20,7 @@ export function generatedLists(): Readonly<Record<string, readonly object[]>> {
     PersistentVolume: pods.filter(({ hasVolume }) => hasVolume).map(volume),
     Deployment: owners.filter(({ hasVolume }) => !hasVolume).map(owner),
     StatefulSet: owners.filter(({ hasVolume }) => hasVolume).map(owner),
+    DaemonSet: [],
     PodDisruptionBudget: owners.filter(({ hasVolume }) => hasVolume).map(budget),
   };
 }

@@ -177,7 +177,7 @@ describe("a round", () => {
       ...["cp2 begin-turn cp1", "cp1 begin-maintenance", "cp1 end-maintenance", "cp2 end-turn cp1"],
       ...["lb1 begin-maintenance", "lb1 end-maintenance"],
     ]);
-    expect(fleet.given.get("cp1 begin-turn w1")).toMatchObject({ KIND: "drain" });
+    expect(fleet.given.get("cp1 begin-turn w1")).toMatchObject({ KIND: "drain", REBOOTS: "true" });
     expect(fleet.given.get("cp1 end-turn w1")).toMatchObject({ KIND: "drain", TURN_BEGUN: "yes" });
   });
 

@@ -91,6 +91,18 @@ describe("a preview", () => {
     ]);
   });
 
+  it("does not advise an interruption where that would not help", () => {
+    const blocked = (name: string) =>
+      affected(name, "blocks", { why: "never", fix: "add a replica", budgets: [name] });
+    const preview = previewOf({ turns: [turn("w1", blocked("a"), blocked("b"))] });
+    expect(previewLines(preview, withMayInterrupt)).toEqual([
+      "draining w1:",
+      "  the Deployment default/a blocks: never",
+      "  the Deployment default/b blocks: never",
+      "fix: add a replica",
+    ]);
+  });
+
   it("is blocked only by what would stop a run", () => {
     const others = (["waits", "ends", "pauses"] as const).map((one) => affected("a", one));
     const previews = [

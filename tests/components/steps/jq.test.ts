@@ -15,7 +15,9 @@ const texts = new Map(
 /** The files whose functions a file calls. */
 const needs: Readonly<Record<string, readonly string[]>> = {
   placement: ["selectors"],
-  judgement: ["selectors", "placement"],
+  budgets: ["selectors", "placement", "health"],
+  judgement: ["selectors", "placement", "health", "budgets"],
+  recovery: ["selectors", "placement", "health", "budgets", "judgement"],
 };
 
 /** A call of each function of a file. jq does not look for unknown names in a function that nothing calls. */

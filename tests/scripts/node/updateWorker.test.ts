@@ -335,10 +335,14 @@ describe("a new minor version", () => {
 
   it("does not drain a node whose turn has found that an application would be interrupted", () => {
     host.cluster.annotate("w1", "turn", { kind: "restart", undrainable: ["shop/db"] });
-    expect(update("1.38.0").stderr).toMatch(
-      /without a Ready pod: shop\/db\n {2}fix: .*mayInterrupt/,
-    );
+    expect(update("1.38.0").stderr).toMatch(/cannot take now: shop\/db\n {2}fix: .*mayInterrupt/);
     expect([host.drains(), host.isCordoned(), host.version()]).toEqual([0, false, "v1.37.2"]);
+  });
+
+  it("does not wait for a pod that is stuck in Terminating", () => {
+    host.cluster.applications.setPod("db-9", "w1", "stuck");
+    expect(update("1.38.0")).toEqual(succeeded);
+    expect(host.version()).toBe("v1.38.0");
   });
 
   it("ends the cordon that an earlier release has recorded in a file", () => {

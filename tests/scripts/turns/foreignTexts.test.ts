@@ -30,6 +30,18 @@ it("an owner's name stays one word of the verdict, and of the option that the us
   ]);
 });
 
+it("an owner with such a name is awaited after the turn", () => {
+  addPodsOf("Team's db:1");
+  // kubectl refuses a name with a percent sign.
+  host.extendStub("kubectl", "[[ $* != *Cluster.postgresql* || $* == *patch* ]] || exit 1");
+  host.rules = { readySeconds: 1 };
+  expect(host.begin("w1", "restart").code).toBe(0);
+  host.delete("/cluster/pods/db-1");
+  expect(host.end("w1", "restart").stderr).toMatch(
+    /\n {4}shop\/Team('|%27)s%20db%3A1: 1 of 2 pods are Ready\n/,
+  );
+});
+
 it("a turn's `by` has no control characters", () => {
   host.cluster.annotate("w2", "turn", { kind: "restart", by: "a\n/close\x1b[2J\u009b" });
   expect(host.preview({ turns: [] }).unfinished).toEqual([{ node: "w2", by: "a?/close?[2J?" }]);

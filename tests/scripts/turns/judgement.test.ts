@@ -127,12 +127,15 @@ describe("a drain", () => {
   it("only names a budget that allows nothing at rest, and its preview changes nothing", () => {
     applications.add("db", ["w1", "w2"], { kind: "Cluster" });
     applications.addBudget("primary", term("app", "In", "db"));
-    applications.addBudget("roomy", { matchLabels: { app: "db" } }, 1);
+    applications.add("api", ["w1", "w2"]);
+    applications.addBudget("roomy", { matchLabels: { app: "api" } }, 1);
     applications.addBudget("unrelated", { matchLabels: { app: "web" } });
     cluster.annotate("cp1", "turn", { kind: "restart", by: "kubeadm-ha convert" });
     const db = { application: "shop/db", kind: "Cluster", pods: ["db-0"], budgets: ["primary"] };
+    const api = { application: "shop/api", kind: "Deployment", pods: ["api-0"], budgets: [] };
+    const moving = [db, api].map((application) => ({ ...application, effect: "moves" }));
     expect(host.preview({ turns: [drain] })).toEqual({
-      turns: [{ ...drain, applications: [{ ...db, effect: "moves" }] }],
+      turns: [{ ...drain, applications: moving }],
       volumes: [],
       unfinished: [{ node: "cp1", by: "kubeadm-ha convert" }],
     });
@@ -207,6 +210,23 @@ describe("a kubelet's restart", () => {
     expect(host.effects(...turns.map(([kubelet]) => limited(kubelet)))).toEqual(
       turns.map(([, effects]) => effects),
     );
+  });
+
+  it("counts the request of a whole pod in place of its containers' requests", () => {
+    const container = { resources: { requests: { cpu: "100m" } } };
+    const spec = { resources: { requests: { cpu: "2" } }, overhead: { cpu: "500m" } };
+    applications.add("web", ["w1", "w2"], { container, spec });
+    const reserving = (cpu: string) => limited({ kubeReserved: { cpu } });
+    expect(host.effects(reserving("1500m"), reserving("1600m"))).toEqual([{}, { web: "moves" }]);
+  });
+
+  it("names the lack of room for a DaemonSet's pod, also if the node has a new taint", () => {
+    cluster.setEntries("w1", "taint", ["a=1:NoExecute"]);
+    const container = { resources: { requests: { cpu: "2" } } };
+    applications.add("agent", ["w1"], { kind: "DaemonSet", container });
+    expect(host.effects(limited({ kubeReserved: { cpu: "3" } }))).toEqual([
+      { agent: "blocks: w1 would have no room for it (cpu), and it cannot run elsewhere" },
+    ]);
   });
 
   it("makes pods with a probe unready only before 1.35", () => {

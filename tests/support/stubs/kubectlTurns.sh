@@ -4,13 +4,14 @@
 #   /cluster/successors/NAME     what follows the eviction of this pod: the name of a pod, and then its states
 #   /cluster/refused/NAME        the error with which its eviction is refused; NAME.times: how many times. Default: always
 #   /cluster/owners/KIND/NAME, /cluster/volumes/NAME, /cluster/budgets/NAME   in JSON
+#   /cluster/attached/NODE       the items of its volumesAttached
 #   /cluster/page-size           the most items in a page of a list
 #   /cluster/evictions           a line for each evicted pod: its name, and the pods that are Ready without it
 # shellcheck disable=SC2154 # kubectl.sh sets the kubeconfig
 
 # node_json FOLDER: adds this Node to `items`.
 node_json() {
-  local name=${1##*/} labels taints='' annotations='' spec='' entry value file lines=() room='"cpu":"4","pods":"110"'
+  local name=${1##*/} labels taints='' annotations='' spec='' attached entry value file lines=() room='"cpu":"4","pods":"110"'
   labels='"kubernetes.io/hostname":"'$name'"'
   [[ ! -e $1/label ]] || mapfile -t lines <"$1/label"
   for entry in "${lines[@]}"; do labels+=',"'${entry%%=*}'":"'${entry#*=}'"'; done
@@ -25,10 +26,11 @@ node_json() {
     value=${value//\\/\\\\}
     annotations+=',"kubeadm-ha/'${file##*/kubeadm-ha-}'":"'${value//\"/\\\"}'"'
   done
+  load attached "/cluster/attached/$name"
   [[ ! -e $1/cordoned ]] || spec='"unschedulable":true,'
   items+=('{"metadata":{"name":"'"$name"'","labels":{'"$labels"'},"annotations":{'"${annotations#,}"'}},"spec":{'"$spec"'"taints":['"${taints#,}"']},
     "status":{"nodeInfo":{"kubeletVersion":"'"$(<"$1/version")"'"},"conditions":[{"type":"Ready","status":"'"$(<"$1/ready")"'"}],
-    "capacity":{'"$room"',"memory":"8Gi"},"allocatable":{'"$room"',"memory":"8092Mi"}}}')
+    "volumesAttached":['"$attached"'],"capacity":{'"$room"',"memory":"8Gi"},"allocatable":{'"$room"',"memory":"8092Mi"}}}')
 }
 
 # find_pods TEXT STEP: adds the pods with this text to `items`, after they have gone on by STEP states.
@@ -137,6 +139,7 @@ answer_turn() {
     'get --raw /apis/policy/v1/'*poddisruptionbudgets*) find_files /cluster/budgets && print_list PodDisruptionBudget "$path" ;;
     'get --raw /apis/apps/v1/deployments?'*) find_files /cluster/owners/Deployment.apps && print_list Deployment "$path" ;;
     'get --raw /apis/apps/v1/statefulsets?'*) find_files /cluster/owners/StatefulSet.apps && print_list StatefulSet "$path" ;;
+    'get --raw /apis/apps/v1/daemonsets?'*) find_files /cluster/owners/DaemonSet.apps && print_list DaemonSet "$path" ;;
     'get '[A-Z]*' --ignore-not-found -o json') show "/cluster/owners/$2" ;;
     *) return 0 ;;
   esac

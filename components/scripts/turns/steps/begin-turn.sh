@@ -1,6 +1,6 @@
 # Begins the turn of NODE (turn.sh), on a control plane. It prints `begun` if end-turn has something to do, and warnings. Without the API
 # nothing can be judged, and the work on the node may be the API's repair.
-: "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
+: "${HOST_NAME:?}" "${NODE:?}" "${KIND:?}" "${CALLER:?}" "${DRAIN_SECONDS:?}" "${RULES:=}" "${KUBELET:=}" "${REBOOTS:=}" "${BEFORE_NODE:=}" "${AFTER_NODE:=}"
 
 act_for_node "$NODE"
 

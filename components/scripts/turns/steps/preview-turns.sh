@@ -17,7 +17,7 @@ main() {
   ask_survey '$cluster.question as $question | ($question.leaving // []) as $leaving | ($question.lost // []) as $lost | {
     turns: [$question.turns[] | . as $turn | {nodes, kind, applications: [
       judge(. + {podsBefore: $before})[] | select(.effect != "none")
-        | {application, kind, effect: (if .effect == "blocks" and .mayClear then "waits" else .effect end), why, pods, budgets} | del(.why | nulls)]}],
+        | {application, kind, effect: (if .effect == "blocks" and .mayClear then "waits" else .effect end), why, fix, pods, budgets} | del(.why, .fix | nulls)]}],
     volumes: [volumes_only_on($leaving + $lost)[] | {claim, volume, nodes, effect: (if is_written_off($lost) then "lost" else "blocks" end)}],
     unfinished: [$cluster.nodes[] | select(.turn) | {node: .name, by: .turn.by}]}' --arg before "$before"
 }

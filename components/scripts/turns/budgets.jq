@@ -1,0 +1,28 @@
+# Which evictions the PodDisruptionBudgets would refuse for ever. These functions need selectors.jq, placement.jq and health.jq.
+
+# These functions take a pod. The API asks no budget for a Pending pod.
+def budgets: . as $pod | $cluster.budgets[.namespace][]? | select(.selector | selects($pod.labels // {}));
+def blocking_budgets: budgets | select(.allowed == 0).name;
+def is_subject_to($budget): .pending or ($budget.evictsUnready and (.ready | not)) | not;
+
+# These functions take an application of judgement.jq, and the pods that the turn evicts. The API evicts no pod that has several budgets.
+def overlapping_budgets($pods): $pods[] | select(.pending | not) | [budgets] as $budgets
+  | select(($budgets | length) > 1 and any($budgets[]; .managed | not))
+  | {why: "\(.name) has the PodDisruptionBudgets \($budgets | map(.name) | join(" and ")), and Kubernetes evicts no pod that has several",
+    fix: "give each pod only one PodDisruptionBudget"};
+
+# An operator may react to the cordon: it may change a budget of its own, move pods of its own, or give the label that a budget selects to
+# another pod. So only the user's budget for a whole Deployment or StatefulSet is predicted. Its status may lag behind the pods, so the pods
+# are counted. A pinned pod stays away during the drain, so the budget must allow all of those at once.
+def exhausted_budgets($pods): .id as $id | .pinned as $pinned | ($cluster.owners[$id].replicas | values) as $replicas
+  | ([$pods[] | budgets | select(.managed | not)] | unique_by(.name)[]) as $budget | select(any($pods[]; is_subject_to($budget)))
+  | ([1, ($pinned | map(select(.ready and (tolerates_cordon | not))) | length)] | max) as $needed
+  | select($budget.allowed < $needed and all($cluster.ofApplication[$id][]; .labels as $labels | $budget.selector | selects($labels // {})))
+  | [$cluster.ofApplication[$id][] | select(is_sick and (is_subject_to($budget) or (.uid | IN($pods[].uid) | not)))] as $sick
+  | ([$budget.expected, $replicas] | max) as $expected | select($expected - ($sick | length) - $needed < $budget.desired)
+  | "the PodDisruptionBudget \($budget.name) needs \($budget.desired) of \($expected) pods Ready" as $needs
+  | if $expected <= $budget.desired then {why: "\($needs), so it never allows an eviction", fix: "add a replica, or relax or delete the PodDisruptionBudget"}
+    elif $sick != [] then {why: "\($needs), and \($sick[0].name) does not stay Ready", dependsOnTurns: true,
+      fix: "repair the pods that do not stay Ready, or relax or delete their PodDisruptionBudget"}
+    else {why: "\($needs), and no other node takes the \($needed) that must leave", dependsOnTurns: true,
+      fix: "give the pods another node, or relax or delete their PodDisruptionBudget"} end;

@@ -1,0 +1,23 @@
+# What the end of a turn waits for (docs/develop/design.md#turns). These functions need judgement.jq.
+
+# For each application with a Ready pod on this node, how many Ready pods it has. A turn that has not ended knows what there was before.
+def ready_counts($name): [$cluster.records[] | select(is_recent).ready | objects] as $earlier
+  | ($cluster.nodes[$name].turn | recorded_counts) + ([$cluster.onNode[$name][]? | select(is_serving and is_recreated)
+    | .application as $id | {($id): (if .role == "daemon" then 1
+      else [([$cluster.ofApplication[$id][] | select(is_serving)] | length), ($earlier[][$id] | select(is_count))] | max end)}] | add);
+
+# After the turn of a node, a stuck pod cannot start, and waiting does not change that. A pod that is ending may have a successor already.
+def is_stuck($node): . as $pod | (is_ready | not) and (
+  (.node != $node.name and is_on_dead_node and (is_replaced | not))
+  or ($node.turn.kind == "remove" and .node == $node.name and (.ending | not))
+  or (.unschedulable and ($node.cordoned or (any($cluster.nodes[]; . as $other | $pod | can_start_on($other)) | not))));
+
+# The applications of a node's turn that have fewer Ready pods than before. The pods that became stuck in this turn were Ready before.
+def behind($name): $cluster.nodes[$name] as $node | $node.turn | recorded_counts | to_entries[]
+  | select((.key | is_application_id and (may_interrupt | not)) and (.value | is_count))
+  | .key as $id | ($id | contains("/DaemonSet.")) as $daemon
+  | [$cluster.ofApplication[$id][]? | select((.ending | not) and (($daemon | not) or .node == $name))] as $pods
+  | [$cluster.ofApplication[$id][]? | select(($daemon | not) and is_stuck($node))] as $stuck
+  | {$id, ready: ($pods | map(select(is_serving)) | length), stuck: ($stuck | length), before: (if $daemon then [.value, ($pods | length)] | min
+    else (.value | floor) - ($stuck | map(select((.changed | fromdate) >= ($node.turn.since // now))) | length) end)}
+  | select(.ready < .before);
