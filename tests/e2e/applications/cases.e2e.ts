@@ -108,6 +108,17 @@ async function deployOnLastWorker(): Promise<void> {
   await pods.whenReady("front", 3);
 }
 
+/** Chooses whether the containers that start from now on answer. */
+async function setMode(mode: "serve" | "wait"): Promise<void> {
+  await small.kubectl(`patch configmap mode -p '{"data":{"MODE":"${mode}"}}'`);
+}
+
+/** Lets only this worker take new pods. */
+async function scheduleOn(worker: "w1" | "w2"): Promise<void> {
+  await small.kubectl(`cordon ${worker === "w1" ? "w2" : "w1"}`);
+  await small.kubectl(`uncordon ${worker}`);
+}
+
 /** For each node, a text that changes when its kubelet restarts. */
 function kubeletsOf(names: readonly string[]): Promise<string[]> {
   const command = "systemctl show --value --property InvocationID kubelet";
@@ -140,7 +151,7 @@ async function tidy(): Promise<void> {
   );
   const policies = "validatingadmissionpolicybindings,validatingadmissionpolicies";
   await small.kubectl(`delete ${policies} hold-broker team-label --ignore-not-found`);
-  await small.kubectl("delete deployments,statefulsets,pdb,pvc --all --wait=false");
+  await small.kubectl("delete deployments,statefulsets,daemonsets,pdb,pvc --all --wait=false");
   await small.kubectl("delete pv --all --wait=false");
   await small.kubectl("label nodes --all tier-");
   await small.kubectl("uncordon --selector kubernetes.io/hostname");
@@ -304,6 +315,76 @@ describe("a maintenance", () => {
     expect(said).toContain("add --may-interrupt default/front");
     expect(await bootsOf(small, ["w1"])).toEqual(boots);
     await expectNoPodEnded();
+  });
+
+  it("app-flapping: is refused if the other pod is only Ready between its crashes", async () => {
+    await scheduleOn("w1");
+    await apply("app-flapping");
+    await pods.whenReady("flap", 1);
+    await setMode("wait");
+    await scheduleOn("w2");
+    await small.kubectl("scale deployment flap --replicas 2");
+    await pods.whenReady("flap", 2);
+    await small.kubectl("uncordon w1");
+    const begin = Date.now();
+    const boots = await bootsOf(small, ["w1"]);
+
+    // The command waits through the new pod's first runs, and stops after its second restart.
+    const said = await reboot(1, "w1");
+    const { text } = await kubeadmHa(1, "maintenance --reboot always w1 --dry-run");
+    const reason = /default\/flap\b.* is its last Ready pod; flap-\S+ keeps crashing/;
+    expect(said).toMatch(reason);
+    expect(text).toMatch(reason);
+    await expectNoPodEnded();
+    expect(pods.history.fewestReady("flap", begin)).toBe(1);
+    expect(await cordoned()).toBe("");
+    expect(await bootsOf(small, ["w1"])).toEqual(boots);
+  });
+
+  it("app-sick-ordinal, app-daemon: is refused if a pod would not be created again, and the dry run names all that blocks", async () => {
+    await scheduleOn("w2");
+    for (const name of ["app-sick-ordinal", "app-daemon", "app-tolerates-cordon"])
+      await apply(name);
+    await pods.whenReady("db", 3);
+    await pods.whenReady("edge", 2);
+    await scheduleOn("w1");
+    await small.kubectl("delete pod db-1");
+    await eventually(120, async () =>
+      expect((await pods.caughtUp()).readyPods("db")).toEqual(["w1", "w2", "w2"]),
+    );
+    await scheduleOn("w2");
+    await setMode("wait");
+    await small.kubectl("delete pod --selector app=edge --field-selector spec.nodeName=w2");
+    await small.kubectl("delete pod db-0");
+    await eventually(120, async () => {
+      const running = "get pods --field-selector spec.nodeName=w2,status.phase=Running -o name";
+      expect((await small.kubectl(running)).split("\n")).toHaveLength(3);
+    });
+    await setMode("serve");
+    await small.kubectl("uncordon w1");
+    const ended = [...(await pods.caughtUp()).ended];
+    const boots = await bootsOf(small, ["w1"]);
+    // For so long, db-0 counts as starting, and the command waits.
+    write({ readySeconds: 30 });
+
+    const reason = "db-1 would not be created again while db-0 is not Ready";
+    const said = await reboot(1, "w1 --may-interrupt default/edge");
+    expect(said).toContain(`the StatefulSet default/db: ${reason}`);
+    expect(said).not.toMatch(/--may-interrupt \S*default\/db/);
+
+    await small.kubectl("create pdb operator --selector app=operator --min-available 1");
+    await small.kubectl("wait pdb/operator --for=jsonpath='{.status.expectedPods}'=1");
+    const { text } = await kubeadmHa(1, "maintenance --reboot always w1 --dry-run");
+    expect(text).toContain(`the StatefulSet default/db blocks: ${reason}`);
+    expect(text).toMatch(/the DaemonSet default\/edge blocks: edge-\S+ is its last Ready pod/);
+    expect(text).toContain(
+      "the Deployment default/operator blocks: the PodDisruptionBudget operator needs 1 of 1 pods Ready",
+    );
+    const history = await pods.caughtUp();
+    expect(history.ended).toEqual(ended);
+    expect(history.readyPods("db")).toEqual(workers);
+    expect(await cordoned()).toBe("");
+    expect(await bootsOf(small, ["w1"])).toEqual(boots);
   });
 
   it("app-tolerates-cordon, app-eviction-refused: drains a pod that returns, waits for a policy, and moves one of three replicas first", async () => {
