@@ -157,7 +157,7 @@ async function check(
 function reasonIn({ code, message }: Failure, host: string): string {
   // An ordinary run would not notice this: the state says that the host is prepared.
   if (code === "not-installed") {
-    const fix = `run its steps again (kubeadm-ha/docs/repair/manual-changes.md); if it was reinstalled, raise its \`generation\` instead`;
+    const fix = `run \`kubeadm-ha repair ${host}\`; if it was reinstalled, raise its \`generation\` instead`;
     return failureText("it was prepared, but kubeadm-ha's scripts are gone", fix);
   }
   return message.replace(`${host}: drift: `, "").replace(`${host}: `, "");

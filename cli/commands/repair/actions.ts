@@ -32,6 +32,7 @@ export const actions = {
   "pod-network": "delete this node's pod of the pod network, whose successor sets the node up",
   "restart:haproxy": ifItFails("HAProxy"),
   "restart:nginx": ifItFails("nginx"),
+  "restart:keepalived": "restart keepalived, if it is in the state FAULT",
   "restart:etcd": ifItFails("the etcd member"),
   "restart:kube-apiserver": ifItFails("kube-apiserver"),
   "restart:kube-controller-manager": ifItFails("kube-controller-manager"),

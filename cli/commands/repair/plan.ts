@@ -1,6 +1,6 @@
 // Chooses the least that helps. It contacts no host.
 import { Failure } from "../../../config/failure";
-import type { HostAnswer } from "../drift/hostAnswer";
+import type { Difference, HostAnswer } from "../drift/hostAnswer";
 import { isManualUpgrade, stepsThatUndo } from "../drift/repair";
 import { isCurable, type CurableCode, type Diagnosis } from "../status/diagnosis";
 import { actionNames, staticPodRestarts, stepOf, type Action } from "./actions";
@@ -29,12 +29,14 @@ const forDamage: Readonly<Record<string, readonly Action[]>> = {
   etcd: ["etcd", "step:join"],
 };
 
+function restartOf(part: string): readonly string[] {
+  const isLoadBalancer = ["haproxy", "nginx", "keepalived"].includes(part);
+  return isLoadBalancer ? ["step:configure", `restart:${part}`] : [`restart:${part}`];
+}
+
 const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
-  // The step only starts keepalived if it hears the other load balancers, and so takes the virtual IP from none.
-  down: (part) =>
-    /haproxy|nginx|keepalived/.test(part)
-      ? ["step:configure", `restart:${part}`]
-      : [`restart:${part}`],
+  down: restartOf,
+  stopped: restartOf,
   damaged: (part) => forDamage[part] ?? [],
   credential: () => ["credential", "registration", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
@@ -62,8 +64,7 @@ export function planRepair(
     own.map((difference) => ({ baseline, difference })),
   );
   for (const { baseline, difference } of differences) {
-    // The diagnosis finds a lost credential too, and its remedy does without a reset.
-    if (difference.kind === "credential") continue;
+    if (isLeftToDiagnosis(difference)) continue;
     wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
   }
   if (drift === undefined) wanted.push("step:prepare");
@@ -83,6 +84,11 @@ export function planRepair(
     actions: possible.filter((action) => !leftToPulumi.includes(stepOf(action) ?? "")),
     leftToPulumi,
   };
+}
+
+/** The diagnosis finds these differences too, and has a gentler remedy than the step. */
+function isLeftToDiagnosis({ kind, name, expected }: Difference): boolean {
+  return kind === "credential" || (kind === "unit" && name === "kubelet" && expected === "active");
 }
 
 function forced(patient: Patient, part: NonNullable<Demands["putAside"]>): readonly string[] {

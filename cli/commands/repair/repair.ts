@@ -85,7 +85,11 @@ export async function repair(given: Repair): Promise<void> {
   }
   if (plan.leftToPulumi.length > 0) throw leftToPulumi(context, plan);
   say(done.length > 0 ? `${patient.name} works again` : `${patient.name} needs no repair`);
-  await requireProof(spec, context.hosts, say, smokeTestOf(context));
+  await requireProof(spec, context.hosts, say, smokeTestOf(context)).catch((error: unknown) => {
+    const { problem, fix } = asFailure(error);
+    const status = `another host may be down too, which \`${commandFor(options, "status")}\` shows`;
+    throw new Failure(problem, fix === undefined ? status : `${status}; otherwise ${fix}`);
+  });
   report.state = done.length > 0 ? "repaired" : "healthy";
 }
 
@@ -222,7 +226,9 @@ async function carryOut(context: Context, planned: readonly Action[]): Promise<v
 }
 
 function notePutAside({ putAside }: RepairReport, printed: string): void {
-  putAside.push(...putAsideIn(printed).filter((directory) => !putAside.includes(directory)));
+  for (const directory of putAsideIn(printed)) {
+    if (!putAside.includes(directory)) putAside.push(directory);
+  }
 }
 
 /** The end of a repair that cannot go on. */

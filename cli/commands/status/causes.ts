@@ -9,6 +9,7 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
 import type { Part } from "./cluster";
 import { diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
+import { etcdAlarmsOf } from "./etcdAlarms";
 import { failingNodes } from "./kubernetesProblems";
 import type { Seen } from "./seen";
 
@@ -74,6 +75,7 @@ function suspectsIn(seen: Seen): readonly MaintainedHost[] {
     ...down([...cluster.loadBalancers, ...cluster.etcd, ...cluster.apiServers, ...cluster.nodes]),
     ...failed,
     ...failingNodes(seen),
+    ...etcdAlarmsOf(answers).flatMap(({ alarm, host }) => (alarm === "CORRUPT" && host) || []),
   ]);
   const isAway = (name: string): boolean => {
     const answer = answers.get(name);

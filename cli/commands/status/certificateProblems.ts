@@ -24,8 +24,8 @@ export function futureCertificates(seen: Seen): readonly string[] {
     const describe = (what: string, begins: number | undefined): readonly string[] => {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
-      const fix = `when the host's clock is right, ${startRenewal(host)}`;
-      return [failureText(problem, isControlPlane ? fix : undefined, host)];
+      const cure = isControlPlane ? startRenewal(host) : repair(host);
+      return [failureText(problem, `when the host's clock is right, ${cure}`, host)];
     };
     return [
       ...describe("a certificate", factsOf(answers, host).certificatesBegin),
@@ -65,7 +65,8 @@ function expiringKubeletCertificates(seen: Seen): readonly string[] {
     if (kubeletCertificate === undefined) return [];
     const { begins, expires } = kubeletCertificate;
     const left = expires * 1000 - seen.now.getTime();
-    if (left <= 0) return `${host}: the kubelet's client certificate has expired`;
+    if (left <= 0)
+      return failureText("the kubelet's client certificate has expired", repair(host), host);
     if (left >= kubeletSoonOf((expires - begins) * 1000)) return [];
     return failureText(
       `the kubelet has not renewed its client certificate, which expires in ${duration(left)}`,
@@ -73,6 +74,10 @@ function expiringKubeletCertificates(seen: Seen): readonly string[] {
       host,
     );
   });
+}
+
+function repair(host: string): string {
+  return `run \`kubeadm-ha repair ${host}\``;
 }
 
 function startRenewal(host: string): string {

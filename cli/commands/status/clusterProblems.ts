@@ -20,6 +20,7 @@ export const clusterProblems = {
   EtcdAlarm: "etcd has raised an alarm other than NOSPACE, such as CORRUPT.",
   ControllerManagerMissing: "No controller manager is the leader.",
   SchedulerMissing: "No scheduler is the leader.",
+  ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
   KubeletRestarting: "A node's kubelet, or the containerd that it needs, starts again and again.",
   NodeNotReady: "A node is not Ready.",
   NodeUnderPressure: "A node lacks disk space, memory or process ids.",
@@ -49,7 +50,6 @@ export const clusterProblems = {
 
 /** Problems that take some time to see. Only alerts are about them: `kubeadm-ha status` looks once. */
 export const lastingProblems = {
-  ControllerDown: "The controller manager or the scheduler on a control plane does not answer.",
   ApiErrors: "More than 3 % of the requests to the Kubernetes API fail with a server error.",
   ApiSlow: "1 % of the requests to the Kubernetes API take longer than a second.",
   EtcdDiskSlow: "An etcd member waits for its disk.",

@@ -8,6 +8,8 @@ import { redactor } from "../../shared/secrets/redact";
 export type CurableCode =
   /** A service or a static pod does not work, and its data are not known to be the reason. */
   | "down"
+  /** Somebody has stopped a service. */
+  | "stopped"
   /** The data of containerd, the kubelet or an etcd member are damaged or lost. */
   | "damaged"
   /** The kubelet's certificate, or another file of its join, is missing, damaged or out of date. */

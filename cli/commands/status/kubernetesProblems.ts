@@ -15,10 +15,19 @@ const limits = {
   scheduling: 60,
 };
 
+const leaders: readonly Leader[] = ["kube-controller-manager", "kube-scheduler"];
+
 /** For each problem of leaders, kubelets and pods, the texts about it. What only follows from another problem is left out. */
 export const kubernetesRules = {
   ControllerManagerMissing: (seen) => withoutLeader(seen, "kube-controller-manager"),
   SchedulerMissing: (seen) => withoutLeader(seen, "kube-scheduler"),
+  // Only the host can tell a pod that does not run from one whose copy in the API a policy refuses.
+  ControllerDown: (seen) =>
+    missingControllers(seen)
+      .filter(({ name, pod }) =>
+        seen.causes.some(({ host, part }) => host === name && part === pod),
+      )
+      .map(({ name, pod }) => `${pod} does not run on ${name}`),
   KubeletRestarting(seen) {
     const names = [...restartingKubelets(seen)].map((name) => ({ name }));
     return names.length === 0 ? [] : [`the kubelet starts again and again on ${namesOf(names)}`];
@@ -121,18 +130,27 @@ export function failingNodes(seen: Seen): readonly string[] {
   const hasFault = ({ name }: Part): boolean =>
     codes.some((own) => reasonOf(own[name]) !== undefined) ||
     readings.nodes?.find((node) => node.name === name)?.pressure !== undefined;
-  const lacksPod = ({ name }: Part): boolean =>
-    ["kube-controller-manager", "kube-scheduler"].some(
-      (leader) =>
-        readings.pods?.some(({ app, node, ready }) => app === leader && node === name && ready) ===
-        false,
-    );
+  const looping = (readings.pods ?? []).filter(
+    (pod) => leaders.some((leader) => leader === pod.app) && podLoops(pod),
+  );
   return [
     ...restartingKubelets(seen),
-    ...[...cluster.nodes.filter(hasFault), ...cluster.apiServers.filter(lacksPod)].map(
-      ({ name }) => name,
-    ),
+    ...[...cluster.nodes.filter(hasFault), ...missingControllers(seen)].map(({ name }) => name),
+    ...looping.flatMap(({ node }) => node ?? []),
+    ...(leaders.some((leader) => withoutLeader(seen, leader).length > 0)
+      ? cluster.apiServers.map(({ name }) => name)
+      : []),
   ];
+}
+
+/** The controller managers and schedulers of working control planes of which the API has no pod. */
+function missingControllers(seen: Seen): readonly { name: string; pod: Leader }[] {
+  const { pods } = seen.readings;
+  if (pods === undefined) return [];
+  return seen.cluster.apiServers
+    .filter(isUp)
+    .flatMap(({ name }) => leaders.map((pod) => ({ name, pod })))
+    .filter(({ name, pod }) => !pods.some(({ app, node }) => app === pod && node === name));
 }
 
 /** The text about kubelets that get no new serving certificate. Theirs is missing, or will expire. */

@@ -1,7 +1,7 @@
 import { isPartial, warningsIn } from "../../../components/programs/warnings";
 import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
 import type { Values } from "../../../components/steps/steps";
-import { asFailure, Failure } from "../../../config/failure";
+import { asFailure, Failure, splitFix } from "../../../config/failure";
 import type { Spec } from "../../../config/schema/spec";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { withProgress } from "../../shared/terminal/progress";
@@ -72,7 +72,10 @@ export async function requireProof(
       probe(spec, hosts, options),
     );
     warnings.forEach((text) => print(`warning: ${text}`));
-    if (failure !== null) throw new Failure(`the cluster does not work: ${failure}`);
+    if (failure !== null) {
+      const { problem, fix } = splitFix(failure);
+      throw new Failure(`the cluster does not work: ${problem}`, { fix });
+    }
     print(isPartial(warnings) ? "the probe has passed only in part" : "the probe has passed");
   } catch (error) {
     const { code, message } = asFailure(error);

@@ -55,10 +55,7 @@ const rules: Readonly<Record<ClusterProblem, (seen: Seen) => readonly string[]>>
       if (!loadBalancer?.answers) return `${spec.loadBalancer.kind} does not answer on ${name}`;
       if (!loadBalancer.keepalived)
         return `keepalived does not run on ${name}, which cannot take over the virtual IP`;
-      return failureText(
-        `keepalived is in the state FAULT on ${name}, which cannot take over the virtual IP`,
-        `run \`kubeadm-ha ssh ${name} sudo systemctl restart keepalived\`; if FAULT returns, \`kubeadm-ha logs ${name} load-balancer\` says why`,
-      );
+      return `keepalived is in the state FAULT on ${name}, which cannot take over the virtual IP`;
     }),
   VirtualIpMissing({ spec, cluster }) {
     const { loadBalancers } = cluster;

@@ -36,7 +36,7 @@ export async function report(
     lastRun: true,
     probe: options.probe === true,
     waiting: { allWorkers: options.allWorkers === true },
-    ...(!options.metrics && { causes: options }),
+    causes: options,
   });
   // A plain look says nothing on standard error, because scheduled jobs report what is written there.
   const what =

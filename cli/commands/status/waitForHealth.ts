@@ -74,13 +74,17 @@ export async function waitForHealth(
         probe: await probe(spec, hosts, { names: proversOf(status) }),
       });
     }
-    if (status.state === "healthy" || isOver || (status.probe !== null && Date.now() >= deadline)) {
+    const isLast = isOver || (status.probe !== null && Date.now() >= deadline);
+    if (status.state === "healthy" || isLast) {
       const [waiting, causes] = await Promise.all([
         demands.waiting &&
           waitingIn(spec, status, hosts, demands.waiting.allWorkers, known.answers),
         demands.causes && causesIn(seenIn(known), hosts, demands.causes),
       ]);
-      return statusOf({ ...known, probe: status.probe ?? undefined, waiting, causes });
+      const all = { ...known, probe: status.probe ?? undefined, causes };
+      // A cause may show that a part is still starting. What waits for a maintenance does not change by waiting.
+      status = statusOf(all);
+      if (status.state === "healthy" || isLast) return statusOf({ ...all, waiting });
     }
     const problems = [...new Set(status.problems.map(({ name }) => name))].join(", ");
     if (problems !== reported) note(`waiting: ${problems}`);

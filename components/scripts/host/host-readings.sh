@@ -23,6 +23,11 @@ read_disks() {
     END { if (all) print "{\"disks\":[" all "]}" }'
 }
 
+# keepalived_in_fault: keepalived logs each change of its state. To tell its state on request, it would write a file and another message.
+keepalived_in_fault() {
+  [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
+}
+
 read_certificate_dates() {
   certificate_dates | awk '
     $3 { print "{\"kubeletCertificate\":{\"begins\":" $1 ",\"expires\":" $2 "}}"; next }

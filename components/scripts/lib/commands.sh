@@ -5,9 +5,9 @@ RUN_AGAIN=${RUN_AGAIN:-"run \`pulumi up\` again"}
 ETCD_IS_FULL="etcd is out of space (alarm NOSPACE): follow \"No space left\" in kubeadm-ha/docs/operate/etcd.md (delete what fills it,\
  and run \`kubeadm-ha etcd defragment\`), then $RUN_AGAIN"
 
-# repeat_steps HOST...: prints the command that runs all steps of these hosts again. Pulumi refuses it for a host in maintenance.
-repeat_steps() {
-  printf "\`pulumi up%s\`" "$(printf " --replace '**Command::*-%s-*'" "$@")"
+# repair_advice HOST...: prints the fix for hosts that are members, and that a run cannot bring back by itself.
+repair_advice() {
+  printf 'run %sthen %s' "$(printf "\`kubeadm-ha repair %s\`, " "$@")" "$RUN_AGAIN"
 }
 
 # run_logged COMMAND...: if the command fails, the step ends with the errors in its output.

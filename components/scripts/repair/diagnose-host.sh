@@ -60,14 +60,17 @@ examine_clock() {
 
 examine_load_balancer() {
   local service
-  for service in haproxy nginx keepalived; do
+  for service in haproxy nginx; do
     grep -qsxF "$service" "$CLUSTER_SERVICES" || continue
     load_balancer_works "$service" || service_finding "$service" "does not answer" || return
   done
+  grep -qsxF keepalived "$CLUSTER_SERVICES" || return 0
+  [[ $(service_state keepalived) == runs ]] || service_finding keepalived "does not work" || return
+  ! keepalived_in_fault || finding keepalived down "keepalived is in the state FAULT" \
+    "$(service_log keepalived | grep -aiE 'fail|error|exited|not (found|exec)|disabling|no .*address|down' | tail -n 1)"
 }
 
-# load_balancer_works SERVICE
+# load_balancer_works haproxy|nginx
 load_balancer_works() {
-  [[ $(service_state "$1") == runs ]] || return 1
-  [[ $1 == keepalived ]] || timeout 3 "$LIBRARY/check-load-balancer" once 2>>"$LOG"
+  [[ $(service_state "$1") == runs ]] && timeout 3 "$LIBRARY/check-load-balancer" once 2>>"$LOG"
 }

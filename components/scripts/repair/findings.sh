@@ -67,7 +67,7 @@ service_finding() {
   local state
   state=$(service_state "$1")
   case $state in
-    stopped) finding "$1" down "$1 is stopped" ;;
+    stopped) finding "$1" stopped "$1 is stopped" ;;
     fails) finding "$1" down "$1 does not stay up" "$(service_log "$1" | last_error)" ;;
     runs) finding "$1" down "$1 $2" "$(service_log "$1" | last_error)" ;;
   esac

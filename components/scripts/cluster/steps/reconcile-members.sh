@@ -49,7 +49,7 @@ refuse_missing_nodes() {
   mapfile -t missing < <(except node-metadata name "$REGISTERED $NODES_IN_MAINTENANCE" <<<"$NODES" | pick node-metadata name uid!=-)
   ((${#missing[@]} == 0)) || die "these hosts have no Node in the cluster: ${missing[*]}" \
     "if a host is down, set \`maintenance: true\` in its entry (\`gone: true\` if it is permanently lost), and $RUN_AGAIN;\
- let those that are up join again: $(repeat_steps "${missing[@]}")"
+ for those that are up, $(repair_advice "${missing[@]}")"
 }
 
 # record_pools: gives each wanted node the annotation of its pool, or removes it.

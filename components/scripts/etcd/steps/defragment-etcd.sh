@@ -44,7 +44,7 @@ current_alarms() {
   local alarms others
   alarms=$(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") || die "etcd does not list its alarms" "$SEE_MEMBERS"
   others=$(grep -v NOSPACE <<<"$alarms") || true
-  [[ -z $others ]] || die "etcd reports ${others//$'\n'/, }" "replace that member (kubeadm-ha/docs/repair/replacing-hosts.md), then $RUN_AGAIN"
+  [[ -z $others ]] || die "etcd reports ${others//$'\n'/, }" "do what \`kubeadm-ha status\` says about that alarm, then $RUN_AGAIN"
   printf '%s' "$alarms"
 }
 

@@ -5,8 +5,7 @@
 : "${INTERMEDIATE_ETCD:=}" "${ETCD_SOURCE:=}" "${SHA256_AMD64:=}" "${SHA256_ARM64:=}" "${PROXY_EXCEPTIONS:=}"
 
 PEER_URL=https://$ADDRESS:2380
-DAMAGED="journalctl -u etcd; if its data are damaged, and the other members are a majority: stop etcd, delete $ETCD_DATA/member\
- and $RUN_AGAIN; without a majority, restore a snapshot (kubeadm-ha/docs/repair/disaster-recovery.md)"
+DAMAGED="see journalctl -u etcd; if its data are damaged, $(repair_advice "$HOST_NAME")"
 
 main() {
   if [[ -n $INTERMEDIATE_ETCD ]]; then

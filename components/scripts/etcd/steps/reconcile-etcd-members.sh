@@ -7,7 +7,7 @@ main() {
   refuse_alarms
   wait_until 120 "every member to be healthy" all_healthy ||
     die "not every etcd member is healthy: $(unhealthy | paste -sd ' ')" \
-      "journalctl -u etcd there; if etcd does not know it any more: \`pulumi up --replace '**Command::*-NAME-*'\`; no member was removed"
+      "for each of them, $(repair_advice NAME); no member was removed"
   remove_unwanted_members
   verify_members
   report_etcd_members
@@ -67,6 +67,6 @@ verify_members() {
   there=$(etcd_members | except etcd peer "$away" | sort)
   [[ $wanted == "$there" ]] || die "etcd's members are not those of the stack file:
 $(diff <(printf '%s\n' "$wanted") <(printf '%s\n' "$there") | sed -n 's/^< /    wanted: /p; s/^> /    found:  /p')" \
-    "a member that is missing or differs joins again with $(repeat_steps NAME), or needs \`maintenance: true\` if its host is down;\
+    "for a member that is missing or differs, $(repair_advice NAME), or set \`maintenance: true\` if its host is down;\
  remove a surplus member: etcdctl member remove ID (kubeadm-ha/docs/operate/etcd.md, \"Run etcdctl\")"
 }

@@ -117,11 +117,6 @@ load_balancer() {
   printf '{"loadBalancer":{"answers":%s,"keepalived":%s,"virtualIp":%s,"down":%s%s}}\n' "$answers" "$keepalived" "$virtual_ip" "$down" "$fault"
 }
 
-# keepalived_in_fault: keepalived logs each change of its state. To tell its state on request, it would write a file and another message.
-keepalived_in_fault() {
-  [[ $(timeout 1 journalctl -q -b -u keepalived -r -o cat 2>>"$LOG" | grep -im 1 'entering [a-z]* state') == *" FAULT "* ]]
-}
-
 # 28 is curl's status after its time limit.
 api_server() {
   local code status=0 ready=false

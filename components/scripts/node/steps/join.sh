@@ -60,18 +60,10 @@ is_member() {
   if answer=$(own_node_uid 2>&1); then
     joined_before || [[ $ROLE == worker ]] || is_complete_control_plane
   elif joined_before && [[ $answer != *NotFound* ]] && ! { [[ $ROLE == worker ]] && kubelet_certificate_expired; }; then
-    die "this host is a member, but its kubelet's credential does not get its Node: ${answer%%$'\n'*}" "$(credential_advice)"
+    die "this host is a member, but its kubelet's credential does not get its Node: ${answer%%$'\n'*}" "$(repair_advice "$HOST_NAME")"
   else
     return 1
   fi
-}
-
-# credential_advice: a join resets the host, which does not help against a slow API, and is refused for the only control plane.
-credential_advice() {
-  printf %s "see journalctl -u kubelet, then $RUN_AGAIN. If the API rejects the credential, "
-  [[ $ROLE == worker ]] ||
-    printf %s "first try \`systemctl start kubeadm-ha-renew-certificates\` on this host. Only while another control plane works, "
-  printf %s "let the host join again: delete /etc/kubernetes/kubelet.conf, and run $(repeat_steps "$HOST_NAME")"
 }
 
 own_node_uid() {
@@ -100,7 +92,7 @@ clear_interrupted_join() {
 join_cluster() {
   local said
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
-    "run \`pulumi up --replace '**Command::*-$HOST_NAME-*'\`, which runs all its steps again"
+    "$(repair_advice "$HOST_NAME")"
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"

@@ -20,5 +20,5 @@ main() {
 require_own_node() {
   local node
   node=$(kube get node "$HOST_NAME" --ignore-not-found -o name)
-  [[ -n $node ]] || die "this host has no Node in the cluster" "let it join again: $(repeat_steps "$HOST_NAME")"
+  [[ -n $node ]] || die "this host has no Node in the cluster" "$(repair_advice "$HOST_NAME")"
 }

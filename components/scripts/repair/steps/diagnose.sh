@@ -17,7 +17,7 @@ main() {
 # has_outcome: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
 has_outcome() {
   found=$(diagnose) || true
-  [[ -z $found || $found == *$'\t'@(damaged|credential|certificate|second-manifest|disk-*|clock|pressure)$'\t'* ]] ||
+  [[ -z $found || $found == *$'\t'@(stopped|damaged|credential|certificate|second-manifest|disk-*|clock|pressure)$'\t'* ]] ||
     { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
 }
 

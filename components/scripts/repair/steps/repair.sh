@@ -50,6 +50,8 @@ restart_part() {
       restart_service kubelet
       ;;
     haproxy | nginx) load_balancer_works "$1" || restart_service "$1" ;;
+    # Only the step configure-load-balancer starts a stopped keepalived, because that must not take the virtual IP from another host.
+    keepalived) if systemctl is-active -q keepalived && keepalived_in_fault; then restart_service keepalived; fi ;;
     *)
       if [[ $ROLE == etcd ]]; then
         serves "$ADDRESS" || restart_service etcd

@@ -91,7 +91,7 @@ verify_versions() {
     wrong+=$'\n'"    $name: ${version[$name]:-no such Node}${held[$name]:+, but its pool has the kubeletVersion ${held[$name]#v}}" behind+=("$name")
   done
   [[ -z $wrong ]] || die "not at v$KUBERNETES_VERSION:$wrong" \
-    "if a host is down, set \`maintenance: true\` in its entry; run all steps of those that are up again: $(repeat_steps "${behind[@]}")"
+    "if a host is down, set \`maintenance: true\` in its entry; for those that are up, $(repair_advice "${behind[@]}")"
 }
 
 # verify_api_server_versions CONTROL-PLANES: asks each API server itself, because a Node only has its kubelet's version.
@@ -101,7 +101,7 @@ verify_api_server_versions() {
     version=$(through_api_server "$address" proof_kube get --raw /version 2>>"$LOG" | jq -r .gitVersion) ||
       cannot_check "the version of $name's API server" "see why it does not answer at $address:6443"
     [[ ${version%%[-+]*} == "v$KUBERNETES_VERSION" ]] || die "the API server of $name runs $version, and not v$KUBERNETES_VERSION" \
-      "run all steps of that host again, which correct its manifests or name the file that overrides them: $(repeat_steps "$name")"
+      "$(repair_advice "$name --all-steps"); the repair corrects its manifests, or names the file that overrides them"
   done < <(without_left_out "$1" | pick host 'name address')
 }
 
@@ -110,8 +110,7 @@ verify_api_servers() {
   while read -r name address; do
     wait_until 90 "$name's API server" ready_or_left_out "$name" "$address" ||
       die "the API server of $name ($address:6443) is not ready" \
-        "curl -k 'https://$address:6443/readyz?verbose' says which check fails; if its manifests or its etcd member are lost:\
- $(repeat_steps "$name")"
+        "curl -k 'https://$address:6443/readyz?verbose' says which check fails; $(repair_advice "$name")"
   done < <(pick host 'name address' <<<"$1")
   require_endpoint
 }
@@ -230,7 +229,7 @@ verify_etcd() {
   wanted=$(except host name "$(in_maintenance)" <<<"$1" | pick host name | sort)
   wait_until 60 "etcd's members" etcd_equals "$wanted" "$2" || die "etcd's members are not the control planes of the stack:
 $(etcd_members | sed 's/^/    /')" "wanted are: $(paste -sd, <<<"$wanted"); remove others with etcdctl (kubeadm-ha/docs/operate/etcd.md);\
- one that is missing or a learner joins again with $(repeat_steps NAME), or needs \`maintenance: true\` if its host is down"
+ for one that is missing or a learner, $(repair_advice NAME), or set \`maintenance: true\` if its host is down"
   for address in $(without_left_out "$1" | pick host address); do
     run_logged etcdctl_at "$address" endpoint health
   done
