@@ -56,6 +56,12 @@ export const subjects: readonly Subject[] = [
     untested: "more than five members; raising the quota by hand with Kubernetes 1.30",
   },
   {
+    subject: "[Repairs](../repair/damaged-nodes.md)",
+    groups: ["damage"],
+    untested:
+      "a repair with Cilium, with external etcd, or of Kubernetes before 1.37; disks that fail",
+  },
+  {
     subject: "External etcd",
     groups: ["externalJourney", "externalOutages", "externalMembers"],
     tested: "etcd 3.7.3, and upgrades from 3.5 and 3.6; an adopted 3.5.35 with Kubernetes 1.30",

@@ -42,6 +42,7 @@ async function run(names: readonly string[], options: Options): Promise<void> {
   const source = {
     stack: options.stack ?? stack.name,
     configFile: options.configFile,
+    cluster: options.cluster,
     spec: stack.settings.spec,
     state: await stack.state(),
     hosts: new StackHosts(stack),

@@ -7,10 +7,17 @@ import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { appliedHosts, type AppliedHost } from "../../shared/project/appliedHosts";
 import { appliedIn, type ClusterState } from "../../shared/project/state";
 import { knownSecretsIn } from "../../shared/secrets/knownSecrets";
+import { commandFor } from "../../shared/terminal/commandFor";
 import { appliedManifests } from "./appliedManifests";
 import { answerIn, type Difference, type HostAnswer } from "./hostAnswer";
 import { compareObjects, type CheckedObjects, type ObjectDrift } from "./objectDrift";
-import { containerdFile, repairCommand, repairOf, type RepairTarget } from "./repair";
+import {
+  containerdFile,
+  isManualUpgrade,
+  repairCommand,
+  repairOf,
+  type RepairTarget,
+} from "./repair";
 
 /** What was found on a host. */
 export interface HostDrift {
@@ -30,8 +37,10 @@ export interface Drift {
   readonly hosts: readonly HostDrift[];
   /** `null` if only some hosts were named. */
   readonly objects: ObjectDrift | null;
-  /** The command line that undoes the differences; `null` if there is nothing to run. */
+  /** The run of Pulumi that undoes all differences at once, and applies pending edits too; `null` if there is nothing to run. */
   readonly repair: string | null;
+  /** The command lines that the report advises, which repair one host at a time. Only there if there is something to run. */
+  readonly commands?: readonly string[];
 }
 
 /** A cluster to look at. */
@@ -78,7 +87,24 @@ export async function findDrift(source: DriftSource, names: readonly string[]): 
     })),
     objects: inCluster?.objects ?? null,
     repair: repairs.length === 0 ? null : repairCommand(target, repairs),
+    ...(repairs.length > 0 && { commands: commandsFor(target, checked, inCluster) }),
   };
+}
+
+/** `kubeadm-ha repair` leaves the cluster's objects to a run, and also a host whose baselines are missing or that was upgraded by hand. */
+function commandsFor(
+  target: RepairTarget,
+  checked: readonly Checked[],
+  inCluster: CheckedObjects | undefined,
+): readonly string[] {
+  const hosts = checked.filter(
+    ({ state, differences, repairs }) =>
+      state === "drifted" && repairs.length > 0 && !differences.some(isManualUpgrade),
+  );
+  const others = [...checked.filter((host) => !hosts.includes(host)), inCluster];
+  const ofRun = others.flatMap((part) => part?.repairs ?? []);
+  const commands = hosts.map(({ name }) => commandFor(target, "repair", name));
+  return ofRun.length === 0 ? commands : [...commands, repairCommand(target, ofRun)];
 }
 
 /** Asks a control plane whose own check has shown that it is the stack's machine, and that no step is changing it. */
@@ -194,7 +220,8 @@ function isSame(one: Difference, other: Difference): boolean {
   return one.kind === other.kind && one.name === other.name && aspect(one) === aspect(other);
 }
 
-function noteOn({ kind, name, found }: Difference, answer: HostAnswer): { note?: string } {
+function noteOn(difference: Difference, answer: HostAnswer): { note?: string } {
+  const { kind, name } = difference;
   if (kind === "file" && name === containerdFile && answer.hasAddedSettings) {
     return {
       note: "no run overwrites added settings: first move them to containerd.settings or /etc/containerd/conf.d, or delete them",
@@ -204,8 +231,8 @@ function noteOn({ kind, name, found }: Difference, answer: HostAnswer): { note?:
     return { note: "no run changes that file: correct or remove it, and restart containerd" };
   if (kind === "manifest")
     return { note: "the kubelet may run this file in place of the stack's: move it to /root" };
-  if (kind === "credential") return { note: "the repair resets this node, and lets it join again" };
-  if (kind === "package" && name === "kubeadm" && found !== "missing")
+  if (kind === "credential") return { note: "the repair lets this node join again" };
+  if (isManualUpgrade(difference))
     return { note: "after a manual upgrade, set kubernetes.version instead of repairing this" };
   return {};
 }

@@ -39,6 +39,8 @@ export interface RepairTarget {
   /** As the user has named it, so with its organization. */
   readonly stack: string;
   readonly configFile: string | undefined;
+  /** The option `--cluster`, if the user has given it. */
+  readonly cluster?: string | undefined;
   readonly component: string;
 }
 

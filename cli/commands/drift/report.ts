@@ -8,7 +8,7 @@ export type Paint = (color: "red" | "green" | "yellow", text: string) => string;
 
 /** The result for people: each host and each object that is not clean, a summary, and the repair. */
 export function report(drift: Drift, paint: Paint): string {
-  const { hosts, objects, repair } = withPrintableTexts(drift);
+  const { hosts, objects, commands } = withPrintableTexts(drift);
   const count = (wanted: (host: HostDrift) => boolean): number => hosts.filter(wanted).length;
   const counts = [
     [count(({ differences }) => differences.length > 0), "with drift"],
@@ -23,7 +23,7 @@ export function report(drift: Drift, paint: Paint): string {
     ...hosts.filter(({ state }) => state !== "clean").map((host) => aboutHost(host, paint)),
     ...(objects === null ? [] : aboutObjects(objects, paint)),
     [summary.join(", "), ...(objects === null ? [] : objectSummary(objects))].join("\n"),
-    ...(repair === null ? [] : [`To repair it, run:\n  ${repair}`]),
+    ...(commands === undefined ? [] : [`To repair it, run:\n${indented(commands.join("\n"))}`]),
   ];
   return `${paragraphs.join("\n\n")}\n`;
 }

@@ -52,6 +52,11 @@ export const staticPodRestarts: readonly Action[] = staticPods.map(
   (name) => `restart:${name}` as const,
 );
 
+/** What an action does, without the explanation. */
+export function shortText(action: Action): string {
+  return actions[action].replace(/[:;].*|, (which|whose) .*/, "");
+}
+
 /** The step that an action repeats; `undefined` for another action. */
 export function stepOf(action: Action): string | undefined {
   return /^step:(.*)/.exec(action)?.[1];

@@ -8,9 +8,10 @@ import { readStack } from "../../shared/project/stack";
 import { stackCommand } from "../../shared/terminal/commandLine";
 import { confirm, yesOption } from "../../shared/terminal/confirm";
 import { note, print } from "../../shared/terminal/print";
+import type { RepairOptions } from "./context";
 import { patientOf } from "./patient";
 import { partsWithData } from "./plan";
-import { repair, type RepairOptions } from "./repair";
+import { repair } from "./repair";
 import { emptyReport } from "./report";
 
 interface Options extends RepairOptions {

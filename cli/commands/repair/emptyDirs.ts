@@ -4,7 +4,7 @@ import { ignoreFailure } from "../../../config/failure";
 import type { HostSpec } from "../../../config/schema/spec";
 import { onFirst } from "../../shared/hosts/firstHost";
 import type { Diagnosis } from "../status/diagnosis";
-import type { Site } from "./perform";
+import { controlPlanesOf, type Context } from "./context";
 
 interface PodList {
   readonly items: readonly { metadata: { uid: string; deletionTimestamp?: string } }[];
@@ -12,15 +12,16 @@ interface PodList {
 
 /** The pods whose files in an `emptyDir` are lost when the node works again, as `namespace/name`. Without the API, that may be any. */
 export async function lostEmptyDirs(
-  { hosts, patient, controlPlanes }: Site,
+  context: Context,
   { emptyDirs }: Diagnosis,
 ): Promise<readonly string[]> {
   if (emptyDirs.size === 0) return [];
+  const { hosts, patient } = context;
   const API_PATH = `/api/v1/pods?fieldSelector=spec.nodeName%3D${patient.name}`;
   const read = ({ name }: HostSpec): Promise<string> =>
     hosts.run(name, "read-object", { API_PATH }, AbortSignal.timeout(15_000));
-  const answer = await onFirst(controlPlanes, read).catch(ignoreFailure);
-  const pods = answer === undefined ? [] : (JSON.parse(answer.printed) as PodList).items;
+  const answer = await onFirst(controlPlanesOf(context), read).catch(ignoreFailure);
+  const pods = answer?.printed ? (JSON.parse(answer.printed) as PodList).items : [];
   const staying = new Set(
     pods.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.uid : [])),
   );

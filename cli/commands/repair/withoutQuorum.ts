@@ -2,7 +2,7 @@
 import { majorityOf } from "../../../config/facts/topology";
 import { asFailure, Failure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
-import type { Site } from "./perform";
+import type { Context } from "./context";
 import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
 
 type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
@@ -10,7 +10,10 @@ type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 const manual = "kubeadm-ha/docs/repair/disaster-recovery.md";
 
 /** Lets each member check its database and its snapshots. That changes none of them. */
-export async function inspectMembers({ hosts, patient }: Site, now: Date): Promise<WithoutQuorum> {
+export async function inspectMembers(
+  { hosts, patient }: Context,
+  now: Date,
+): Promise<WithoutQuorum> {
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
     const printed = await hosts
       .run(name, "inspect-etcd-data", { ADDRESS: address })

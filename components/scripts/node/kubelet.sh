@@ -19,7 +19,7 @@ install_kubelet() {
   lacks_kubelet_packages || return 0
   has_downloads "$KUBELET_PACKAGES" ||
     die "the packages of the kubelet $KUBERNETES_VERSION are missing in $KUBELET_PACKAGES" \
-      "run \`pulumi up --replace '**Command::*-$HOST_NAME-prepare'\`, which downloads them"
+      "$(repair_advice "$HOST_NAME"); the repair downloads them"
   install_downloads "$KUBELET_PACKAGES"
   hold_packages kubelet kubectl
 }

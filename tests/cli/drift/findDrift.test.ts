@@ -131,7 +131,9 @@ cp2
 1 object without drift
 
 To repair it, run:
-  pulumi up --stack acme/live --replace '**Command::prod-lb1-configure' --replace '**Command::prod-etcd2-schedule-backups' --replace '**Command::prod-cp2-certificates'
+  kubeadm-ha repair lb1 --stack acme/live
+  kubeadm-ha repair etcd2 --stack acme/live
+  kubeadm-ha repair cp2 --stack acme/live
 `);
 });
 

@@ -72,6 +72,8 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "describe-host": ["log-files"],
   "hand-over": ["hand-over-files", "hand-over-records"],
   "guard-existing-etcd": ["existing-etcd"],
+  diagnose: ["diagnose-host", "diagnose-node"],
+  repair: ["repair-kubelet", "repair-etcd"],
 };
 
 /** A step's whole contract. Each preparation begins with prepare-base.sh, and kubelet.sh names the optional settings of all nodes. */
@@ -116,6 +118,7 @@ it("every step has a script, and every script is installed on the hosts of some 
   const brought = stepNames.filter((step) => steps[step].roles === undefined && step !== "claim");
   const ofTheirPrograms = [
     ...["log-files", "sections", "services", "conversion", "layout"],
+    ...(steps.repair.needs ?? []),
     ...["debian-trial", "hand-over-files", "hand-over-records", "former-installer"],
     ...[
       "former-network",

@@ -1,4 +1,5 @@
 import { eventually } from "../support/eventually";
+import { repair } from "../support/faults/repair";
 import { reboot } from "../support/faults/machines";
 import { controlPlanes, stackedCluster } from "../support/suite/stackedCluster";
 import { suite } from "../support/suite/suites";
@@ -54,6 +55,9 @@ it("a cluster that was off for months starts by itself, and lets a worker join a
     const status = await stacked.kubectl("get node w1 --no-headers");
     if (!status.includes("NotReady")) throw new Error(`w1 must not be Ready: ${status}`);
   });
-  await stacked.pulumiUp(["--replace", "**Command::*-w1-*"]);
+  expect(await repair(stacked, ["w1", "--yes"])).toMatchObject({
+    state: "repaired",
+    findings: [{ part: "kubelet", code: "credential" }],
+  });
   await healthy();
 });

@@ -1,5 +1,6 @@
 import type { Outage } from "../../e2e/support/applications/podHistory";
-import { drawRound, type Interruption } from "../../e2e/support/operator/draw";
+import { damages, type DamageName } from "../../e2e/support/faults/damage";
+import { drawRound, type Hit, type Interruption } from "../../e2e/support/operator/draw";
 import { Log } from "../../e2e/support/operator/log";
 import type { Look, Objects } from "../../e2e/support/operator/look";
 import { Operator } from "../../e2e/support/operator/operator";
@@ -22,6 +23,7 @@ class Model implements Site {
   readonly installed = new Map(home.members.map(({ at, machine }) => [at, machine]));
   readonly off = new Set<number>();
   readonly withoutNode = new Set<string>();
+  readonly damaged = new Map<string, DamageName>();
 
   constructor(private readonly keepsSettings = false) {}
 
@@ -39,7 +41,18 @@ class Model implements Site {
   outages = (): Outage[] => [];
   inhabitantProblems = async () => [];
   stored = async () => new Set<string>();
-  problems = async () => [...this.off, ...this.withoutNode].map((one) => `${one} does not work`);
+  problems = async () =>
+    [...this.off, ...this.withoutNode, ...this.damaged.keys()].map((one) => `${one} does not work`);
+  damage = async ({ damage, member }: Hit) => void this.damaged.set(member.name, damage);
+  causes = async () =>
+    [...this.damaged].map(([host, damage]) => ({
+      ...{ host, ...damages[damage].cause, text: damages[damage].text },
+      command: `kubeadm-ha repair ${host} --stack x`,
+    }));
+  repair = async ([host = ""]: readonly string[]) => {
+    this.damaged.delete(host);
+    return { code: 0, output: "" };
+  };
 
   async install({ at, machine }: Member): Promise<void> {
     this.installed.set(at, machine);
@@ -121,6 +134,18 @@ it("a product that keeps its promises gets no finding, and each story ends as it
     ]);
     for (const { at, name } of home.members) expect(site.installed.get(at)).toBe(name);
   }
+});
+
+it.each([
+  ["names no cause", { causes: async () => [] }, /status does not name the cause on/],
+  [
+    "does not repair",
+    { repair: async () => ({ code: 1, output: "" }) },
+    /the repair of \w+ has failed/,
+  ],
+])("a product that %s gets a finding", async (_, fault, finding) => {
+  const log = await play(1, Object.assign(new Model(), fault));
+  expect(log.findings.join("\n")).toMatch(finding);
 });
 
 it("an application that blocks is allowed to pause, but only until the end of its round", async () => {

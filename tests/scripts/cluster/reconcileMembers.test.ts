@@ -204,7 +204,7 @@ describe("a host whose Node was deleted", () => {
     const { code, stderr } = reconcile(all, [], { NODES_IN_MAINTENANCE: "cp2" });
     expect(code).toBe(1);
     expect(stderr).toMatch(/no Node in the cluster: w1\n {2}fix: .*maintenance: true/);
-    expect(stderr).toContain("`pulumi up --replace '**Command::*-w1-*'`\n");
+    expect(stderr).toContain("run `kubeadm-ha repair w1`, then run `pulumi up` again\n");
   });
 });
 

@@ -22,7 +22,7 @@ it("tells a worker whose Node was deleted how to join again", () => {
   host.extendStub("systemctl", '[[ $* != "start kubelet" ]] || exit 0');
   expect(update().stderr).toBe(
     "w1: update-worker: this host has no Node in the cluster\n" +
-      "  fix: let it join again: `pulumi up --replace '**Command::*-w1-*'`\n",
+      "  fix: run `kubeadm-ha repair w1`, then run `pulumi up` again\n",
   );
 });
 

@@ -44,7 +44,7 @@ it("reports nodes with another version, and missing ones", () => {
   expect(failure()).toBe(
     "cp1: verify: not at v1.37.2:\n    cp2: v1.36.4\n    w1: no such Node\n" +
       "  fix: if a host is down, set `maintenance: true` in its entry; run all steps of those that are up again: " +
-      "`pulumi up --replace '**Command::*-cp2-*' --replace '**Command::*-w1-*'`\n",
+      "run `kubeadm-ha repair cp2`, `kubeadm-ha repair w1`, then run `pulumi up` again\n",
   );
 });
 

@@ -1,5 +1,6 @@
 // Draws the rounds of a story. It does not know which combinations work. Its only limit is that a round erases the machine of at most one
 // control plane, because no file brings etcd's majority back.
+import { damages, type Damage, type DamageName } from "../faults/damage";
 import { Dice } from "./dice";
 import { settings } from "./settings";
 import { memberAt, withMembers, withRole, withSetting, type Member, type Wish } from "./wish";
@@ -12,6 +13,12 @@ export interface Interruption {
   readonly seconds: number;
 }
 
+/** Damage to a member that still answers by SSH. */
+export interface Hit {
+  readonly damage: DamageName;
+  readonly member: Member;
+}
+
 /** What the operator does in a round. */
 export interface Round {
   /** The edits in words. */
@@ -19,6 +26,8 @@ export interface Round {
   readonly wish: Wish;
   /** Members whose machines are replaced by empty ones before the run. */
   readonly reinstalled: readonly Member[];
+  /** Damage that comes first, while the edits are in the stack file and no run has applied them. */
+  readonly hits?: readonly Hit[];
   readonly down?: Member;
   readonly deletedNode?: Member;
   readonly interruption?: Interruption;
@@ -178,6 +187,25 @@ const kinds: readonly Kind[] = [
 ];
 
 /**
+ * Damages up to two members, of which at most one is a control plane, and that only one of three or more. So etcd keeps its quorum. These
+ * dice are not those of the edits.
+ */
+function drawHits(dice: Dice, former: Wish): readonly Hit[] {
+  const controlPlanes = withRole(former, "controlPlane");
+  const candidates = [withRole(former, "worker"), controlPlanes.length < 3 ? [] : controlPlanes];
+  const kinds = Object.entries(damages) as [DamageName, Damage][];
+  return candidates.flatMap((among) => {
+    if (among.length === 0 || !dice.chance(0.4)) return [];
+    const member = dice.pick(among);
+    const fitting = kinds.filter(
+      ([, { needs }]) =>
+        needs === undefined || (needs === "control plane" && member.role === "controlPlane"),
+    );
+    return { damage: dice.pick(fitting)[0], member };
+  });
+}
+
+/**
  * Draws a round. The same seed, number and file give the same round.
  *
  * @param former the file that the cluster has.
@@ -215,6 +243,7 @@ export function drawRound(seed: string, number: number, former: Wish): Round {
     edits,
     wish,
     reinstalled: draft.reinstalled,
+    hits: drawHits(new Dice(`${seed}/${number}/damage`), former),
     ...(dice.chance(isAway ? 0.6 : 0.2) && { down: pickMember(draft, former.members) }),
     ...(dice.chance(isAway ? 0.3 : 0.12) && { deletedNode: pickMember(draft, former.members) }),
     ...(dice.chance(0.2) && { interruption }),
@@ -225,8 +254,10 @@ export function drawRound(seed: string, number: number, former: Wish): Round {
 }
 
 /** A round's faults in words. */
-export function faultsOf({ down, deletedNode, interruption: cut }: Round): readonly string[] {
+export function faultsOf(round: Round): readonly string[] {
+  const { hits = [], down, deletedNode, interruption: cut } = round;
   return [
+    ...hits.map(({ damage, member }) => `${damages[damage].text} on ${member.name}`),
     ...(deletedNode ? [`the Node ${deletedNode.name} is deleted`] : []),
     ...(down ? [`${down.name} is down`] : []),
     ...(cut ? [`${cut.by} ${cut.seconds} s after step ${cut.steps} has begun`] : []),

@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
+import type { Cause } from "../../../../cli/commands/status/causes";
 import type { Status } from "../../../../cli/commands/status/status";
 import type { Plan } from "../../../../components/plan/plan";
 import { ensureHostImages } from "../../../../lab/build/artefacts";
@@ -18,14 +19,16 @@ import type { Outage } from "../applications/podHistory";
 import { membersIn } from "../cluster/etcd";
 import { etcdctlInPod } from "../cluster/stackedEtcd";
 import { eventually } from "../eventually";
+import { damages } from "../faults/damage";
 import { killPulumi, pressCtrlC } from "../faults/interruption";
 import { whileHostsReboot } from "../faults/maintenance";
+import { repair, statusOf } from "../faults/repair";
 import { createSnapshot, restoring } from "../restore/backup";
 import { runPulumi } from "../suite/pulumiRun";
 import type { Suite } from "../suite/suite";
 import type { Writer } from "../writes/writer";
 import type { Write } from "../writes/writes";
-import type { Interruption } from "./draw";
+import type { Hit, Interruption } from "./draw";
 import { hostLookIn, lookScript, objectsIn, type Look, type Objects } from "./look";
 import { stepBegunIn, type Run } from "./run";
 import type { Site } from "./site";
@@ -86,6 +89,28 @@ export class LabSite implements Site {
 
   async deleteNode(name: string): Promise<void> {
     await this.kubectl(`delete node ${name}`);
+  }
+
+  async damage({ damage, member }: Hit): Promise<void> {
+    await this.suite.outputOf((await this.container(member.at)).host, damages[damage].script);
+  }
+
+  async causes(hosts: readonly string[]): Promise<readonly Cause[]> {
+    const deadline = Date.now() + 120_000;
+    for (;;) {
+      const { causes = [] } = await statusOf(this.suite);
+      // A part that is just failing has not logged its error yet.
+      const isNamed = (name: string): boolean =>
+        causes.some(
+          ({ host, code, error }) =>
+            host === name && (code !== "down" || error !== null || Date.now() > deadline - 90_000),
+        );
+      if (hosts.every(isNamed) || Date.now() > deadline) return causes;
+    }
+  }
+
+  repair(args: readonly string[]): Promise<Pick<Run, "code" | "output">> {
+    return repair(this.suite, [...args, "--yes"]);
   }
 
   async snapshot(name: "start" | "round"): Promise<void> {

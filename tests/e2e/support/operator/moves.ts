@@ -19,6 +19,8 @@ export interface Move {
   readonly wish: Wish;
   /** Patterns for `--replace`. */
   readonly replace: readonly string[];
+  /** The arguments of each `kubeadm-ha repair` that comes before the run. */
+  readonly repairs?: readonly string[];
   /** Whether the host that is down is switched on first. */
   readonly switchesOn?: boolean;
   /** The advice that it follows. */
@@ -63,7 +65,7 @@ export function allStepsOf(name: string): string {
 
 /** The move that a fix asks for; undefined if the operator does not understand the fix. */
 export function understand(advice: Advice, last: Move, situation: Situation): Move | undefined {
-  const { fix, problem } = advice;
+  const { fix } = advice;
   const { wish, replace } = last;
   const { down, way, former, restore } = situation;
   const follow = (what: string, change: Partial<Move> = {}): Move => ({
@@ -96,7 +98,9 @@ export function understand(advice: Advice, last: Move, situation: Situation): Mo
   if (down !== undefined && bringsBack.test(fix)) {
     return follow("switch the host on", { switchesOn: true });
   }
-  const patterns = replacePatterns(fix, problem, wish);
+  const repairs = advised(/`kubeadm-ha repair ([^`]+)`/g, advice, wish);
+  if (repairs.length > 0) return follow(`repair ${repairs.join(", ")}`, { repairs });
+  const patterns = advised(replaceFlag, advice, wish);
   if (patterns.length > 0) return follow("run steps again", { replace: patterns });
   return fix.startsWith("run `pulumi up` again") ? follow("run again") : undefined;
 }
@@ -105,18 +109,23 @@ const corrects = /\bcorrect |\bset (them|it) back|, or create a new cluster/;
 const bringsBack =
   /check that it is up|\bbring\b.*\bback\b|\bstart the other|\bswitch \S+ on\b|see that (all|a majority)/;
 
-/** The patterns of an advised `--replace`. NAME stands for each host that the problem names. */
-function replacePatterns(fix: string, problem: string, { members }: Wish): readonly string[] {
-  // A fix that first asks for work on the host is not understood.
-  if (/\bdelete \//.test(fix)) return [];
-  const patterns = [...fix.matchAll(/--replace '([^']+)'/g)].map(([, pattern = ""]) => pattern);
+/** What a fix has in the first group of this pattern. NAME stands for each host that the problem names. */
+function advised(pattern: RegExp, { fix, problem }: Advice, { members }: Wish): readonly string[] {
+  const texts = [...fix.matchAll(pattern)].map(([, text = ""]) => text);
   // The message begins with the host and the step that report it.
   const words = problem.replace(/^\S+: [a-z-]+: /, "").split(/\W+/);
   const named = members.filter(({ name }) => words.includes(name));
-  return patterns.flatMap((pattern) =>
-    pattern.includes("NAME") ? named.map(({ name }) => pattern.replace("NAME", name)) : pattern,
+  return texts.flatMap((text) =>
+    text.includes("NAME") ? named.map(({ name }) => text.replace("NAME", name)) : text,
   );
 }
+
+/** The patterns of the `--replace` that a text advises. */
+export function replacePatternsIn(text: string): readonly string[] {
+  return [...text.matchAll(replaceFlag)].map(([, pattern = ""]) => pattern);
+}
+
+const replaceFlag = /--replace '([^']+)'/g;
 
 const headline = ({ problem }: Advice): string => problem.split("\n", 1)[0] ?? "";
 

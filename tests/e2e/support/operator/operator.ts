@@ -1,5 +1,7 @@
 import type { Action } from "../../../../components/plan/plan";
 import { diagnostics } from "../../../../lab/pulumiOutput";
+import { damages } from "../faults/damage";
+import { hostIn } from "../faults/repair";
 import { balancer } from "../suite/stackedCluster";
 import { drawRound, faultsOf, type Interruption, type Round } from "./draw";
 import {
@@ -13,7 +15,7 @@ import {
   type Rewind,
 } from "./judge";
 import type { Log } from "./log";
-import { allStepsOf, decide, type Move, type Try } from "./moves";
+import { allStepsOf, decide, replacePatternsIn, type Move, type Try } from "./moves";
 import { adviceOf, outcomeOf, stepsOf, type Run } from "./run";
 import type { Site } from "./site";
 import {
@@ -108,6 +110,7 @@ export class Operator {
     const [begin, former] = [site.now(), this.settled];
     log.begin(place, round.edits.join("; "));
     for (const fault of faultsOf(round)) log.say(`fault: ${fault}`);
+    await this.suffer(round);
     await this.prepare(round);
     await this.reach({ why: "the edits", wish: round.wish, replace: [] }, round);
 
@@ -144,6 +147,62 @@ export class Operator {
     else if (code !== 0) log.find([`the maintenance of ${member.name} has failed`]);
     this.watchInhabitants([settled], output);
     await this.expectWorking(settled);
+  }
+
+  /** Does the damage of a round, and follows what `kubeadm-ha status` prints. The edits must not reach the cluster meanwhile. */
+  private async suffer({ hits = [], wish, reinstalled }: Round): Promise<void> {
+    const { site, log, settled } = this;
+    // After a refused run, status stays degraded.
+    if (hits.length === 0 || !this.lastRunIsGreen) return;
+    // An edit of the members would change which hosts status asks.
+    const pending = reinstalled.length === 0 ? { ...settled, settings: wish.settings } : settled;
+    await site.write(badSettings(pending).length === 0 ? pending : settled);
+    for (const hit of hits) {
+      await site.damage(hit);
+      this.disturbed.add(hit.member.at);
+    }
+    const causes = await site.causes(hits.map(({ member }) => member.name));
+    for (const { host, text } of causes) log.say(`status: ${host}: ${text}`);
+    for (const { damage, member } of hits) {
+      const { part, code } = causes.find(({ host }) => host === member.name) ?? {};
+      const wanted = damages[damage].cause;
+      if (part !== wanted.part || code !== wanted.code)
+        log.find([`status does not name the cause on ${member.name}: ${damages[damage].text}`]);
+    }
+    for (const [i, { command }] of causes.entries()) {
+      if (command === null) continue;
+      const host = hostIn(command);
+      const { code, output } = await this.repair([host]);
+      // The smoke test may fail as long as another host is damaged.
+      const hasHelped = code === 0 || (i < causes.length - 1 && output.includes("works again"));
+      if (!hasHelped) log.find([`the repair of ${host} has failed`]);
+    }
+    await site.write(settled);
+    await this.expectWorking(settled);
+    this.disturbed.clear();
+  }
+
+  private async repair(args: readonly string[]): Promise<Pick<Run, "code" | "output">> {
+    const { site, log } = this;
+    const begin = site.now();
+    log.say(`kubeadm-ha repair ${args.join(" ")}`);
+    const result = await site.repair(args);
+    const lines = result.output.split("\n").filter((line) => line !== "" && !line.includes("…"));
+    log.say(lines.join("\n").slice(-2000).replace(/^/gm, "    "));
+    log.say(`  ended with ${result.code} after ${this.secondsSince(begin)} s`);
+    return result;
+  }
+
+  /** Runs the repairs that a fix has asked for. @returns the patterns of the steps that they leave to Pulumi. */
+  private async repairBefore({ repairs = [] }: Move): Promise<readonly string[]> {
+    const patterns: string[] = [];
+    for (const line of repairs) {
+      const args = line.split(" ");
+      const { code, output } = await this.repair(args);
+      if (code === 0 && args[0] === this.deletedNode?.name) this.deletedNode = undefined;
+      patterns.push(...replacePatternsIn(output));
+    }
+    return patterns;
   }
 
   /** Does all that comes before the first run of a round. */
@@ -202,9 +261,10 @@ export class Operator {
     this.noteLostMajority();
     if (move.switchesOn === true) await this.switchOn();
     await site.write(wish);
+    const left = await this.repairBefore(move);
     const before = await site.look();
     const begin = site.now();
-    const run = await site.up(replace, interruption);
+    const run = await site.up([...replace, ...left], interruption);
     const outcome = outcomeOf(run);
     this.describe(run, begin);
     this.lastRunIsGreen = outcome === "green";

@@ -1,6 +1,7 @@
+import type { Cause } from "../../../../cli/commands/status/causes";
 import type { Outage } from "../applications/podHistory";
 import type { Write } from "../writes/writes";
-import type { Interruption } from "./draw";
+import type { Hit, Interruption } from "./draw";
 import type { Look, Objects } from "./look";
 import type { Run } from "./run";
 import type { Member, Wish } from "./wish";
@@ -17,6 +18,13 @@ export interface Site {
   /** Also gives a control plane's API server time to start. */
   switchOn(member: Member): Promise<void>;
   deleteNode(name: string): Promise<void>;
+  damage(hit: Hit): Promise<void>;
+  /** The causes that `kubeadm-ha status` prints, as soon as it has one for each of these hosts, or else after some time. */
+  causes(
+    hosts: readonly string[],
+  ): Promise<readonly Pick<Cause, "host" | "part" | "code" | "text" | "command">[]>;
+  /** Runs `kubeadm-ha repair` with these arguments. */
+  repair(args: readonly string[]): Promise<Pick<Run, "code" | "output">>;
   /** Creates a snapshot, and keeps a copy of it outside of the cluster. */
   snapshot(name: "start" | "round"): Promise<void>;
   /** Writes the stack file, and copies the snapshot of its restore to the host if that is up. */

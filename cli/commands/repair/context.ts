@@ -1,0 +1,32 @@
+import type { HostSpec, Spec } from "../../../config/schema/spec";
+import type { StackHosts } from "../../shared/hosts/stackHosts";
+import type { StackOptions } from "../../shared/project/stack";
+import type { Patient } from "./patient";
+import type { Demands } from "./plan";
+import type { RepairReport } from "./report";
+
+/** The options of `kubeadm-ha repair` that decide what it does. */
+export interface RepairOptions extends StackOptions, Demands {
+  readonly dryRun?: true;
+}
+
+/** What a repair works with. */
+export interface Context {
+  readonly spec: Spec;
+  readonly hosts: Pick<StackHosts, "run" | "repeat">;
+  readonly patient: Patient;
+  readonly options: RepairOptions & { readonly stack: string };
+  /** Gets what the repair finds and does. */
+  readonly report: RepairReport;
+  readonly say: (line: string) => void;
+  /** Asks the user. @throws Failure for no. */
+  readonly confirm: () => Promise<void>;
+}
+
+/** The control planes that may be asked about the cluster. The damaged host comes last. */
+export function controlPlanesOf({ spec, patient }: Context): readonly HostSpec[] {
+  const isPatient = ({ name }: HostSpec): number => Number(name === patient.name);
+  return spec.controlPlanes
+    .filter(({ name, maintenance }) => !maintenance && patient.applied.applied(`${name}-join`))
+    .toSorted((one, other) => isPatient(one) - isPatient(other));
+}

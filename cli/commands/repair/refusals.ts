@@ -1,0 +1,75 @@
+// Why a repair does not begin, or cannot go on, and what the user does then.
+import { Failure } from "../../../config/failure";
+import { commandFor } from "../../shared/terminal/commandFor";
+import { withProgress } from "../../shared/terminal/progress";
+import { repairCommand } from "../drift/repair";
+import { isCurable, manualFixes, type Finding } from "../status/diagnosis";
+import type { Context } from "./context";
+import { partsWithData, type Plan } from "./plan";
+import { inspectMembers, quorumFailure } from "./withoutQuorum";
+
+/** With such a cause, every action would fail or do harm. */
+const obstacles: readonly Finding["code"][] = [
+  "other-machine",
+  "maintenance",
+  "busy",
+  "disk-missing",
+  "disk-read-only",
+  "disk-full",
+  "clock",
+  "second-manifest",
+];
+
+/** The cause that keeps a repair from doing anything; `undefined` if there is none. */
+export function obstacleIn(findings: readonly Finding[]): Finding | undefined {
+  return findings.find(({ code }) => obstacles.includes(code));
+}
+
+/** The failure for a cause that no action cures, or that the actions have not cured. */
+export async function incurable(context: Context, { part, code }: Finding): Promise<Failure> {
+  const { patient, options, report } = context;
+  const host = patient.name;
+  if (code === "no-quorum") {
+    const inspecting = inspectMembers(context, new Date());
+    report.withoutQuorum = await withProgress("checking the members' data", inspecting);
+    return quorumFailure(report.withoutQuorum, patient.members.length);
+  }
+  if (!isCurable(code)) {
+    const unchanged = report.actions.length === 0 ? "; nothing was changed" : "";
+    const fix = `${manualFixes[code]}; then run this command again`;
+    return new Failure(`a repair cannot cure that${unchanged}`, { host, fix });
+  }
+  let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
+  if (code === "down" && partsWithData.some((name) => name === part)) {
+    const again = commandFor(options, "repair", host, "--put-aside", part);
+    fix += `; if the data of ${part} may be the cause, run \`${again}\``;
+  }
+  return new Failure(`${part} still does not work`, { host, fix });
+}
+
+/** @throws Failure if the plan would start an etcd member that a restore has stopped, whose old data must not find a quorum. */
+export function refuseDuringRestore({ patient }: Context, { actions }: Plan): void {
+  const startsEtcd = actions.includes("etcd") || actions.includes("restart:etcd");
+  if (patient.unfinished !== "restore" || !startsEtcd) return;
+  throw new Failure("a restore has not ended, and may have stopped this member", {
+    host: patient.name,
+    fix: "finish the restore with `pulumi up`",
+  });
+}
+
+/** The failure for the steps that the host needs, and that only a run may repeat now. */
+export function leftToPulumi({ patient, options }: Context, plan: Plan): Failure {
+  const { name: host, unfinished, applied } = patient;
+  if (unfinished === undefined) {
+    return new Failure("has another version of kubeadm than the stack, so no step was repeated", {
+      host,
+      fix: `after a manual upgrade, set kubernetes.version, and run \`pulumi up\`; otherwise run the command that \`${commandFor(options, "drift", host)}\` prints`,
+    });
+  }
+  const target = { ...options, configFile: options.configFile, component: applied.cluster };
+  const resources = plan.leftToPulumi.map((step) => `${host}-${step}`);
+  return new Failure(
+    `the last \`pulumi up\` has not finished its ${unfinished}, so only a run may repeat these steps: ${plan.leftToPulumi.join(", ")}`,
+    { host, fix: `run \`${repairCommand(target, resources)}\`` },
+  );
+}

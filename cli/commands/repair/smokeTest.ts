@@ -1,0 +1,28 @@
+import { smokeTestParameters } from "../../../components/render/kubernetes/smokeTest";
+import type { Values } from "../../../components/steps/steps";
+import { isKubernetesNode } from "../../../config/facts/topology";
+import { asFailure, Failure } from "../../../config/failure";
+import { commandFor } from "../../shared/terminal/commandFor";
+import { requireProof } from "../status/probe";
+import { controlPlanesOf, type Context } from "./context";
+
+/** Runs the smoke test of the last run, for the nodes that have joined. @throws Failure if the cluster does not work. */
+export async function runSmokeTest(context: Context): Promise<void> {
+  const { spec, hosts, patient, options, say } = context;
+  const planned = smokeTestParameters(spec);
+  const inService = planned.NODE_NAMES.split("\n");
+  const nodes = patient.applied.hosts.filter(
+    ({ name, role, isMember }) => isMember && isKubernetesNode(role) && inService.includes(name),
+  );
+  const last = (patient.applied.applied("verify") ?? planned) as Values<"probe">;
+  try {
+    await requireProof(spec, hosts, say, {
+      names: controlPlanesOf(context).map(({ name }) => name),
+      values: { ...last, NODE_NAMES: nodes.map(({ name }) => `${name}\n`).join("") },
+    });
+  } catch (error) {
+    const { problem, fix } = asFailure(error);
+    const status = `see with \`${commandFor(options, "status")}\` whether another host is down too`;
+    throw new Failure(problem, fix === undefined ? status : `${status}; otherwise ${fix}`);
+  }
+}
