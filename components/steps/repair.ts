@@ -46,11 +46,11 @@ export const repairSteps = defineSteps({
       /** Separated by spaces; empty to only mark the beginning of a repair. */
       REMEDIES: required(),
       ONLY_CHECK: optional<"yes">(),
-      /** The remedy `credential` gets the join credential, and the configuration and the patches of the node's join. */
+      /** A worker that joins again gets the join credential, and the configuration and the patches of its join. */
       JOIN_KUBECONFIG: optional(),
       JOIN_CONFIG: optional(),
       ...patches,
-      /** The remedy `certificates` gets the configuration of the control plane's update. */
+      /** A control plane that issues certificates gets the configuration of its update. */
       KUBEADM_CONFIG: optional(),
     },
   },

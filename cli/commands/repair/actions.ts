@@ -24,7 +24,7 @@ export const actions = {
   "step:configure": "configure the load balancer again",
   etcd: "put the etcd member's data aside, and let the member join again with the data of the others",
   "step:join": "repeat the etcd member's join",
-  registration: "let the kubelet register its Node again",
+  registration: "let the kubelet register its Node, if the cluster has none",
   "step:static-pods": "write your static pods again",
   "step:update":
     "repeat the node's update, which restarts what has other settings than the stack's",

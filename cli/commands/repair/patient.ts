@@ -23,7 +23,7 @@ export interface Patient {
   readonly applied: StackState;
   /** The last successful call of one of its steps, such as `prepare`; `undefined` if the host has no such step. */
   callOf(step: string): RecordedCall | undefined;
-  /** What a run that has not ended was doing, if that concerns this host. */
+  /** What a run has left unfinished: a restore, or a change that has reached the cluster or this host, and not yet this host's update. */
   readonly unfinished: "change" | "restore" | undefined;
 }
 
@@ -89,5 +89,22 @@ function unfinishedWorkOf(applied: StackState, name: string): Patient["unfinishe
   const restore = acceptedSource(applied).RESTORE;
   if (parts.size > 0 && restore !== undefined && restore !== applied.applied("verify")?.RESTORED)
     return "restore";
-  return parts.has(name) ? "change" : undefined;
+  return parts.has(name) && lagsBehind(applied, name) ? "change" : undefined;
+}
+
+/** Whether the last update of a node, or the last join of an etcd host, has other versions, settings or keys than the steps before it. */
+function lagsBehind(applied: StackState, name: string): boolean {
+  const prepare = applied.applied(`${name}-prepare`);
+  const update = applied.applied(`${name}-update`);
+  const last = update ?? applied.applied(`${name}-join`);
+  const { stage = 0 } = JSON.parse(applied.keyRecord ?? "{}") as { stage?: number };
+  if (last !== undefined && Number(last.KEYS_STAGE ?? 0) !== stage) return true;
+  if (update === undefined)
+    return prepare?.ETCD_VERSION !== applied.applied(`${name}-join`)?.ETCD_VERSION;
+  const version = update.CLUSTER_VERSION ?? update.KUBERNETES_VERSION;
+  const shared = ["KUBERNETES_VERSION", "CONTAINERD_PACKAGE", "CONTAINERD_CONFIG"] as const;
+  return (
+    version !== (applied.applied("check-members")?.KUBERNETES_VERSION ?? version) ||
+    shared.some((parameter) => prepare?.[parameter] !== update[parameter])
+  );
 }

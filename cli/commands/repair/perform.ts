@@ -1,8 +1,10 @@
 // Carries out the actions of a repair on the hosts.
+import { warningsIn } from "../../../components/programs/warnings";
 import type { Values } from "../../../components/steps/steps";
 import { assignments } from "../../../components/text/assignments";
 import { asFailure, Failure } from "../../../config/failure";
 import type { HostSpec } from "../../../config/schema/spec";
+import { guardExistingEtcd } from "../../shared/hosts/existingEtcd";
 import { onFirst } from "../../shared/hosts/firstHost";
 import { stepOf, type Action } from "./actions";
 import { controlPlanesOf, type Context } from "./context";
@@ -11,7 +13,12 @@ import type { Patient } from "./patient";
 /** Lets the host check that these actions risk neither etcd's quorum nor its last good copy. @throws Failure if they would. */
 export async function checkActions(context: Context, actions: readonly Action[]): Promise<void> {
   const guarded = actions.filter((action) => action === "containerd" || action === "etcd");
-  if (guarded.length > 0) await applyRemedies(context, guarded.join(" "), { ONLY_CHECK: "yes" });
+  if (guarded.length === 0) return;
+  const { spec, hosts, patient, say } = context;
+  if (guarded.includes("containerd")) await guardExistingEtcd(spec, hosts, patient.name, "restart");
+  const values = { ...patient.values, REMEDIES: guarded.join(" "), ONLY_CHECK: "yes" } as const;
+  for (const text of warningsIn(await hosts.run(patient.name, "repair", values)))
+    say(`warning: ${text}`);
 }
 
 /** Writes or removes the host's marker of an unfinished repair. */
@@ -45,11 +52,12 @@ async function applyRemedies(
   if (result instanceof Failure) throw result;
 }
 
-function valuesFor({ name, applied }: Patient, action: Action): Partial<Values<"repair">> {
-  if (action === "certificates")
-    return { KUBEADM_CONFIG: applied.applied(`${name}-update`)?.KUBEADM_CONFIG ?? "" };
-  if (action !== "credential") return {};
+function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
+  if (action !== "certificates" && action !== "credential") return {};
   const join = applied.applied(`${name}-join`);
+  const update = applied.applied(`${name}-update`);
+  if (values.ROLE === "control-plane")
+    return { KUBEADM_CONFIG: update?.KUBEADM_CONFIG ?? "", PATCHES: update?.PATCHES ?? "" };
   return {
     JOIN_KUBECONFIG: applied.applied(`${name}-certificates`)?.JOIN_KUBECONFIG ?? "",
     JOIN_CONFIG: join?.KUBEADM_CONFIG ?? "",

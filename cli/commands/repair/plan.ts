@@ -26,6 +26,7 @@ export interface Plan {
 const forDamage: Readonly<Record<string, readonly Action[]>> = {
   containerd: ["containerd", "step:prepare"],
   kubelet: ["checkpoints"],
+  etcdctl: ["step:prepare"],
   etcd: ["etcd", "step:join"],
 };
 
@@ -68,7 +69,7 @@ export function planRepair(
     wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
   }
   if (drift === undefined) wanted.push("step:prepare");
-  if (allSteps) wanted.push(...actionNames.filter(stepOf));
+  if (allSteps) wanted.push(...actionNames.filter(stepOf), "registration", "metadata");
   if (putAside !== undefined) wanted.push(...forced(patient, putAside));
   if (unfinished !== undefined)
     wanted.push(...unfinished.flatMap((remedy) => forDamage[remedy] ?? remedy), "metadata");
@@ -105,5 +106,5 @@ function has(patient: Patient, action: Action): boolean {
   if (action === "step:join") return !patient.isNode && patient.callOf("join") !== undefined;
   if (step !== undefined) return patient.callOf(step) !== undefined;
   if (action === "restart:etcd") return patient.values.MEMBERS !== "";
-  return action !== "metadata" || patient.isNode;
+  return (action !== "metadata" && action !== "registration") || patient.isNode;
 }

@@ -3,10 +3,10 @@ import { Failure } from "../../../config/failure";
 import { commandFor } from "../../shared/terminal/commandFor";
 import { withProgress } from "../../shared/terminal/progress";
 import { repairCommand } from "../drift/repair";
-import { isCurable, manualFixes, type Finding } from "../status/diagnosis";
+import { cutOffFromEtcd, isCurable, manualFixes, type Finding } from "../status/diagnosis";
 import type { Context } from "./context";
 import { partsWithData, type Plan } from "./plan";
-import { inspectMembers, quorumFailure } from "./withoutQuorum";
+import { inspectMembers, othersSeeQuorum, quorumFailure } from "./withoutQuorum";
 
 /** With such a cause, every action would fail or do harm. */
 const obstacles: readonly Finding["code"][] = [
@@ -30,19 +30,24 @@ export async function incurable(context: Context, { part, code }: Finding): Prom
   const { patient, options, report } = context;
   const host = patient.name;
   if (code === "no-quorum") {
+    if (await othersSeeQuorum(context))
+      return new Failure(cutOffFromEtcd.text, { host, fix: cutOffFromEtcd.fix });
     const inspecting = inspectMembers(context, new Date());
     report.withoutQuorum = await withProgress("checking the members' data", inspecting);
     return quorumFailure(report.withoutQuorum, patient.members.length);
   }
   if (!isCurable(code)) {
+    const again = code === "maintenance" ? "" : "; then run this command again";
     const unchanged = report.actions.length === 0 ? "; nothing was changed" : "";
-    const fix = `${manualFixes[code]}; then run this command again`;
-    return new Failure(`a repair cannot cure that${unchanged}`, { host, fix });
+    return new Failure(`a repair cannot cure that${unchanged}`, {
+      host,
+      fix: manualFixes[code] + again,
+    });
   }
   let fix = `read the error above, and \`${commandFor(options, "logs", host)}\``;
   if (code === "down" && partsWithData.some((name) => name === part)) {
-    const again = commandFor(options, "repair", host, "--put-aside", part);
-    fix += `; if the data of ${part} may be the cause, run \`${again}\``;
+    const forced = commandFor(options, "repair", host, "--put-aside", part);
+    fix += `; if the data of ${part} may be the cause, run \`${forced}\``;
   }
   return new Failure(`${part} still does not work`, { host, fix });
 }

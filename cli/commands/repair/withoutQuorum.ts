@@ -1,6 +1,6 @@
 // Without quorum, no member may give up its data. The way on is a restore from the newest data that are intact.
-import { majorityOf } from "../../../config/facts/topology";
-import { asFailure, Failure } from "../../../config/failure";
+import { hostsOf, majorityOf } from "../../../config/facts/topology";
+import { asFailure, Failure, ignoreFailure } from "../../../config/failure";
 import { inPool } from "../../shared/hosts/pool";
 import type { Context } from "./context";
 import type { EtcdCopy, RepairReport, RestoreSection } from "./report";
@@ -9,17 +9,40 @@ type WithoutQuorum = NonNullable<RepairReport["withoutQuorum"]>;
 
 const manual = "kubeadm-ha/docs/repair/disaster-recovery.md";
 
+/** Whether another host sees an etcd member that serves. The damaged host may only be cut off from the members. */
+export async function othersSeeQuorum(context: Context): Promise<boolean> {
+  const { hosts, patient } = context;
+  const others = patient.members.filter(
+    ({ name }) => name !== patient.name && mayAsk(context, name),
+  );
+  const answers = await inPool(others, ({ name }) =>
+    hosts
+      .run(
+        name,
+        "list-etcd-members",
+        { MEMBERS: patient.values.MEMBERS },
+        AbortSignal.timeout(60_000),
+      )
+      .catch(ignoreFailure),
+  );
+  return answers.some((printed) => /^status \S+ healthy /m.test(printed ?? ""));
+}
+
+function mayAsk({ spec }: Context, host: string): boolean {
+  return hostsOf(spec).some(({ name, maintenance }) => name === host && !maintenance);
+}
+
 /** Lets each member check its database and its snapshots. That changes none of them. */
-export async function inspectMembers(
-  { hosts, patient }: Context,
-  now: Date,
-): Promise<WithoutQuorum> {
+export async function inspectMembers(context: Context, now: Date): Promise<WithoutQuorum> {
+  const { hosts, patient } = context;
   const answers = await inPool(patient.members, async ({ name, address }): Promise<EtcdCopy[]> => {
+    const silent: EtcdCopy = { host: name, from: null, state: "unanswered", revision: "0" };
+    if (!mayAsk(context, name)) return [silent];
     const printed = await hosts
       .run(name, "inspect-etcd-data", { ADDRESS: address })
       .catch(asFailure);
     if (printed instanceof Failure)
-      return [{ host: name, from: null, state: "unanswered", revision: "0" }];
+      return [printed.isUnreachable ? silent : { ...silent, from: "member", state: "unchecked" }];
     const lines = printed.matchAll(/^\S+ (\S+) (intact|damaged|empty|unchecked) (\d+)$/gm);
     return [...lines].map(([, from = "", state, revision = "0"]) => ({
       host: name,

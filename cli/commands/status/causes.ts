@@ -7,8 +7,8 @@ import { maintainedHostsOf, type MaintainedHost } from "../../shared/hosts/maint
 import { inPool, loginsAtOnce } from "../../shared/hosts/pool";
 import type { StackHosts } from "../../shared/hosts/stackHosts";
 import { commandFor, type StackChoice } from "../../shared/terminal/commandFor";
-import type { Part } from "./cluster";
-import { diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
+import { isUp, type Part } from "./cluster";
+import { cutOffFromEtcd, diagnose, isCurable, manualFixes, type Finding } from "./diagnosis";
 import { etcdAlarmsOf } from "./etcdAlarms";
 import { failingNodes } from "./kubernetesProblems";
 import type { Seen } from "./seen";
@@ -50,6 +50,8 @@ export async function causesIn(
     const finding = await deepestFinding(seen.spec, hosts, host);
     if (finding === undefined) return [];
     const { code } = finding;
+    if (code === "no-quorum" && seen.cluster.etcd.some(isUp))
+      return [{ host: host.name, ...finding, code: "cut-off", ...cutOffFromEtcd, command: null }];
     const helps = isCurable(code) || repairFollows.test(code);
     return [
       {

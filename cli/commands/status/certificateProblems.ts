@@ -25,7 +25,10 @@ export function futureCertificates(seen: Seen): readonly string[] {
       if (begins === undefined || !isInFuture(begins, now)) return [];
       const problem = `${what} only becomes valid in ${duration(begins * 1000 - now.getTime())}`;
       const cure = isControlPlane ? startRenewal(host) : repair(host);
-      return [failureText(problem, `when the host's clock is right, ${cure}`, host)];
+      // Pulumi's machine has dated the certificates of an etcd host.
+      const isEtcdHost = !isControlPlane && answers.has(host);
+      const fix = isEtcdHost ? undefined : `when the host's clock is right, ${cure}`;
+      return [failureText(problem, fix, host)];
     };
     return [
       ...describe("a certificate", factsOf(answers, host).certificatesBegin),

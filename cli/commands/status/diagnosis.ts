@@ -34,10 +34,17 @@ export const manualFixes = {
   "disk-full": "make room there, or enlarge the disk; `sudo du -xhd 2` shows what fills it",
   clock: "correct the clock that is wrong, with chrony or systemd-timesyncd",
   "second-manifest": "move that file out of /etc/kubernetes/manifests, for example to /root",
+  expired: "run `pulumi up`, which gives all etcd members new certificates",
   "lacks-etcd": "bring etcd back, or open its port 2379 for this host",
   "no-quorum": "bring back the other etcd members, or restore etcd",
   "cut-off": "check the load balancers, and the routes and firewalls on the way to that address",
   pressure: "free memory or disk space there; the condition ends five minutes after its cause",
+} as const;
+
+/** What `no-quorum` means if other hosts see that etcd has quorum. */
+export const cutOffFromEtcd = {
+  text: "this host does not reach the other etcd members, which have quorum",
+  fix: "check the routes and firewalls between the etcd members, for the ports 2379 and 2380",
 } as const;
 
 /** A part of a host that fails, and why. */

@@ -11,6 +11,7 @@ examine_etcd() {
     ! is_reported_corrupt || finding etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
     return
   fi
+  "$LIBRARY/etcdctl" version &>/dev/null || finding etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
   if [[ $ROLE == etcd ]]; then error=$(service_log etcd | last_error); else error=$(pod_log etcd | last_error); fi
   damage=$(member_damage "$error" "$has_quorum")
@@ -23,8 +24,15 @@ examine_etcd() {
   else
     static_pod_finding etcd "$error"
   fi
-  [[ $has_quorum == yes ]] || finding etcd no-quorum "etcd has no quorum"
+  [[ $has_quorum == yes ]] || finding etcd no-quorum "no etcd member that this host reaches has quorum"
   return 1
+}
+
+# examine_member_certificates: Pulumi issues those of an external etcd. The baseline knows which of them are damaged.
+examine_member_certificates() {
+  local problem
+  problem=$(certificate_problem "$ETCD_PKI/peer.crt" "$ETCD_PKI"/peer.{crt,key})
+  [[ $problem != *" has expired" ]] || finding certificates expired "$problem"
 }
 
 # member_damage ERROR HAS-QUORUM: prints why this member has to join again, or nothing.

@@ -9,7 +9,7 @@ examine_machine() {
   [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
     finding host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names $owner}${owner:-is missing}" ||
     return
-  [[ ! -e $IN_MAINTENANCE ]] || finding host maintenance "its maintenance has not ended" || return
+  [[ ! -e $REBOOTING ]] || finding host busy "its maintenance is about to reboot it" || return
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then finding host busy "a drill is under way" || return; fi
   [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || finding host busy "a step is changing this host"
 }
@@ -36,7 +36,7 @@ examine_disks() {
 # examine_file_system DIRECTORY: etcd allocates two files of 64 MiB for its log, and an image needs at least as much.
 examine_file_system() {
   local mount free inodes free_inodes needed=128
-  [[ $1 == "$STATE" || $1 == @(/etc|/run) ]] && needed=1
+  if [[ $1 == "$STATE" || $1 == @(/etc|/run|/var/log/pods) ]]; then needed=1; fi
   read -r mount free inodes free_inodes < <(timeout 5 df -BM --output=target,avail,itotal,iavail "$1" | tail -n 1) ||
     finding disk disk-read-only "the file system of $1 does not answer" || return
   if [[ ,$(findmnt --noheadings --output OPTIONS --target "$1" | tail -n 1), == *,@(ro|emergency_ro|shutdown),* ]]; then

@@ -6,14 +6,17 @@ DAMAGED_DATABASE='invalid database|checksum error|version mismatch|file size too
 DAMAGED_IMAGE='exec format error|blob not found|content digest sha256:[0-9a-f]+: not found|failed to stat parent|parent snapshot .* does not exist'
 
 examine_containerd() {
-  local log
+  local log error
   if containerd_works; then return; fi
-  log=$(service_log containerd)
-  if [[ $(service_state containerd) != stopped && $log =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
-    finding containerd damaged "containerd's data are damaged" "$(last_error <<<"$log")"
-  else
-    service_finding containerd "does not serve the kubelet"
+  if [[ $(service_state containerd) == fails ]]; then
+    log=$(service_log containerd)
+    error=$(last_error <<<"$log")
+    # Only the last words count, and the stack trace that follows them.
+    if [[ -n $error && $(grep -aF -A 40 -e "$error" <<<"$log") =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
+      finding containerd damaged "containerd's data are damaged" "$error" || return
+    fi
   fi
+  service_finding containerd "does not serve the kubelet"
 }
 
 # containerd_works: listing the containers reads the database.
@@ -35,17 +38,22 @@ examine_kubelet() {
   fi
 }
 
-# kubelet_works: any answer counts, because the user's settings may have moved or closed the port for health checks.
+# kubelet_works: any answer counts, also a failed handshake (status 35), as that of a kubelet that waits for its serving certificate.
 kubelet_works() {
   local port
   [[ $(service_state kubelet) == runs ]] || return 1
-  port=$(sed -n 's/^port: //p' "$KUBELET_CONFIG_FILE")
-  [[ $(curl -sk -o /dev/null -m 3 -w '%{http_code}' "https://$ADDRESS:${port:-10250}/healthz") != 000 ]]
+  port=$(sed -n 's/^port: //p' "$KUBELET_CONFIG_FILE" 2>>"$LOG")
+  curl -sk -o /dev/null -m 3 "https://$ADDRESS:${port:-10250}/healthz" || (($? == 35))
+}
+
+# lacks_kubelet_files: succeeds if only kubeadm can bring the kubelet's settings back, because the baseline has no copy.
+lacks_kubelet_files() {
+  [[ ! -e $KUBELET_CONFIG_FILE && ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"
 }
 
 # credential_problem: prints what is wrong with the files that the kubelet has got from its join, or nothing.
 credential_problem() {
-  if [[ ! -e $KUBELET_CONFIG_FILE ]] || ! grep -qs '^KUBELET_KUBEADM_ARGS=' "$KUBEADM_FLAGS_FILE"; then
+  if lacks_kubelet_files; then
     echo "the kubelet's files in /var/lib/kubelet are missing or damaged"
   elif ! grep -qs '^ *client-key' "$KUBELET_CONF"; then
     echo "$KUBELET_CONF is missing or damaged"
@@ -81,8 +89,13 @@ damaged_checkpoints() {
 }
 
 examine_node() {
-  local answer ready pressure
-  if ! answer=$(own_node 2>&1); then
+  local answer ready pressure tries=0 status=0
+  # An API server that is starting rejects every credential.
+  until answer=$(own_node 2>&1); do
+    [[ $answer =~ Unauthorized|"must be logged in"|Forbidden ]] && ((++tries < 5)) || { status=1 && break; }
+    sleep 2
+  done
+  if ((status != 0)); then
     case $answer in
       *NotFound*) finding node node-missing "the cluster has no Node $HOST_NAME" ;;
       *Unauthorized* | *"must be logged in"* | *"unknown authority"*) finding kubelet credential "the API rejects the kubelet's credential" "${answer##*$'\n'}" ;;

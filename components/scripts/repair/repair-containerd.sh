@@ -5,11 +5,21 @@ check_containerd() {
   local root
   root=$(containerd_root)
   refuse_mounts "$root"/io.containerd.*
+  [[ -z $ONLY_CHECK ]] || warn_of_space "$root"
   [[ -n $MEMBERS ]] && serves "$ADDRESS" || return 0
   HEALTHY_MEMBER=$ADDRESS
   can_restart "$(member_ids "$ADDRESS")" ||
     die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; nothing was changed" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
+}
+
+# warn_of_space DIRECTORY: the kubelet's garbage collection cannot free what is put aside, and evicts pods when a tenth of the disk is left.
+warn_of_space() {
+  local used size free
+  used=$(timeout 30 du -sxm --exclude="$ASIDE" "$1" 2>>"$LOG" | cut -f 1) || true
+  read -r size free < <(df -m --output=size,avail "$1" | tail -n 1)
+  ((free - ${used:-0} > size / 10)) || warn "containerd's data take ${used:-?} MiB and stay on the disk, where $free MiB are free for the new images" \
+    "delete $1/$ASIDE soon after the repair"
 }
 
 repair_containerd() {

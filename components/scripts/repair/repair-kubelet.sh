@@ -9,35 +9,52 @@ repair_checkpoints() {
   restart_service kubelet
 }
 
-# repair_credential: lets the node join again in place. kubeadm's phase writes the kubelet's files, and the kubelet then requests a new
-# certificate. The Node stays, unlike after `kubeadm reset`.
+# repair_credential: lets the node join again in place. The Node stays, unlike after `kubeadm reset`.
 repair_credential() {
-  local bootstrap=/etc/kubernetes/bootstrap-kubelet.conf
-  # A control plane's own API server may be the only one, and needs a kubelet to start.
-  if [[ $ROLE == control-plane && $(credential_problem) == *" has expired" ]]; then
-    renew_kubelet_certificate
-    return
+  local has_files=yes
+  if lacks_kubelet_files; then has_files=no; fi
+  if [[ $ROLE == worker ]]; then
+    write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
+    wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
+      die "the node cannot join again, because the Kubernetes API does not answer this host; nothing was changed" \
+        "repair the load balancers and the control plane nodes first, then $RUN_AGAIN"
   fi
-  write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
-  wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
-    die "the node cannot join again, because the Kubernetes API does not answer this host; nothing was changed" \
-      "repair the load balancers and the other control plane nodes first, then $RUN_AGAIN"
   run_logged systemctl stop kubelet
-  put_aside /var/lib/kubelet /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
+  put_aside /var/lib/kubelet /var/lib/kubelet/pki
   put_aside /etc/kubernetes "$KUBELET_CONF"
-  [[ $ROLE != worker ]] || DRAFT='' write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
-  write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$JOIN_CONFIG"
+  [[ $has_files == yes ]] || put_aside /var/lib/kubelet "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE"
   write_patches "$PATCHES"
+  if [[ $ROLE == worker ]]; then request_credential; else issue_credential "$has_files"; fi
+  # kubeadm may have written other settings than those of this node's last update.
+  [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
+  restart_service kubelet
+}
+
+# request_credential: kubeadm's phase writes a worker's files, and the kubelet then requests a certificate.
+request_credential() {
+  write_file "$KUBEADM_PKI/ca.crt" 0644 <"$PKI/ca.crt" || true
+  write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$JOIN_CONFIG"
   # kubeadm refuses the name of a Node that is Ready, as this one is for most of a minute after its kubelet has stopped.
   wait_until 120 "the Node to count as down" kubeadm join phase kubelet-start --config "$STATE/kubeadm-join.yaml" ||
     die "kubeadm does not set the kubelet up again: $(error_lines <"$LOG" | tail -n 3)" "see $LOG on the host, then $RUN_AGAIN"
   wait_until 180 "the kubelet's new certificate" has_credential ||
     die "the kubelet gets no new certificate: $(service_log kubelet | last_error)" "see \`kubectl get csr\`, then $RUN_AGAIN"
-  rm -f "$bootstrap"
-  [[ $ROLE == worker ]] || use_own_api_server
-  # kubeadm has written the cluster's present settings, which a failed run may have changed since this node's last update.
-  [[ ! -f $UPDATED_TEXTS$KUBELET_CONFIG_FILE ]] || write_file "$KUBELET_CONFIG_FILE" 0600 <"$UPDATED_TEXTS$KUBELET_CONFIG_FILE" || true
-  restart_service kubelet
+  rm -f /etc/kubernetes/bootstrap-kubelet.conf
+}
+
+# issue_credential HAS-FILES: a control plane signs its kubelet's certificate itself, because its API server may be the only one, and needs
+# a kubelet to start.
+issue_credential() {
+  local file=${KUBELET_CERTIFICATE%/*}/kubelet-client-$ASIDE_TIME.pem
+  issue_again kubeconfig kubelet
+  write_if_changed "$file" 0600 "$(embedded certificate "$KUBELET_CONF" && embedded key "$KUBELET_CONF")"
+  # The kubelet only rotates a certificate behind a link.
+  run_logged ln -sfn "$file" "$KUBELET_CERTIFICATE"
+  use_rotated_certificate
+  use_own_api_server
+  trust_in_kubeconfigs
+  end_work "$KUBELET_RESTART"
+  [[ $1 == yes ]] || run_logged kubeadm init phase kubelet-start --config /dev/stdin <<<"$KUBEADM_CONFIG"
 }
 
 has_credential() {
@@ -66,6 +83,7 @@ repair_pod_network() {
 # repair_certificates: lets kubeadm issue those again that a control plane's components cannot use.
 repair_certificates() {
   local name
+  refuse_wrong_clock
   for name in $(broken_certificates | cut -d ' ' -f 1); do
     if [[ $name == pki/* ]]; then
       put_aside /etc/kubernetes "/etc/kubernetes/$name".{crt,key}
@@ -73,11 +91,13 @@ repair_certificates() {
       issue_again certs "${name/\//-}"
     else
       put_aside /etc/kubernetes "/etc/kubernetes/$name.conf"
+      echo "$name.conf" >>"$RENEWING"
       issue_again kubeconfig "$name"
     fi
   done
   # kubeadm leaves only the signing CA in a kubeconfig.
   if [[ -f $SIGNER_CERTIFICATE ]]; then trust_in_kubeconfigs; fi
+  restart_with_renewed_certificates
 }
 
 # issue_again PHASE NAME

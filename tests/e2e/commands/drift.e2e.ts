@@ -1,6 +1,7 @@
 import type { Drift } from "../../../cli/commands/drift/findDrift";
 import { clusterStatus } from "../../../lab/pulumi";
 import { reboot } from "../support/faults/machines";
+import { hostIn, repair } from "../support/faults/repair";
 import { drift, driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";
 import { changedBetween, footprintOf } from "../support/hosts/footprint";
 import { suite } from "../support/suite/suites";
@@ -75,8 +76,12 @@ describe("after manual changes", () => {
     expect(printed + JSON.stringify(found)).not.toContain("hunter2");
   });
 
-  it("finds nothing after the printed command", async () => {
-    await runRepair(pair, printed.trimEnd().split("\n").at(-1) ?? "");
+  it("finds nothing after the printed commands", async () => {
+    const commands = printed.match(/kubeadm-ha repair .*/g) ?? [];
+    expect(commands.map(hostIn)).toEqual(["lb", "cp1", "w1"]);
+    for (const command of commands) {
+      expect(await repair(pair, [hostIn(command), "--yes"])).toMatchObject({ failure: null });
+    }
     await expectNoDrift(pair, hosts);
     expect(await edited()).toEqual(original);
     // The running kubelet has its settings back, too.

@@ -69,7 +69,7 @@ async function emptyDirOf(pod: string): Promise<string> {
 
 /** Expects a healthy cluster, whose application runs with the file in its local volume. */
 async function expectWhole(): Promise<void> {
-  expect((await statusOf(special, "--wait", "2m")).problems).toEqual([]);
+  expect((await statusOf(special, "--wait", "1m")).problems).toEqual([]);
   await eventually(120, async () => {
     const process = "$(pgrep -fx '/web serve')";
     expect(await special.outputOf("w1", `cat /proc/${process}/root/data/file`)).toBe("kept");
@@ -162,7 +162,8 @@ describe("while a client writes, and the stack file has an edit that no run has 
     ["kubeletCheckpoint", "w1"],
     ["kubeletSettings", "w1"],
     ["networkConfiguration", "w1"],
-    ["kubeletCertificate", "cp3"],
+    ["kubeletCertificate", "w1"],
+    ["kubeletDisk", "cp3"],
     ["containerdDatabase", "cp2"],
     ["apiServerCertificate", "cp2"],
     ["schedulerManifest", "cp3"],

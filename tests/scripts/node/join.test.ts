@@ -96,7 +96,7 @@ describe("a worker", () => {
     const { code, stderr } = host.join(worker);
     expect(code).toBe(1);
     expect(stderr).toContain("has no credential to join the cluster; nothing was changed");
-    expect(stderr).toContain("run `kubeadm-ha repair w1`");
+    expect(stderr).toContain("--replace '**Command::*-w1-*'");
     expect(host.kubeadmCalls()).toEqual([]);
   });
 

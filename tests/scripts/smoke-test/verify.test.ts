@@ -43,7 +43,7 @@ it("reports nodes with another version, and missing ones", () => {
   host.cluster.deleteNode("w1");
   expect(failure()).toBe(
     "cp1: verify: not at v1.37.2:\n    cp2: v1.36.4\n    w1: no such Node\n" +
-      "  fix: if a host is down, set `maintenance: true` in its entry; run all steps of those that are up again: " +
+      "  fix: if a host is down, set `maintenance: true` in its entry; for those that are up, " +
       "run `kubeadm-ha repair cp2`, `kubeadm-ha repair w1`, then run `pulumi up` again\n",
   );
 });

@@ -26,7 +26,7 @@ main() {
 
 # require SECONDS WHAT FIX COMMAND...: ends the step unless the command succeeds in time.
 require() {
-  wait_until "$1" "$HOST_NAME" "${@:4}" || die "not healthy after its maintenance: $2" "$3; then $RUN_MAINTENANCE_AGAIN"
+  wait_until "$1" "$HOST_NAME" "${@:4}" || die "not healthy after its maintenance: $2" "$3, or \`kubeadm-ha repair $HOST_NAME\`; then $RUN_MAINTENANCE_AGAIN"
 }
 
 # After a short reboot the API has the former state until the kubelet reports again.

@@ -92,7 +92,7 @@ clear_interrupted_join() {
 join_cluster() {
   local said
   [[ -f $JOIN_CONF ]] || die "this host has no credential to join the cluster; nothing was changed" \
-    "$(repair_advice "$HOST_NAME")"
+    "run \`pulumi up --replace '**Command::*-$HOST_NAME-*'\`, which resets the host and lets it join"
   clear_interrupted_join
   [[ $ROLE == worker ]] || install_pki
   write_if_changed "$STATE/kubeadm-join.yaml" 0600 "$KUBEADM_CONFIG"

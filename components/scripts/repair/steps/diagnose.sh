@@ -17,7 +17,7 @@ main() {
 # has_outcome: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
 has_outcome() {
   found=$(diagnose) || true
-  [[ -z $found || $found == *$'\t'@(stopped|damaged|credential|certificate|second-manifest|disk-*|clock|pressure)$'\t'* ]] ||
+  [[ -z $found || $found == *$'\t'@(stopped|damaged|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
     { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
 }
 
@@ -28,6 +28,11 @@ diagnose() {
     examine_load_balancer
     examine_services
   )
+  # A maintenance stops services on purpose. But the host may also have come back damaged from its reboot.
+  if [[ -e $IN_MAINTENANCE ]]; then
+    found=$(grep -v $'\tstopped\t' <<<"$found") || true
+    [[ -n $found ]] || finding host maintenance "its maintenance has not ended" || return
+  fi
   # A wrong clock only counts as a cause if something fails: it may be the caller's that is wrong.
   [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }
 }
@@ -35,7 +40,7 @@ diagnose() {
 examine_services() {
   case $ROLE in
     worker) examine_containerd && examine_kubelet && examine_node ;;
-    etcd) examine_etcd ;;
+    etcd) examine_member_certificates && examine_etcd ;;
     control-plane)
       examine_containerd && examine_kubelet && examine_certificates || return
       [[ -z $MEMBERS ]] || examine_etcd || return

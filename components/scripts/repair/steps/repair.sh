@@ -46,7 +46,8 @@ restart_part() {
   case $1 in
     containerd) containerd_works || restart_service containerd ;;
     kubelet)
-      undo_kubelet_edits
+      # With this limit, the function plans no drop-in for containerd.
+      OPEN_FILES=0 undo_kubelet_edits
       restart_service kubelet
       ;;
     haproxy | nginx) load_balancer_works "$1" || restart_service "$1" ;;

@@ -42,6 +42,12 @@ export const damages = {
     cause: { part: "kubelet", code: "credential" },
     says: /kubelet-client-current\.pem is missing or damaged/,
   },
+  kubeletDisk: {
+    text: "the kubelet's settings and certificates are lost",
+    script: "rm -r /var/lib/kubelet/{pki,*.yaml,*.env}; systemctl restart kubelet",
+    cause: { part: "kubelet", code: "credential" },
+    says: /files in \/var\/lib\/kubelet are missing/,
+  },
   kubeletSettings: {
     text: "the kubelet's settings are cut off",
     script: "echo 'apiVersion: [' >/var/lib/kubelet/config.yaml; systemctl restart kubelet",
