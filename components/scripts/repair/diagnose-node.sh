@@ -92,7 +92,10 @@ examine_node() {
   local answer ready pressure tries=0 status=0
   # An API server that is starting rejects every credential.
   until answer=$(own_node 2>&1); do
-    [[ $answer =~ Unauthorized|"must be logged in"|Forbidden ]] && ((++tries < 5)) || { status=1 && break; }
+    if [[ ! $answer =~ Unauthorized|"must be logged in"|Forbidden ]] || ((++tries == 5)); then
+      status=1
+      break
+    fi
     sleep 2
   done
   if ((status != 0)); then

@@ -1,3 +1,4 @@
+# shellcheck disable=SC2153 # ADDRESS is a parameter of repair.sh
 # Replaces the data of the etcd member on this host with those of the others. That is only safe while the others are right.
 
 # check_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
@@ -23,7 +24,7 @@ others_agree() {
   revision=$(member_revision "$HEALTHY_MEMBER") || return 1
   while read -r name address; do
     address=$(host_of "$address")
-    [[ $address != "$ADDRESS" ]] && serves "$address" || continue
+    if [[ $address == "$ADDRESS" ]] || ! serves "$address"; then continue; fi
     hash=$(ETCDCTL_SECONDS=120 etcdctl_at "$address" --command-timeout=2m endpoint hashkv --rev "$revision" | awk -F ', ' '{ print $2 }') || true
     HASHES+=${HASHES:+$'\n'}"    $name has the hash ${hash:-(no answer)} at revision $revision"
     hashes+=("${hash:-none of $name}")

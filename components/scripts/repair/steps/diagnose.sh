@@ -3,8 +3,7 @@
 # With WAIT_SECONDS it first gives the parts that long to start.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${NOW:?}" "${CLUSTER_ID:=}" "${WAIT_SECONDS:=}"
 
-export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3
-ETCD_TOPOLOGY=${MEMBERS:+stacked}
+export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}
 
 main() {
   local found

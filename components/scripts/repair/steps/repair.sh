@@ -4,9 +4,7 @@
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
 
-export WITHOUT_LOCK=$ONLY_CHECK
-ETCD_TOPOLOGY=${MEMBERS:+stacked}
-RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
+export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 
 main() {
   local remedy
