@@ -97,13 +97,14 @@ async function showPlan(context: Context, plan: Plan, diagnosis: Diagnosis): Pro
   const isNeededMember = patient.values.MEMBERS !== "" && patient.members.length <= 2;
   if (plan.actions.includes("containerd") && isNeededMember)
     say("The API is unavailable meanwhile, because etcd has no member to spare.");
-  report.lostEmptyDirs = await lostEmptyDirs(context, diagnosis);
-  if (report.lostEmptyDirs.length > 0) {
+  const lost = await lostEmptyDirs(context, diagnosis);
+  report.lostEmptyDirs = [...new Set([...report.lostEmptyDirs, ...lost])];
+  if (lost.length > 0) {
     say(
       "The API has evicted these pods, or does not answer. The kubelet deletes an evicted pod's emptyDir,",
     );
     say("so first copy what you need from /var/lib/kubelet/pods:");
-    for (const pod of report.lostEmptyDirs) say(`  ${pod}`);
+    for (const pod of lost) say(`  ${pod}`);
   }
   say("");
 }

@@ -7,7 +7,7 @@ examine_machine() {
   local owner
   owner=$(owner)
   [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
-    finding host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names $owner}${owner:-is missing}" ||
+    finding host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names }${owner:-is missing}" ||
     return
   [[ ! -e $REBOOTING ]] || finding host busy "its maintenance is about to reboot it" || return
   if systemctl is-active -q kubeadm-ha-end-drill.timer; then finding host busy "a drill is under way" || return; fi

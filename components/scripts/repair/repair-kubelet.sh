@@ -13,6 +13,7 @@ repair_checkpoints() {
 repair_credential() {
   local has_files=yes
   if lacks_kubelet_files; then has_files=no; fi
+  refuse_mounts /var/lib/kubelet/pki "$KUBELET_CONFIG_FILE" "$KUBEADM_FLAGS_FILE" "$KUBELET_CONF"
   if [[ $ROLE == worker ]]; then
     write_if_changed "$JOIN_CONF" 0600 "$JOIN_KUBECONFIG"
     wait_until 30 "the API" api_answers "$(sed -n 's|^ *server: https://||p' "$JOIN_CONF")" /readyz ||
