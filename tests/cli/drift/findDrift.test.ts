@@ -150,6 +150,23 @@ it.each([
   for (const name of names) expect(state.map((one) => one.name)).toContain(`prod-${name}`);
 });
 
+it("advises a run only for what `kubeadm-ha repair` leaves alone: a manual upgrade, and a missing baseline", async () => {
+  const { commands } = await look({
+    lines: {
+      "lb1-configure": changed("/etc/haproxy/haproxy.cfg"),
+      "cp1-prepare": differs("package", "kubeadm", "1.37.2", "1.38.0"),
+      "cp2-prepare": differs("drop-in", "/etc/containerd/conf.d", "valid", "invalid"),
+      "w1-update": null,
+    },
+  });
+  const ofRun = ["cp1-prepare", "check-members", "w1-update"];
+  expect(commands).toEqual([
+    "kubeadm-ha repair lb1 --stack acme/live",
+    `pulumi up --stack acme/live ${ofRun.map((name) => `--replace '**Command::prod-${name}'`).join(" ")}`,
+  ]);
+  expect(await look()).not.toHaveProperty("commands");
+});
+
 it("lists a missing package once, and says what a repair of containerd needs first", async () => {
   const lines = [
     differs("package", "kubectl", "installed", "missing"),

@@ -180,6 +180,15 @@ it("a schedulable control plane stays excluded from load balancers if its labels
   ]);
 });
 
+it("a repair gives one Node its labels, and removes none of the nodes that it does not name", () => {
+  const onlyWorker = [{ name: "w1", labels: "disk=ssd" }];
+  const more = { ONLY_METADATA: "yes", CONTROL_PLANES: "cp1 dedicated\ncp2 dedicated\n" };
+  expect(reconcile(onlyWorker, [], more)).toEqual(succeeded);
+  expect(cluster.node("w1").labels).toEqual(["disk=ssd"]);
+  expect(changes().filter((call) => !call.includes(" node w1 "))).toEqual([]);
+  expect(cluster.nodes()).toEqual(["cp1", "cp2", "w1"]);
+});
+
 it("does not change a Node that is not in the stack", () => {
   cluster.addNode("guest");
   expect(reconcile(all)).toEqual(succeeded);

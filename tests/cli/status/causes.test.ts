@@ -1,0 +1,212 @@
+import { picture } from "../../../cli/commands/status/picture";
+import type { Status } from "../../../cli/commands/status/status";
+import { waitForHealth } from "../../../cli/commands/status/waitForHealth";
+import type { StackHosts } from "../../../cli/shared/hosts/stackHosts";
+import { Failure } from "../../../config/failure";
+import type { SpecInput } from "../../../config/schema/spec";
+import type { StackSettings } from "../../../config/sources/stackSettings";
+import { ObservedCluster } from "../../support/observedCluster";
+import { specOf } from "../../support/spec";
+import { stackFile } from "../../support/stackFile";
+
+let file: SpecInput;
+let cluster: ObservedCluster;
+/** What the step `diagnose` prints on each host. Default: nothing. */
+let answers: Record<string, string | Failure>;
+/** The parameters of that step, by the hosts that were asked, in their order. */
+let asked: Map<string, object>;
+
+function use(shape: Parameters<typeof stackFile>[0]): void {
+  file = stackFile(shape, { backup: { enabled: false } });
+  cluster = new ObservedCluster(file);
+}
+beforeEach(() => {
+  use({});
+  answers = {};
+  jest.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("fetch failed"));
+});
+afterEach(() => jest.restoreAllMocks());
+
+/** @param failures how the step `observe` fails on hosts. */
+function look(options = {}, failures: Record<string, Failure> = {}): Promise<Status> {
+  asked = new Map();
+  const hosts: Pick<StackHosts, "run"> = {
+    async run(host, step, values) {
+      if (step === "diagnose") asked.set(host, values);
+      const facts = JSON.stringify({ ...cluster.factsOf(host), certificatesExpire: Date.now() });
+      const answer = step === "diagnose" ? (answers[host] ?? "") : (failures[host] ?? facts);
+      if (answer instanceof Failure) throw answer;
+      return answer;
+    },
+  };
+  const settings = { spec: { ...specOf(file), name: "prod" } } as StackSettings;
+  const stack = { settings, state: jest.fn(), history: jest.fn() };
+  return waitForHealth(stack, hosts, 0, { causes: options });
+}
+const textOf = (status: Status): string => picture(status, new Date(), (_, text) => text);
+const away = new Failure("cannot connect by SSH: timed out", { code: "unreachable" });
+
+describe("the hosts that are asked", () => {
+  it("are none in a healthy cluster, whose JSON has no causes", async () => {
+    const status = await look();
+    expect(status.state).toBe("healthy");
+    expect(status).not.toHaveProperty("causes");
+    expect(asked.size).toBe(0);
+  });
+
+  it.each<[string, () => unknown, string[]]>([
+    ["a Node that is not Ready", () => cluster.notReady("w2"), ["w2"]],
+    [
+      "a Node with pressure",
+      () => cluster.changeNode("w1", { pressure: ["DiskPressure"] }),
+      ["w1"],
+    ],
+    ["an API server", () => cluster.change("cp2", { apiServerReady: false }), ["cp2"]],
+    ["an etcd member", () => cluster.change("cp3", { etcd: undefined }), ["cp3"]],
+    ["a load balancer", () => cluster.changeLoadBalancer("lb1", { answers: false }), ["lb1"]],
+    [
+      "a kubelet that the API servers do not reach",
+      () => cluster.read(({ kubelets }) => ({ kubelets: { ...kubelets, w1: 503 } })),
+      ["w1"],
+    ],
+    [
+      "a scheduler that loops",
+      () =>
+        cluster.changePods(
+          "kube-scheduler",
+          { ready: false, waitsFor: "CrashLoopBackOff", restarts: 9 },
+          "cp2",
+        ),
+      ["cp2"],
+    ],
+    [
+      "a lease that no scheduler renews",
+      () => cluster.read(() => ({ leases: [{ name: "kube-scheduler", age: 600, seconds: 15 }] })),
+      ["cp1", "cp2", "cp3"],
+    ],
+    [
+      "the member with the alarm CORRUPT",
+      () =>
+        cluster
+          .changeEtcd("cp1", { errors: ["memberID:42 alarm:CORRUPT "] })
+          .changeEtcd("cp2", { id: "42" }),
+      ["cp2"],
+    ],
+  ])("are those of %s", async (_, damage, hosts) => {
+    damage();
+    await look();
+    expect([...asked.keys()]).toEqual(hosts);
+  });
+
+  it("include a host whose readings have failed, but no host that has not answered", async () => {
+    await look({}, { cp2: new Failure("no space left on device"), cp3: away });
+    expect([...asked.keys()]).toEqual(["cp2"]);
+  });
+
+  it("include no host in maintenance", async () => {
+    cluster.notReady("w1", "w2");
+    file = { ...file, workers: file.workers?.map((w, i) => ({ ...w, maintenance: i === 0 })) };
+    await look();
+    expect([...asked.keys()]).toEqual(["w2"]);
+  });
+
+  it("come in the order of their repair, and only etcd's members learn of the others", async () => {
+    use({ etcd: 3 });
+    cluster.notReady("w1", "cp2").change("etcd3", { etcd: undefined });
+    cluster.changeLoadBalancer("lb1", { answers: false });
+    await look();
+    expect([...asked]).toMatchObject([
+      ["lb1", { ROLE: "load-balancer", MEMBERS: "" }],
+      ["etcd3", { ROLE: "etcd", MEMBERS: expect.stringContaining("etcd1 192.168.1.31\n") }],
+      ["cp2", { ROLE: "control-plane", MEMBERS: "" }],
+      ["w1", { ROLE: "worker", ADDRESS: "192.168.1.101" }],
+    ]);
+  });
+
+  it("include only eight workers without --all-workers", async () => {
+    use({ workers: 10 });
+    cluster.notReady("cp3", ...(file.workers ?? []).map(({ name }) => name));
+    await look();
+    expect(asked.size).toBe(9);
+    await look({ allWorkers: true });
+    expect(asked.size).toBe(11);
+  });
+});
+
+it("shows the deepest cause of each host, and ends with the commands", async () => {
+  cluster.notReady("cp2", "w1", "w2");
+  answers = {
+    cp2: "etcd\tdamaged\tthe data are damaged\tpanic: page 168\netcd\tno-quorum\tno quorum\t\n",
+    w1: "disk\tdisk-full\t/var is full\t\nempty-dir\tu1\tshop/web\n",
+    w2: away,
+  };
+  const status = await look({ stack: "live" });
+  expect(
+    textOf(status)
+      .replace(/^[^]*\nCauses:\n/, "")
+      .replaceAll(/(fix: \w+).*/g, "$1"),
+  ).toBe(`\
+  cp2: the data are damaged
+    panic: page 168
+  w1: /var is full
+    fix: make
+  w2: cannot connect by SSH: timed out
+    fix: start
+
+After that fix, run:
+  kubeadm-ha repair cp2 --stack live
+  kubeadm-ha repair w1 --stack live
+`);
+  expect(status.causes?.[0]).toEqual({
+    host: "cp2",
+    part: "etcd",
+    code: "damaged",
+    text: "the data are damaged",
+    error: "panic: page 168",
+    fix: null,
+    command: "kubeadm-ha repair cp2 --stack live",
+  });
+});
+
+it.each<[string, string | Failure]>([
+  ["unreachable", away],
+  ["not-examined", new Failure("diagnose ended with 255", { code: "slow" })],
+  ["not-examined", new Failure("sudo: a password is required", { code: "sudo-refused" })],
+  ["cut-off", "network\tcut-off\tthe kubelet does not reach the API\t\n"],
+  ["busy", "host\tbusy\ta step is changing this host\t\n"],
+])("advises no repair for the cause %s", async (code, answer) => {
+  cluster.notReady("w1");
+  answers = { w1: answer };
+  const status = await look();
+  expect(status.causes).toMatchObject([{ code, fix: expect.any(String), command: null }]);
+  expect(textOf(status)).not.toContain("kubeadm-ha repair");
+});
+
+it("says that a member is cut off, and not that quorum is lost, while other members serve", async () => {
+  cluster.change("cp3", { etcd: undefined });
+  answers = { cp3: "etcd\tno-quorum\tno quorum\t\n" };
+  expect((await look()).causes).toMatchObject([{ host: "cp3", code: "cut-off", command: null }]);
+});
+
+it("quotes an error without secrets and control characters, and shortens it", async () => {
+  cluster.notReady("w1");
+  const error = `\x1b[2J\r\u202e https://me:hunter2@registry token=abcdef.0123456789abcdef ${"x ".repeat(400)}`;
+  answers = { w1: `kubelet\tdown\tnot Ready: password=hunter2\x07\t${error}\n` };
+  const [cause] = (await look()).causes ?? [];
+  expect(cause?.text).toBe("not Ready: password=[redacted]");
+  expect(cause?.error).toMatch(
+    /^\\x1b\[2J\\x0d\\u202e https:\/\/\[redacted\]@registry token=\[redacted\] x /,
+  );
+  expect(cause?.error).toHaveLength(400);
+});
+
+it("reports a scheduler without a pod in the API only if its host says that it is down", async () => {
+  cluster.changePods("kube-scheduler", undefined, "cp2");
+  expect((await look()).state).toBe("healthy");
+  answers = { cp2: "kube-scheduler\tdown\tkube-scheduler has no manifest\t\n" };
+  const status = await look();
+  expect(status.problems).toMatchObject([
+    { name: "ControllerDown", text: "kube-scheduler does not run on cp2" },
+  ]);
+  expect(textOf(status)).toMatch(/To repair it, run:\n {2}kubeadm-ha repair cp2\n$/);
+});
