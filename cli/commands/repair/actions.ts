@@ -5,8 +5,8 @@ const staticPods = ["kube-apiserver", "kube-controller-manager", "kube-scheduler
 const ifItFails = (part: string): string => `restart ${part}, if it still does not work`;
 
 /**
- * What each action does, in words. `step:NAME` repeats one of the host's steps, `metadata` is a part of the step `reconcile-members`, and the
- * others are remedies of the step `repair`.
+ * What each action does, in words. `step:NAME` repeats one of the host's steps, and the others are remedies of the step `repair`.
+ * `metadata` also runs a part of the step `reconcile-members`. It needs the API, so it waits until the host works.
  */
 export const actions = {
   containerd:
@@ -28,7 +28,6 @@ export const actions = {
   "step:static-pods": "write your static pods again",
   "step:update":
     "repeat the node's update, which restarts what has other settings than the stack's",
-  metadata: "give the Node the labels and taints of the stack",
   "pod-network": "delete this node's pod of the pod network, whose successor sets the node up",
   "restart:haproxy": ifItFails("HAProxy"),
   "restart:nginx": ifItFails("nginx"),
@@ -39,6 +38,7 @@ export const actions = {
   "restart:kube-scheduler": ifItFails("kube-scheduler"),
   "step:verify": "check that the load balancer serves",
   "step:schedule-backups": "schedule the backups again",
+  metadata: "give the Node the stack's labels and taints, if the kubelet has registered it anew",
 } as const;
 
 /** The name of an action. */

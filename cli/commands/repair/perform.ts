@@ -67,6 +67,7 @@ function valuesFor({ name, values, applied }: Patient, action: Action): Partial<
 
 async function applyMetadata(context: Context): Promise<void> {
   const { hosts, patient } = context;
+  await applyRemedies(context, "registration");
   const last = patient.applied.applied("reconcile-members") ?? {};
   const own = last.NODES?.split("\n").find((line) => line.startsWith(`${patient.name} `));
   // The run that has joined this node has not got so far, and the next one does.

@@ -39,7 +39,7 @@ const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]
   down: restartOf,
   stopped: restartOf,
   damaged: (part) => forDamage[part] ?? [],
-  credential: () => ["credential", "registration", "metadata"],
+  credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],
   "node-missing": () => ["registration", "metadata"],
   "pod-network": () => ["pod-network"],
@@ -68,8 +68,11 @@ export function planRepair(
     if (isLeftToDiagnosis(difference)) continue;
     wanted.push(...stepsThatUndo(baseline, difference).map((step) => `step:${step}`));
   }
+  // A kubelet that starts registers a Node that was deleted meanwhile.
+  if (findings.some(({ part }) => part === "kubelet" || part === "containerd"))
+    wanted.push("metadata");
   if (drift === undefined) wanted.push("step:prepare");
-  if (allSteps) wanted.push(...actionNames.filter(stepOf), "registration", "metadata");
+  if (allSteps) wanted.push(...actionNames.filter(stepOf), "metadata");
   if (putAside !== undefined) wanted.push(...forced(patient, putAside));
   if (unfinished !== undefined)
     wanted.push(...unfinished.flatMap((remedy) => forDamage[remedy] ?? remedy), "metadata");

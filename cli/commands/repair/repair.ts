@@ -11,7 +11,10 @@ import { planRepair, type Demands, type Plan } from "./plan";
 import { incurable, leftToPulumi, obstacleIn, refuseDuringRestore } from "./refusals";
 import { runSmokeTest } from "./smokeTest";
 
-const nothingToDo: Plan = { actions: [], leftToPulumi: [] };
+/** The actions that may cure the host. */
+function remediesOf({ actions }: Plan): readonly Action[] {
+  return actions.filter((action) => action !== "metadata");
+}
 
 /** Repairs a host, and ends with the smoke test. @throws Failure if the host or the cluster does not work in the end. */
 export async function repair(context: Context): Promise<void> {
@@ -24,39 +27,40 @@ export async function repair(context: Context): Promise<void> {
     say(isNeeded ? "nothing was changed" : `${patient.name} needs no repair`);
     return;
   }
-  if (isNeeded) await carryOutPlans(context, plan);
+  if (isNeeded) await carryOutPlans(context, plan).finally(() => showPutAside(context));
   else if (diagnosis.unfinished !== undefined) await mark(context, "end");
   say(`${patient.name} ${isNeeded ? "works again" : "needs no repair"}`);
   await runSmokeTest(context);
   report.state = isNeeded ? "repaired" : "healthy";
 }
 
-/** Each further plan has only actions that are new, so this ends. */
+/** Each further plan has only actions that are new, so this ends. After an action that fails, the host keeps the marker of an unfinished repair. */
 async function carryOutPlans(context: Context, first: Plan): Promise<void> {
-  const { patient, report, say } = context;
-  let plan = first;
-  try {
-    while (plan.actions.length > 0) {
-      await context.confirm();
+  const giveUp = async (error: unknown): Promise<never> => {
+    if (context.report.actions.some(({ done }) => done))
+      await mark(context, "end").catch(ignoreFailure);
+    throw error;
+  };
+  for (let plan = first; ;) {
+    if (plan.actions.length > 0) {
+      await context.confirm().catch(giveUp);
       await mark(context, "begin");
-      for (const action of plan.actions) await carryOut(context, action);
-      if (plan.leftToPulumi.length > 0) break;
-      const diagnosis = await examineAgain(context);
-      const isCured = diagnosis.findings.length === 0;
-      plan = isCured ? nothingToDo : await nextPlan(context, diagnosis, {});
+      for (const action of remediesOf(plan)) await carryOut(context, action);
     }
-  } finally {
-    // After an action that has failed, the marker stays, and the next repair finishes that action.
-    const lastDone = report.actions.findLastIndex(({ done }) => done);
-    const hasFailedAction = report.actions.length > lastDone + 1;
-    if (lastDone >= 0 && !hasFailedAction) await mark(context, "end").catch(ignoreFailure);
-    for (const directory of report.putAside) say(`put aside on ${patient.name}: ${directory}`);
-    if (report.putAside.length > 0)
-      say(
-        "delete those files when you need them no more (kubeadm-ha/docs/repair/damaged-nodes.md)",
-      );
+    if (plan.leftToPulumi.length > 0) await giveUp(leftToPulumi(context, plan));
+    const diagnosis = await examineAgain(context);
+    if (diagnosis.findings.length === 0) break;
+    plan = await nextPlan(context, diagnosis, {}).catch(giveUp);
   }
-  if (plan.leftToPulumi.length > 0) throw leftToPulumi(context, plan);
+  if (context.report.actions.some(({ name }) => name === "metadata"))
+    await carryOut(context, "metadata");
+  await mark(context, "end");
+}
+
+function showPutAside({ patient, report, say }: Context): void {
+  if (report.putAside.length === 0) return;
+  for (const directory of report.putAside) say(`put aside on ${patient.name}: ${directory}`);
+  say("delete those files when you need them no more (kubeadm-ha/docs/repair/damaged-nodes.md)");
 }
 
 /**
@@ -77,7 +81,7 @@ async function nextPlan(context: Context, diagnosis: Diagnosis, demands: Demands
   if (noQuorum !== undefined && plan.actions.includes("etcd"))
     throw await incurable(context, noQuorum);
   const cause = noQuorum ?? findings[0];
-  if (cause !== undefined && plan.actions.length + plan.leftToPulumi.length === 0)
+  if (cause !== undefined && remediesOf(plan).length + plan.leftToPulumi.length === 0)
     throw await incurable(context, cause);
   await checkActions(context, plan.actions);
   await showPlan(context, plan, diagnosis);

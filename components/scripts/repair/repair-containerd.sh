@@ -9,7 +9,7 @@ check_containerd() {
   [[ -n $MEMBERS ]] && serves "$ADDRESS" || return 0
   HEALTHY_MEMBER=$ADDRESS
   can_restart "$(member_ids "$ADDRESS")" ||
-    die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; nothing was changed" \
+    die "the repair restarts the etcd member of this host, and etcd would lose its quorum: it needs $NEEDED of $VOTERS members, and only $LEFT others work; no container was ended" \
       "first bring the other members back, as \`kubeadm-ha status\` says, then $RUN_AGAIN"
 }
 
