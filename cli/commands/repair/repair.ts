@@ -43,7 +43,7 @@ async function carryOutPlans(context: Context, first: Plan): Promise<void> {
   };
   for (let plan = first; ;) {
     if (plan.actions.length > 0) {
-      await context.confirm().catch(giveUp);
+      await context.confirm();
       await mark(context, "begin");
       for (const action of remediesOf(plan)) await carryOut(context, action);
     }

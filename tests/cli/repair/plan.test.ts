@@ -23,11 +23,11 @@ async function actionsFor(host: string, diagnosed: string, drift = "", demands: 
 const staticPods = "restart:kube-apiserver restart:kube-controller-manager restart:kube-scheduler";
 
 it.each([
-  ["stacked w1", "containerd stopped", "restart:containerd"],
-  ["stacked w1", "containerd damaged", "containerd step:prepare"],
-  ["stacked w1", "kubelet down", "restart:kubelet"],
-  ["stacked w1", "kubelet damaged", "checkpoints"],
-  ["stacked w1", "kubelet credential", "credential registration metadata"],
+  ["stacked w1", "containerd stopped", "restart:containerd metadata"],
+  ["stacked w1", "containerd damaged", "containerd step:prepare metadata"],
+  ["stacked w1", "kubelet down", "restart:kubelet metadata"],
+  ["stacked w1", "kubelet damaged", "checkpoints metadata"],
+  ["stacked w1", "kubelet credential", "credential metadata"],
   ["stacked w1", "node node-missing", "registration metadata"],
   ["stacked w1", "node pod-network", "pod-network"],
   ["stacked w1", "network cut-off", ""],
@@ -95,7 +95,7 @@ it.each([
 
 it("--put-aside kubelet replaces its checkpoints and its credential", async () => {
   expect(await actionsFor("stacked w1", "", "", { putAside: "kubelet" })).toBe(
-    "checkpoints credential registration metadata",
+    "checkpoints credential metadata",
   );
 });
 

@@ -102,7 +102,8 @@ describe("the course", () => {
     expect(names()).toEqual([
       ...["lock", "w1 diagnose", "w1 drift", "w1 check containerd"],
       ...["w1 repair begin", "w1 repair containerd", "w1 repeat prepare"],
-      ...["w1 diagnose", "w1 repair end", "cp1 probe"],
+      ...["w1 diagnose", "w1 repair registration", "cp1 reconcile-members"],
+      ...["w1 repair end", "cp1 probe"],
     ]);
     expect(report).toMatchObject({
       state: "repaired",
@@ -162,7 +163,8 @@ describe("the course", () => {
     const { report } = await repair("cp1 --yes");
     expect(names().filter((name) => / (check|repair) /.test(name))).toEqual([
       ...["cp1 repair begin", "cp1 repair restart:kubelet"],
-      ...["cp1 check etcd", "cp1 repair begin", "cp1 repair etcd", "cp1 repair end"],
+      ...["cp1 check etcd", "cp1 repair begin", "cp1 repair etcd"],
+      ...["cp1 repair registration", "cp1 repair end"],
     ]);
     expect(report.state).toBe("repaired");
   });
@@ -201,7 +203,7 @@ describe("the course", () => {
     expect(report).toMatchObject({
       state: "failed",
       findings: [{ part: "kubelet", code: "credential" }],
-      actions: [{ done: true }, { done: false }, { done: false }],
+      actions: [{ done: true }, { done: false }],
       putAside: ["/etc/kubernetes/kubeadm-ha-aside/1"],
       failure: { problem: "no Node", fix: "look" },
     });
