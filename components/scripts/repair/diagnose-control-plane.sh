@@ -27,13 +27,13 @@ embedded() {
 examine_certificates() {
   local broken
   broken=$(broken_certificates | cut -d ' ' -f 2-)
-  [[ -z $broken ]] || finding certificates certificate "${broken//$'\n'/; }"
+  [[ -z $broken ]] || report_cause certificates certificate "${broken//$'\n'/; }"
 }
 
 examine_static_pods() {
   local name
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
-    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | last_error)" || return
+    works "$name" 2>>"$LOG" || static_pod_finding "$name" "$(pod_log "$name" | own_error)" || return
   done
 }
 
@@ -41,22 +41,22 @@ examine_static_pods() {
 static_pod_finding() {
   local manifest=$MANIFESTS/$1.yaml problem="is not ready" error=$2 second failed
   second=$(second_manifests | awk -F '\t' -v pod="kube-system/$1" '$1 == pod { print $2 }' | xargs -d '\n')
-  [[ -z $second ]] || finding "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error" || return
+  [[ -z $second ]] || report_cause "$1" second-manifest "$1 does not work, and has a second manifest: $second" "$error" || return
   if [[ -z $(running_containers "$1") ]]; then
     problem="does not run"
-    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | last_error) || true
+    [[ -n $error ]] || error=$(service_log kubelet | grep -aF -e "$1-$HOST_NAME" -e "$manifest" | own_error) || true
   elif [[ $1 == kube-apiserver ]]; then
     failed=$(curl -sk -m 3 "https://$ADDRESS:6443/readyz?verbose" | sed -n 's/^\[-\]\([^ ]*\).*/\1/p' | xargs) || true
     problem+=${failed:+, because these checks fail: ${failed:0:200}}
-    [[ $ETCD_TOPOLOGY == stacked || $failed != etcd* ]] || finding "$1" lacks-etcd "$1 does not reach etcd" "$error" || return
+    [[ $ETCD_TOPOLOGY == stacked || $failed != etcd* ]] || report_cause "$1" lacks-etcd "$1 does not reach etcd" "$error" || return
   fi
   if [[ ! -f $manifest ]]; then
-    finding "$1" down "$1 has no manifest: $manifest is missing"
+    report_cause "$1" down "$1 has no manifest: $manifest is missing"
   elif [[ -f $UPDATED_TEXTS$manifest ]] && ! diff_from "$UPDATED_TEXTS$manifest" "$manifest" &>/dev/null; then
-    finding "$1" down "$1 $problem, and $manifest has been changed" "$error"
+    report_cause "$1" down "$1 $problem, and $manifest has been changed" "$error"
   elif [[ $error =~ $DAMAGED_IMAGE ]]; then
-    finding containerd damaged "the image of $1 is damaged" "$error"
+    report_cause containerd damaged "the image of $1 is damaged" "$error"
   else
-    finding "$1" down "$1 $problem" "$error"
+    report_cause "$1" down "$1 $problem" "$error"
   fi
 }

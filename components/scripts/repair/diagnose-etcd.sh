@@ -8,15 +8,15 @@ examine_etcd() {
   local error damage has_quorum=yes
   if serves "$ADDRESS"; then
     HEALTHY_MEMBER=$ADDRESS
-    ! is_reported_corrupt || finding etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
+    ! is_reported_corrupt || report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
     return
   fi
-  "$LIBRARY/etcdctl" version &>/dev/null || finding etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
+  "$LIBRARY/etcdctl" version &>/dev/null || report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
-  if [[ $ROLE == etcd ]]; then error=$(service_log etcd | last_error); else error=$(pod_log etcd | last_error); fi
+  if [[ $ROLE == etcd ]]; then error=$(service_log etcd | own_error); else error=$(pod_log etcd | own_error); fi
   damage=$(member_damage "$error" "$has_quorum")
   if [[ -n $damage ]]; then
-    finding etcd damaged "$damage" "$error"
+    report_cause etcd damaged "$damage" "$error"
   elif [[ $has_quorum == no ]] && tcp_open "$ADDRESS" 2380; then
     :
   elif [[ $ROLE == etcd ]]; then
@@ -24,7 +24,7 @@ examine_etcd() {
   else
     static_pod_finding etcd "$error"
   fi
-  [[ $has_quorum == yes ]] || finding etcd no-quorum "no etcd member that this host reaches has quorum"
+  [[ $has_quorum == yes ]] || report_cause etcd no-quorum "no etcd member that this host reaches has quorum"
   return 1
 }
 
@@ -32,7 +32,7 @@ examine_etcd() {
 examine_member_certificates() {
   local problem
   problem=$(certificate_problem "$ETCD_PKI/peer.crt" "$ETCD_PKI"/peer.{crt,key})
-  [[ $problem != *" has expired" ]] || finding certificates expired "$problem"
+  [[ $problem != *" has expired" ]] || report_cause certificates expired "$problem"
 }
 
 # member_damage ERROR HAS-QUORUM: prints why this member has to join again, or nothing.

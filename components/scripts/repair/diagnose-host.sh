@@ -7,11 +7,11 @@ examine_machine() {
   local owner
   owner=$(owner)
   [[ $owner == ${CLUSTER_ID:-*}" $HOST_NAME $ROLE" ]] ||
-    finding host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names }${owner:-is missing}" ||
+    report_cause host other-machine "this machine is not the one that the stack has prepared: $MARKER ${owner:+names }${owner:-is missing}" ||
     return
-  [[ ! -e $REBOOTING ]] || finding host busy "its maintenance is about to reboot it" || return
-  if systemctl is-active -q kubeadm-ha-end-drill.timer; then finding host busy "a drill is under way" || return; fi
-  [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || finding host busy "a step is changing this host"
+  [[ ! -e $REBOOTING ]] || report_cause host busy "its maintenance is about to reboot it" || return
+  if systemctl is-active -q kubeadm-ha-end-drill.timer; then report_cause host busy "a drill is under way" || return; fi
+  [[ ! -e $LOCK ]] || flock --nonblock --shared "$LOCK" true || report_cause host busy "a step is changing this host"
 }
 
 # used_directories: prints those that the host's parts write to, a line each.
@@ -26,7 +26,7 @@ examine_disks() {
   while read -r directory; do
     while read -r mount; do
       [[ $directory/ != "$mount"/* ]] || mountpoint -q "$mount" ||
-        finding disk disk-missing "$mount is in /etc/fstab, and is not mounted" "$(service_log "$(systemd-escape --path --suffix=mount "$mount")" | grep '^mount: ' | tail -n 1)" ||
+        report_cause disk disk-missing "$mount is in /etc/fstab, and is not mounted" "$(service_log "$(systemd-escape --path --suffix=mount "$mount")" | grep '^mount: ' | tail -n 1)" ||
         return
     done < <(findmnt --fstab --noheadings --raw --output TARGET,OPTIONS | awk '$2 !~ /noauto/ { print $1 }')
     [[ ! -d $directory ]] || examine_file_system "$directory" || return
@@ -38,14 +38,14 @@ examine_file_system() {
   local mount free inodes free_inodes needed=128
   if [[ $1 == "$STATE" || $1 == @(/etc|/run|/var/log/pods) ]]; then needed=1; fi
   read -r mount free inodes free_inodes < <(timeout 5 df -BM --output=target,avail,itotal,iavail "$1" | tail -n 1) ||
-    finding disk disk-read-only "the file system of $1 does not answer" || return
+    report_cause disk disk-read-only "the file system of $1 does not answer" || return
   if [[ ,$(findmnt --noheadings --output OPTIONS --target "$1" | tail -n 1), == *,@(ro|emergency_ro|shutdown),* ]]; then
-    finding disk disk-read-only "the file system $mount, which has $1, is read-only" \
+    report_cause disk disk-read-only "the file system $mount, which has $1, is read-only" \
       "$(journalctl --boot --dmesg -p err -n 1 -o cat --no-pager 2>>"$LOG")"
   elif ((${free%M} < needed)); then
-    finding disk disk-full "the file system $mount, which has $1, is full: ${free%M} MiB are free"
+    report_cause disk disk-full "the file system $mount, which has $1, is full: ${free%M} MiB are free"
   elif ((inodes > 0 && free_inodes == 0)); then
-    finding disk disk-full "the file system $mount, which has $1, has no free inodes"
+    report_cause disk disk-full "the file system $mount, which has $1, has no free inodes"
   fi
 }
 
@@ -55,7 +55,7 @@ examine_clock() {
   difference=$(($(date +%s) - SECONDS - NOW))
   ((${difference#-} > 300)) || return 0
   ((difference < 0)) || direction="ahead of"
-  finding clock clock "its clock is $((${difference#-} / 60)) minutes $direction the clock of the machine that runs this command"
+  report_cause clock clock "its clock is $((${difference#-} / 60)) minutes $direction the clock of the machine that runs this command"
 }
 
 examine_load_balancer() {
@@ -66,7 +66,7 @@ examine_load_balancer() {
   done
   grep -qsxF keepalived "$CLUSTER_SERVICES" || return 0
   [[ $(service_state keepalived) == runs ]] || service_finding keepalived "does not work" || return
-  ! keepalived_in_fault || finding keepalived down "keepalived is in the state FAULT" \
+  ! keepalived_in_fault || report_cause keepalived down "keepalived is in the state FAULT" \
     "$(service_log keepalived | grep -aiE 'fail|error|exited|not (found|exec)|disabling|no .*address|down' | tail -n 1)"
 }
 

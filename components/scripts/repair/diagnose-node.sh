@@ -10,10 +10,10 @@ examine_containerd() {
   if containerd_works; then return; fi
   if [[ $(service_state containerd) == fails ]]; then
     log=$(service_log containerd)
-    error=$(last_error <<<"$log")
+    error=$(own_error <<<"$log")
     # Only the last words count, and the stack trace that follows them.
     if [[ -n $error && $(grep -aF -A 40 -e "$error" <<<"$log") =~ $DAMAGED_DATABASE|"failed to recover state" ]]; then
-      finding containerd damaged "containerd's data are damaged" "$error" || return
+      report_cause containerd damaged "containerd's data are damaged" "$error" || return
     fi
   fi
   service_finding containerd "does not serve the kubelet"
@@ -28,11 +28,11 @@ examine_kubelet() {
   local problem error
   problem=$(credential_problem)
   if [[ -z $problem ]] && kubelet_works; then return; fi
-  [[ $(service_state kubelet) != fails ]] || error=$(service_log kubelet | last_error)
+  [[ $(service_state kubelet) != fails ]] || error=$(service_log kubelet | own_error)
   if [[ -n $problem ]]; then
-    finding kubelet credential "$problem" "${error:-}"
+    report_cause kubelet credential "$problem" "${error:-}"
   elif [[ -n ${error:-} && -n $(damaged_checkpoints "$error") ]]; then
-    finding kubelet damaged "a checkpoint of the kubelet is damaged: $(damaged_checkpoints "$error" | xargs)" "$error"
+    report_cause kubelet damaged "a checkpoint of the kubelet is damaged: $(damaged_checkpoints "$error" | xargs)" "$error"
   else
     service_finding kubelet "does not answer"
   fi
@@ -100,20 +100,20 @@ examine_node() {
   done
   if ((status != 0)); then
     case $answer in
-      *NotFound*) finding node node-missing "the cluster has no Node $HOST_NAME" ;;
-      *Unauthorized* | *"must be logged in"* | *"unknown authority"*) finding kubelet credential "the API rejects the kubelet's credential" "${answer##*$'\n'}" ;;
-      *) finding network cut-off "the kubelet does not reach the API at $(sed -n 's/^ *server: //p' "$KUBELET_CONF")" "${answer##*$'\n'}" ;;
+      *NotFound*) report_cause node node-missing "the cluster has no Node $HOST_NAME" ;;
+      *Unauthorized* | *"must be logged in"* | *"unknown authority"*) report_cause kubelet credential "the API rejects the kubelet's credential" "${answer##*$'\n'}" ;;
+      *) report_cause network cut-off "the kubelet does not reach the API at $(sed -n 's/^ *server: //p' "$KUBELET_CONF")" "${answer##*$'\n'}" ;;
     esac
     return
   fi
   ready=$(sed -n 's/^Ready //p' <<<"$answer")
   pressure=$(sed -n 's/Pressure True /Pressure: /p' <<<"$answer")
   if [[ $ready == *NetworkPluginNotReady* ]]; then
-    finding node pod-network "the Node is not Ready, because the pod network has not set it up" "${ready#* }"
+    report_cause node pod-network "the Node is not Ready, because the pod network has not set it up" "${ready#* }"
   elif [[ $ready != True* ]]; then
-    finding kubelet down "the Node is not Ready${ready:+: ${ready#* }}" "$(service_log kubelet | last_error)"
+    report_cause kubelet down "the Node is not Ready${ready:+: ${ready#* }}" "$(service_log kubelet | own_error)"
   elif [[ -n $pressure ]]; then
-    finding node pressure "the kubelet evicts pods" "$pressure"
+    report_cause node pressure "the kubelet evicts pods" "$pressure"
   fi
 }
 

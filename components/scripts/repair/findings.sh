@@ -1,9 +1,9 @@
 # How a diagnosis reports a part that fails, and how it finds that part's own last error. The part's words also cover the causes that no
 # check knows.
 
-# finding PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
+# report_cause PART CODE TEXT [ERROR]: prints a line with tabs between these columns, and fails, so that the parts above this one are not
 # examined. cli/commands/status/diagnosis.ts explains the codes.
-finding() {
+report_cause() {
   local error=${4:-}
   error=${error//[$'\t\n']/ }
   print_text "$1"$'\t'"$2"$'\t'"$3"$'\t'"${error:0:1000}"
@@ -53,8 +53,8 @@ OTHER_ERRORS='^E[0-9]{4} |"level":"error"|level=error'
 # What systemd says of a program that cannot say anything.
 SYSTEMD_ERRORS='Failed (at step|to (execute|locate|spawn))|Main process exited'
 
-# last_error < LOG: prints the line that best says why a part has failed, or nothing. Of etcd's lines in JSON it keeps the words.
-last_error() {
+# own_error < LOG: prints the line that best says why a part has failed, or nothing. Of etcd's lines in JSON it keeps the words.
+own_error() {
   local log end
   log=$(cat)
   end=$(tail -n 40 <<<"$log")
@@ -67,8 +67,8 @@ service_finding() {
   local state
   state=$(service_state "$1")
   case $state in
-    stopped) finding "$1" stopped "$1 is stopped" ;;
-    fails) finding "$1" down "$1 does not stay up" "$(service_log "$1" | last_error)" ;;
-    runs) finding "$1" down "$1 $2" "$(service_log "$1" | last_error)" ;;
+    stopped) report_cause "$1" stopped "$1 is stopped" ;;
+    fails) report_cause "$1" down "$1 does not stay up" "$(service_log "$1" | own_error)" ;;
+    runs) report_cause "$1" down "$1 $2" "$(service_log "$1" | own_error)" ;;
   esac
 }

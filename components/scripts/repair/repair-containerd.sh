@@ -1,7 +1,7 @@
 # Gives containerd a new, empty store. The pods' volumes are in the kubelet's directory and elsewhere, and stay.
 
-# check_containerd: the node's etcd member is a container, and ends with the others.
-check_containerd() {
+# guard_containerd: the node's etcd member is a container, and ends with the others.
+guard_containerd() {
   local root
   root=$(containerd_root)
   refuse_mounts "$root"/io.containerd.*

@@ -1,8 +1,8 @@
 # shellcheck disable=SC2153 # ADDRESS is a parameter of repair.sh
 # Replaces the data of the etcd member on this host with those of the others. That is only safe while the others are right.
 
-# check_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
-check_etcd() {
+# guard_etcd: ends the step unless the other members have quorum without this one, and agree on their data.
+guard_etcd() {
   local id
   refuse_mounts "$ETCD_DATA/member"
   ETCD_HOSTS=$MEMBERS

@@ -3,7 +3,7 @@
 
 repair_checkpoints() {
   local files
-  mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | last_error)")
+  mapfile -t files < <(damaged_checkpoints "$(service_log kubelet | own_error)")
   run_logged systemctl stop kubelet
   put_aside /var/lib/kubelet "${files[@]}"
   restart_service kubelet
@@ -39,7 +39,7 @@ request_credential() {
   wait_until 120 "the Node to count as down" kubeadm join phase kubelet-start --config "$STATE/kubeadm-join.yaml" ||
     die "kubeadm does not set the kubelet up again: $(error_lines <"$LOG" | tail -n 3)" "see $LOG on the host, then $RUN_AGAIN"
   wait_until 180 "the kubelet's new certificate" has_credential ||
-    die "the kubelet gets no new certificate: $(service_log kubelet | last_error)" "see \`kubectl get csr\`, then $RUN_AGAIN"
+    die "the kubelet gets no new certificate: $(service_log kubelet | own_error)" "see \`kubectl get csr\`, then $RUN_AGAIN"
   rm -f /etc/kubernetes/bootstrap-kubelet.conf
 }
 
@@ -66,7 +66,7 @@ has_credential() {
 repair_registration() {
   own_node &>/dev/null || restart_service kubelet
   wait_until 90 "the kubelet to register its Node" own_node ||
-    die "the kubelet does not register its Node: $(service_log kubelet | last_error)" "see journalctl -u kubelet, then $RUN_AGAIN"
+    die "the kubelet does not register its Node: $(service_log kubelet | own_error)" "see journalctl -u kubelet, then $RUN_AGAIN"
   [[ $ROLE == worker ]] || mark_control_plane
   follow_pod_range
 }

@@ -105,7 +105,7 @@ describe("certificates", () => {
     onWorker({ kubeletCertificate: { begins: inDays(3), expires: inDays(368) } });
     expect(cluster.problems()).toEqual([
       `ClockWrong: cp2: a certificate only becomes valid in 400 d\n  fix: when the host's clock is right, ${renewal}`,
-      "ClockWrong: w1: the kubelet's client certificate only becomes valid in 3 d",
+      "ClockWrong: w1: the kubelet's client certificate only becomes valid in 3 d\n  fix: when the host's clock is right, run `kubeadm-ha repair w1`",
     ]);
   });
 

@@ -7,14 +7,14 @@ export WITHOUT_LOCK=yes ETCDCTL_SECONDS=3 ETCD_TOPOLOGY=${MEMBERS:+stacked}
 
 main() {
   local found
-  wait_until "${WAIT_SECONDS:-0}" "the host's parts" has_outcome || true
+  wait_until "${WAIT_SECONDS:-0}" "the host's parts" has_settled || true
   [[ -z $found ]] || printf '%s\n' "$found"
   [[ ! -f $REPAIR ]] || printf 'unfinished\t%s\n' "$(xargs <"$REPAIR")"
   if [[ -n $found && $ROLE == @(control-plane|worker) ]]; then report_empty_dirs; fi
 }
 
-# has_outcome: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
-has_outcome() {
+# has_settled: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
+has_settled() {
   found=$(diagnose) || true
   [[ -z $found || $found == *$'\t'@(stopped|damaged|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
     { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
@@ -30,7 +30,7 @@ diagnose() {
   # A maintenance stops services on purpose. But the host may also have come back damaged from its reboot.
   if [[ -e $IN_MAINTENANCE ]]; then
     found=$(grep -v $'\tstopped\t' <<<"$found") || true
-    [[ -n $found ]] || finding host maintenance "its maintenance has not ended" || return
+    [[ -n $found ]] || report_cause host maintenance "its maintenance has not ended" || return
   fi
   # A wrong clock only counts as a cause if something fails: it may be the caller's that is wrong.
   [[ -z $found ]] || { examine_clock && printf '%s\n' "$found"; }

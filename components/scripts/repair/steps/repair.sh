@@ -1,5 +1,5 @@
 # Applies the remedies of `kubeadm-ha repair` that no step of a run has, in the order of REMEDIES. `restart:NAME` restarts a service or a
-# static pod unless it works. Each other remedy NAME has a function repair_NAME, and may have a guard check_NAME. With ONLY_CHECK, only the
+# static pod unless it works. Each other remedy NAME has a function repair_NAME, and may have a guard guard_NAME. With ONLY_CHECK, only the
 # guards run. It prints a line `aside DIRECTORY` for the files that it has put aside.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
@@ -9,7 +9,7 @@ export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run
 main() {
   local remedy
   for remedy in $REMEDIES; do
-    case $remedy in containerd | etcd) "check_$remedy" ;; esac
+    case $remedy in containerd | etcd) "guard_$remedy" ;; esac
   done
   [[ -z $ONLY_CHECK ]] || return 0
   [[ -f $REPAIR ]] || write_file "$REPAIR" 0600 </dev/null
