@@ -98,8 +98,8 @@ export const damages = {
     needs: "load balancer",
   },
   keepalivedFault: {
-    text: "keepalived cannot run its check",
-    script: "chmod 700 /usr/local/lib/kubeadm-ha/check-load-balancer",
+    text: "keepalived's check fails, although HAProxy answers",
+    script: `sed -i '1a [ "$(id -u)" = 0 ] || exit 1' /usr/local/lib/kubeadm-ha/check-load-balancer`,
     cause: { part: "keepalived", code: "down" },
     says: /FAULT/,
     needs: "load balancer",
