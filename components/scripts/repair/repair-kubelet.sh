@@ -62,22 +62,28 @@ has_credential() {
   [[ -z $(credential_problem) ]]
 }
 
-# repair_registration: a kubelet only registers its Node when it starts. The new Node may get another range of pod addresses.
+# repair_registration: a kubelet only registers its Node when it starts, and the pod network only writes its addresses into the Node when
+# its pod starts. The new Node may get another range of pod addresses.
 repair_registration() {
+  local created
   own_node &>/dev/null || restart_service kubelet
   wait_until 90 "the kubelet to register its Node" own_node ||
     die "the kubelet does not register its Node: $(service_log kubelet | own_error)" "see journalctl -u kubelet, then $RUN_AGAIN"
   [[ $ROLE == worker ]] || mark_control_plane
+  created=$(kube get node "$HOST_NAME" -o 'jsonpath={.metadata.creationTimestamp}')
+  repair_pod_network "$created"
   follow_pod_range
 }
 
-# repair_pod_network: deletes this node's pods of the pod network, whose successors write its files again.
+# repair_pod_network [TIME]: deletes this node's pods of the pod network, or those that are older than the time. Their successors set the
+# node up again.
 repair_pod_network() {
   local namespace name
   while read -r namespace name; do
     note "deleting the pod $namespace/$name"
     run_logged kube -n "$namespace" delete pod "$name" --wait=false --ignore-not-found
-  done < <(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -r "$INSTALLS_CNI"'.items[]
+  done < <(kube get pods -A --field-selector "spec.nodeName=$HOST_NAME" -o json | jq -r --arg time "${1:-}" "$INSTALLS_CNI"'.items[]
+    | select($time == "" or .metadata.creationTimestamp < $time)
     | select(.metadata.ownerReferences[0].kind == "DaemonSet" and (.spec | installs_cni)) | "\(.metadata.namespace) \(.metadata.name)"')
 }
 
