@@ -58,5 +58,5 @@ is_reported_corrupt() {
   local id
   id=$(member_ids "$ADDRESS" 2>>"$LOG") && [[ -n $id ]] || return 1
   # An alarm has the id in decimal digits, and the list of members has it in hexadecimal ones.
-  [[ $(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") == *"memberID:$(printf %u "0x$id") alarm:CORRUPT"* ]]
+  [[ $(etcdctl_at "$HEALTHY_MEMBER" alarm list 2>>"$LOG") =~ memberID:$(printf %u "0x$id")\ +alarm:CORRUPT ]]
 }

@@ -106,7 +106,7 @@ record_settings() {
   version=$(kube get --raw /version | jq -r .gitVersion)
   # shellcheck disable=SC2001 # a whole line
   run_logged kubeadm init phase upload-config kubeadm --config /dev/stdin --kubeconfig "$ADMIN_CONF" \
-    < <(sed "s/^kubernetesVersion: .*/kubernetesVersion: $version/" <<<"$KUBEADM_CONFIG")
+    <<<"$(sed "s/^kubernetesVersion: .*/kubernetesVersion: $version/" <<<"$KUBEADM_CONFIG")"
 }
 
 # accept_replaced_machines: deletes the Nodes of machines that were replaced since the snapshot, so that they join again. The
