@@ -25,12 +25,12 @@ restore_member() {
   wait_until 300 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data:
 $(last_errors)" "journalctl -u etcd"
   HEALTHY_MEMBER=$ADDRESS
+  disarm_former_alarm "$ADDRESS"
   [[ -z $ADOPTED ]] || record_older_snapshot
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
   run_logged systemctl enable etcd
   # The record gets today's machines, so that the next check does not take those that were replaced since the snapshot for new replacements.
-  disarm_former_alarm "$ADDRESS"
   recorded=$(etcd_record members)
   MEMBERS=$(wanted_members "$recorded")
   write_etcd_record members "$(new_record "$recorded")"
