@@ -193,6 +193,7 @@ const faults: Readonly<Record<string, Series>> = {
   EtcdAlarm: { [found("EtcdAlarm")]: constant(1) },
   ControllerManagerMissing: { [leader("kube-controller-manager", "cp2")]: "_" },
   SchedulerMissing: { [leader("kube-scheduler", "cp2")]: constant(0) },
+  ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),
   KubeletRestarting: {
     ...upSeries((job, host) => job === "kubelet" && host === "w1"),
     [kubeletRestarts]: rising(5),
@@ -229,7 +230,6 @@ const faults: Readonly<Record<string, Series>> = {
   LastRunFailed: { [found("LastRunFailed")]: constant(1) },
   ProbeFailed: { [found("ProbeFailed")]: constant(1) },
   StatusIncomplete: { [found("StatusIncomplete")]: constant(1) },
-  ControllerDown: upSeries((job, host) => job === "kube-scheduler" && host === "cp1"),
   ApiErrors: { [requests(504)]: rising(10) },
   ApiSlow: { [latency("1")]: rising(90) },
   EtcdDiskSlow: { [fsync("0.256")]: rising(90) },
