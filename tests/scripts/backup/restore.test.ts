@@ -553,6 +553,7 @@ describe("a control plane that is no member of stacked etcd any more", () => {
       `[[ $* != *"--raw /version" ]] || exec echo '{"gitVersion":"v1.37.2"}'`,
     );
     host.forget();
+    host.write("/etcd/alarms", "memberID:7  alarm:CORRUPT\n");
     const outcome = host.step("restore-control-plane", {
       HOST_NAME: "cp2",
       ADDRESS: address,
@@ -564,6 +565,8 @@ describe("a control plane that is no member of stacked etcd any more", () => {
       RESTORE: "r1",
     });
     expect(outcome).toEqual(succeeded);
+    // With the alarm of a former member, etcd would refuse all writes.
+    expect(host.has("/etcd/alarms")).toBe(false);
     expect(host.kubeadmCalls().slice(0, 2)).toEqual(["reset", "init"]);
     expect(host.read("/var/lib/etcd/member/restored-from")).toMatch(/^\d+ 7\n$/);
     expect(host.list(aside)).toHaveLength(1);

@@ -77,7 +77,7 @@ describe("an etcd member's data are put aside", () => {
     const id = "ffffffffffffff01";
     host.write("/etcd/members", host.read("/etcd/members")?.replace("id-etcd1", id) ?? "");
     host.write("/etcd/leader", `${id}\n`);
-    host.write("/etcd/alarms", "memberID:18446744073709551361 alarm:CORRUPT\n");
+    host.write("/etcd/alarms", "memberID:18446744073709551361  alarm:CORRUPT\n");
     host.write("/etc/systemd/system/etcd.service", "# Written by kubeadm-ha.\n");
     expect(host.diagnose()).toEqual([expect.stringMatching(/^etcd \| damaged .*alarm CORRUPT/)]);
     const aside = asideOf(host.repair("etcd"));

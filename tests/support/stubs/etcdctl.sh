@@ -82,6 +82,7 @@ case "$*" in
     show /etcd/members
     ;;
   'alarm list') show /etcd/alarms ;;
+  'alarm disarm') rm -f /etcd/alarms ;;
   'member remove '*)
     line=$(grep "^$3, " /etcd/members) || fail "etcdserver: member not found"
     host=${line#*, https://}
