@@ -95,4 +95,14 @@ describe("the objects of former credentials and CAs", () => {
       start; etcdctl_at $ADDRESS get /other/ --prefix --keys-only | xargs`);
     expect(all.filter((key) => !left.split(" ").includes(`/other/${key}`))).toEqual(deleted);
   });
+
+  it("are deleted from data with the alarm CORRUPT, with which etcd refuses all writes", () => {
+    const alarm = JSON.stringify({ action: "ACTIVATE", memberID: "7", alarm: "CORRUPT" });
+    const raised = onHost(`start; etcdctl_at $ADDRESS put /alarmed/${bindings[0]} x
+      curl -sSf --cacert $PKI/etcd/ca.crt https://$ADDRESS:2379/v3/maintenance/alarm -d '${alarm}'`);
+    expect(raised).toContain("CORRUPT");
+    const left = onHost(`delete_outdated_objects $LIBRARY/etcd '' yes ''
+      start; etcdctl_at $ADDRESS get /alarmed/ --prefix --keys-only | wc -w`);
+    expect(left).toBe("0");
+  });
 });

@@ -206,10 +206,10 @@ replace_data() {
   mark_done "$RESTORED_DATA" "$source"
 }
 
-# disarm_former_alarm ADDRESS: restored data still have the alarm CORRUPT of a former member, with which etcd refuses all writes. A full
+# disarm_former_alarm ETCDCTL...: restored data still have the alarm CORRUPT of a former member, with which etcd refuses all writes. A full
 # store raises NOSPACE again by itself.
 disarm_former_alarm() {
-  [[ $(etcdctl_at "$1" alarm list 2>>"$LOG") != *CORRUPT* ]] || run_logged etcdctl_at "$1" alarm disarm
+  [[ $("$@" alarm list 2>>"$LOG") != *CORRUPT* ]] || run_logged "$@" alarm disarm
 }
 
 # is_restored RESTORE: succeeds if etcd's data come from this restore. Sets HEALTHY_MEMBER if etcd serves.

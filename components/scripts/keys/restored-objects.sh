@@ -18,8 +18,9 @@ delete_outdated_objects() (
     --listen-client-urls unix://client:0 --advertise-client-urls unix://client:0 >>"$LOG" 2>&1 &
   # shellcheck disable=SC2064 # the id of that process
   trap "kill $! 2>>'$LOG' || true; wait; rm -rf '$PRIVATE_ETCD'" EXIT
-  wait_until 300 "the restored data" private_etcdctl --command-timeout=5s get kubeadm-ha/cluster --keys-only ||
+  wait_until 300 "the restored data" private_etcdctl --command-timeout=5s alarm list ||
     die "etcd does not start with the restored data" "$LOG on this host shows why"
+  disarm_former_alarm private_etcdctl
   keys=$(private_etcdctl get '' --prefix --keys-only)
   [[ -z $3 ]] || pattern+='|rolebindings/(kube-system/)?kubeadm-ha:(admins|joiners:.*)$'
   [[ -z $2 ]] || has_these_cas "$keys" extension-apiserver-authentication "$2"$'\n'"$4" ||

@@ -52,7 +52,7 @@ restore_control_plane() {
     fi
     start_control_plane
     wait_until 180 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data" "see /var/log/pods/kube-system_etcd-*"
-    disarm_former_alarm "$ADDRESS"
+    disarm_former_alarm etcdctl_at "$ADDRESS"
     run_logged etcdctl_at "$ADDRESS" put kubeadm-ha/restored "$RESTORE"
   elif ! wait_until 30 "the API" api_answers "$ENDPOINT" /readyz; then
     start_control_plane

@@ -25,7 +25,7 @@ restore_member() {
   wait_until 300 "etcd" serves "$ADDRESS" || die "etcd does not start with the restored data:
 $(last_errors)" "journalctl -u etcd"
   HEALTHY_MEMBER=$ADDRESS
-  disarm_former_alarm "$ADDRESS"
+  disarm_former_alarm etcdctl_at "$ADDRESS"
   [[ -z $ADOPTED ]] || record_older_snapshot
   refuse_another_etcd
   write_if_changed "$ETCD_MEMBER" 0600 "$CLUSTER_ID $(member_ids "$ADDRESS")"
