@@ -18,7 +18,7 @@ read_lists() {
 read_together() {
   local READINGS=empty READ_INPUTS=() READ_CERTIFICATE READ_KEY
   [[ -f $ADMIN_CONF ]] || return 0
-  READ_CERTIFICATE=$(admin_credential certificate) READ_KEY=$(admin_credential key)
+  READ_CERTIFICATE=$(embedded certificate "$ADMIN_CONF") READ_KEY=$(embedded key "$ADMIN_CONF")
   "$@"
   TZ=UTC jq -nrc "${READ_INPUTS[@]}" 'def age: if . then now - (.[:19] + "Z" | fromdate) | floor else null end;
     def reading($name; filter): if . == ["slow"] then {slow: [$name]} else select(. != []) | (try [[.[].items[]] | filter] catch [])[] end;
@@ -36,10 +36,6 @@ fetch_lists() {
     0) [[ $found != '{'* ]] || printf '%s\n' "$found" ;;
     124) echo '"slow"' ;;
   esac
-}
-
-admin_credential() {
-  sed -n "s/^ *client-$1-data: //p" "$ADMIN_CONF" | base64 -d
 }
 
 # Unlike the others, this one goes through the load balancer: an answer shows that the API is available to its clients. With flannel,

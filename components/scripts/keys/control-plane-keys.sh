@@ -61,5 +61,5 @@ certificates_of_other_cas() {
 
 # certificate_in FILE: prints that of a kubeconfig, or the file itself.
 certificate_in() {
-  if [[ $1 == *.conf ]]; then sed -n 's/^ *client-certificate-data: //p' "$1" | base64 -d; else cat "$1"; fi
+  if [[ $1 == *.conf ]]; then embedded certificate "$1"; else cat "$1"; fi
 }

@@ -25,6 +25,11 @@ kubelet_certificate_expired() {
   [[ -f $KUBELET_CERTIFICATE ]] && ! openssl x509 -noout -checkend 0 -in "$KUBELET_CERTIFICATE" >>"$LOG" 2>&1
 }
 
+# embedded certificate|key KUBECONFIG: prints that part of the client's credential.
+embedded() {
+  sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
+}
+
 # mode_of_copy PATH: prints the mode of a key or a certificate in kubeadm's folder. The user's etcd may run on this host, and read its CA there.
 mode_of_copy() {
   if [[ $1 == */pki/etcd/ca.crt && -f $USERS_ETCD ]]; then echo 644; else echo 600; fi

@@ -19,11 +19,6 @@ broken_certificates() {
   done
 }
 
-# embedded certificate|key KUBECONFIG
-embedded() {
-  sed -n "s/^ *client-$1-data: //p" "$2" 2>>"$LOG" | base64 -d 2>>"$LOG"
-}
-
 examine_certificates() {
   local broken
   broken=$(broken_certificates | cut -d ' ' -f 2-)
