@@ -13,6 +13,7 @@ const host = {
 const diagnosis = [
   "findings",
   "diagnose-host",
+  "binaries",
   "diagnose-node",
   "diagnose-control-plane",
   "diagnose-etcd",
@@ -52,6 +53,11 @@ export const repairSteps = defineSteps({
       ...patches,
       /** A control plane that issues certificates gets the configuration of its update. */
       KUBEADM_CONFIG: optional(),
+      /** A host with a corrupt binary gets the package sources of its preparation. */
+      APT_SOURCE: optional(),
+      KUBERNETES_REPOSITORY: optional(),
+      KUBELET_REPOSITORY: optional(),
+      PROXY_EXCEPTIONS: optional(),
     },
   },
 });

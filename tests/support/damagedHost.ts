@@ -44,10 +44,11 @@ export class DamagedHost extends RunningNode {
       `at=\${1#*//} at=\${at%:*}
       case $* in
         *' endpoint hashkv --rev 7') echo "$at:2379, $(cat "/etcd/hash/$at" 2>/dev/null || echo 111), 7"; exit ;;
-        version) exit ;;
+        version) echo 3.7.3; exit ;;
         *' alarm disarm') rm /etcd/alarms; exit ;;
       esac`,
     );
+    this.write("/.usr-local/lib/kubeadm-ha/etcd", "echo 3.7.3\n", 0o755);
     this.addSystem();
     if (ROLE === "control-plane" || ROLE === "worker") this.addNode();
     if (ROLE === "control-plane") this.addControlPlane();

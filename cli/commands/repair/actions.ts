@@ -9,6 +9,7 @@ const ifItFails = (part: string): string => `restart ${part}, if it still does n
  * `metadata` also runs a part of the step `reconcile-members`. It needs the API, so it waits until the host works.
  */
 export const actions = {
+  binaries: "put the corrupt binaries aside, and take them from their packages again",
   containerd:
     "end all containers, and put containerd's data aside: the node's pods restart with their volumes, and their images are pulled again",
   "restart:containerd": "restart containerd; containers keep running",

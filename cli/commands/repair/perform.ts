@@ -53,6 +53,15 @@ async function applyRemedies(
 }
 
 function valuesFor({ name, values, applied }: Patient, action: Action): Partial<Values<"repair">> {
+  if (action === "binaries") {
+    const prepare = applied.applied(`${name}-prepare`);
+    return {
+      APT_SOURCE: prepare?.APT_SOURCE ?? "",
+      KUBERNETES_REPOSITORY: prepare?.KUBERNETES_REPOSITORY ?? "",
+      KUBELET_REPOSITORY: prepare?.KUBELET_REPOSITORY ?? "",
+      PROXY_EXCEPTIONS: prepare?.PROXY_EXCEPTIONS ?? "",
+    };
+  }
   if (action !== "certificates" && action !== "credential") return {};
   const join = applied.applied(`${name}-join`);
   const update = applied.applied(`${name}-update`);

@@ -38,6 +38,8 @@ function restartOf(part: string): readonly string[] {
 const forCause: Readonly<Record<CurableCode, (part: string) => readonly string[]>> = {
   down: restartOf,
   stopped: restartOf,
+  // An external etcd comes from an archive, and not from a package.
+  binary: (part) => [part === "etcd" ? "step:prepare" : "binaries", ...restartOf(part)],
   damaged: (part) => forDamage[part] ?? [],
   credential: () => ["credential", "metadata"],
   certificate: () => ["certificates", "restart:etcd", ...staticPodRestarts],

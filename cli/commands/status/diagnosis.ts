@@ -10,6 +10,8 @@ export type CurableCode =
   | "down"
   /** Somebody has stopped a service. */
   | "stopped"
+  /** A part's binary is missing or corrupt. */
+  | "binary"
   /** The data of containerd, the kubelet or an etcd member are damaged or lost. */
   | "damaged"
   /** The kubelet's certificate, or another file of its join, is missing, damaged or out of date. */

@@ -4,10 +4,19 @@ RELEASES=/opt/etcd
 
 # install_release: installs ETCD_VERSION from ETCD_SOURCE beside the other releases, unless it is there.
 install_release() {
-  local architecture wanted name url work sum
   rm -rf "$RELEASES"/.new.*
   # A release's folder is renamed last: if it exists, it is complete.
-  [[ ! -d $RELEASES/v$ETCD_VERSION ]] || return 0
+  [[ -d $RELEASES/v$ETCD_VERSION ]] || download_release
+}
+
+# release_works DIRECTORY: fails if a binary there is corrupt. The exit code is not enough, because an empty file runs as a script.
+release_works() {
+  [[ -n $("$1/etcd" --version) && -n $("$1/etcdctl" version) ]] 2>>"$LOG"
+}
+
+# download_release: also replaces a release that is installed.
+download_release() {
+  local architecture wanted name url work sum
   case $(uname -m) in
     x86_64) architecture=amd64 wanted=$SHA256_AMD64 ;;
     aarch64) architecture=arm64 wanted=$SHA256_ARM64 ;;
@@ -41,5 +50,6 @@ unpack() {
     die "the archive's etcd does not run here, or is ${version:-none} and not $ETCD_VERSION" \
       "check $3; nothing was installed"
   sync -d "$programs"/*
+  rm -rf "$RELEASES/v$ETCD_VERSION"
   mv -T "$programs" "$RELEASES/v$ETCD_VERSION"
 }

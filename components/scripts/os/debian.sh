@@ -295,6 +295,28 @@ apt_retry() {
   printf '%s\n' "$said"
 }
 
+# --- Repairing
+
+# differs_from_package FILE: succeeds if a package has brought the file, and the file is missing or has other contents now.
+differs_from_package() {
+  local package
+  package=$(package_of "$1")
+  [[ -n $package ]] && grep -qxF "$1" <(dpkg --verify "$package" | awk '/^(missing|..5)/ { print $2 }')
+}
+
+# unpack_installed_version FOLDER NAME: downloads the installed version of a package, and unpacks its files below the folder.
+unpack_installed_version() {
+  local version
+  version=$(dpkg-query -W -f '${Version}' "$2")
+  mkdir -p "$1/partial"
+  run_or_die "$2 $version cannot be downloaded" "$SEE_SOURCE" \
+    apt_install -o "Dir::Cache::archives=$1" --allow-change-held-packages --download-only --reinstall "$2=$version"
+  # apt only remarks on an installed package that no source has.
+  has_downloads "$1" || die "no package source has $2 $version, so its binary stays corrupt" \
+    "let the source offer that version again, or install a newer one with \`sudo apt-get install $2\` on this host, then $RUN_AGAIN"
+  run_logged dpkg-deb --extract "$1/$2"_*.deb "$1"
+}
+
 # --- Removing
 
 # remove_packages: removes OUR_PACKAGES, except those that something else on the host needs now. apt works that out once they are

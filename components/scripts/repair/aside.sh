@@ -37,5 +37,5 @@ report_aside() {
   local directory
   while read -r directory; do
     compgen -G "$directory/$ASIDE/*" | sed 's/^/aside\t/' || true
-  done < <(used_directories && echo /etc/kubernetes)
+  done < <(used_directories && printf '%s\n' /etc/kubernetes /usr)
 }

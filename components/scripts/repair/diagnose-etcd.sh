@@ -6,12 +6,14 @@ DAMAGED_MEMBER+='|failed to (recover|open|read|find) (v3 backend|database|WAL)|a
 
 examine_etcd() {
   local error damage has_quorum=yes
+  [[ -n $("$LIBRARY/etcdctl" version 2>>"$LOG") ]] ||
+    report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
   if serves "$ADDRESS"; then
     HEALTHY_MEMBER=$ADDRESS
     ! is_reported_corrupt || report_cause etcd damaged "etcd reports that the data of this member are corrupt (alarm CORRUPT)"
     return
   fi
-  "$LIBRARY/etcdctl" version &>/dev/null || report_cause etcdctl damaged "$LIBRARY/etcdctl does not work, so etcd cannot be asked" || return
+  [[ $ROLE != etcd ]] || release_works "$LIBRARY" || report_cause etcd binary "the binary of etcd in $RELEASES is missing or corrupt" || return
   ETCD_HOSTS=$MEMBERS find_healthy_member "$ADDRESS" || has_quorum=no
   if [[ $ROLE == etcd ]]; then error=$(service_log etcd | own_error); else error=$(pod_log etcd | own_error); fi
   damage=$(member_damage "$error" "$has_quorum")

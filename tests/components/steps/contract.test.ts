@@ -73,7 +73,7 @@ const partsOf: Readonly<Record<string, readonly string[]>> = {
   "hand-over": ["hand-over-files", "hand-over-records"],
   "guard-existing-etcd": ["existing-etcd"],
   diagnose: ["diagnose-host", "diagnose-node"],
-  repair: ["repair-kubelet", "repair-etcd"],
+  repair: ["binaries", "repair-kubelet", "repair-etcd"],
 };
 
 /** A step's whole contract. Each preparation begins with prepare-base.sh, and kubelet.sh names the optional settings of all nodes. */

@@ -161,6 +161,7 @@ describe("while a client writes, and the stack file has an edit that no run has 
   it.each([
     ["kubeletCheckpoint", "w1"],
     ["kubeletSettings", "w1"],
+    ["kubeletBinary", "w1"],
     ["networkConfiguration", "w1"],
     ["kubeletCertificate", "w1"],
     ["kubeletDisk", "cp3"],

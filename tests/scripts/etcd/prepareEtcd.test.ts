@@ -100,6 +100,15 @@ describe("an etcd host", () => {
     expect([machine.calls("curl"), machine.calls("useradd")]).toEqual([[], []]);
   });
 
+  it.each(["etcd", "etcdctl"])("gets its release again if %s is empty", (name) => {
+    prepare();
+    machine.write(`/opt/etcd/v3.7.3/${name}`, "");
+    expect(prepare({ ETCD_SOURCE: "http://mirror/gone" }).code).toBe(1);
+    expect(machine.list("/opt/etcd/v3.7.3")).toEqual(programs);
+    expect(prepare()).toEqual(succeeded);
+    expect(machine.read(`/opt/etcd/v3.7.3/${name}`)).toContain("3.7.3");
+  });
+
   it("gets another release beside the installed one, and its etcdctl", () => {
     prepare();
     expect(prepare({ ETCD_VERSION: "3.7.4", SHA256_AMD64: serve("3.7.4") })).toEqual(succeeded);

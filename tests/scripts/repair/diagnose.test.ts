@@ -71,8 +71,13 @@ describe("an etcd member that panics", () => {
     expect(causes()).toEqual(["etcd damaged"]);
   });
 
-  it("is not judged by an etcdctl that does not work", () => {
-    host.stub("etcdctl", "exit 139");
+  it("is not called damaged if its binary is empty", () => {
+    host.write("/.usr-local/lib/kubeadm-ha/etcd", "", 0o755);
+    expect(causes()).toEqual(["etcd binary"]);
+  });
+
+  it.each([139, 0])("is not judged by an etcdctl that only exits with %i", (code) => {
+    host.stub("etcdctl", `exit ${code}`);
     expect(causes()).toEqual(["etcdctl damaged"]);
   });
 

@@ -10,6 +10,7 @@ main() {
   install_without_start "$SERVICES" $PACKAGES
   create_etcd_user
   install_release
+  release_works "$RELEASES/v$ETCD_VERSION" || download_release
   link_programs
 }
 

@@ -16,13 +16,13 @@ main() {
 # has_settled: sets the caller's `found`, and fails if waiting may still change that. The members of a healthy etcd elect a leader in seconds.
 has_settled() {
   found=$(diagnose) || true
-  [[ -z $found || $found == *$'\t'@(stopped|damaged|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
+  [[ -z $found || $found == *$'\t'@(stopped|damaged|binary|credential|certificate|second-manifest|disk-*|clock|pressure|maintenance|expired)$'\t'* ]] ||
     { [[ $found == $'etcd\tno-quorum'* ]] && ((SECONDS > 45)); } || { [[ -z $WAIT_SECONDS ]] || sleep 2 && false; }
 }
 
 diagnose() {
   local found
-  examine_disks && examine_machine || return
+  examine_disks && examine_machine && examine_binaries || return
   found=$(
     examine_load_balancer
     examine_services

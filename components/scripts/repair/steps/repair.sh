@@ -3,6 +3,7 @@
 # guards run. It prints a line `aside DIRECTORY` for the files that it has put aside.
 : "${HOST_NAME:?}" "${ROLE:?}" "${ADDRESS:?}" "${MEMBERS?}" "${REMEDIES?}" "${ONLY_CHECK:=}"
 : "${JOIN_KUBECONFIG:=}" "${JOIN_CONFIG:=}" "${PATCHES:=}" "${KUBEADM_CONFIG:=}"
+: "${APT_SOURCE:=}" "${KUBERNETES_REPOSITORY:=}" "${KUBELET_REPOSITORY:=}" "${PROXY_EXCEPTIONS:=}"
 
 export WITHOUT_LOCK=$ONLY_CHECK ETCD_TOPOLOGY=${MEMBERS:+stacked} RUN_AGAIN="run \`kubeadm-ha repair $HOST_NAME\` again"
 

@@ -54,6 +54,12 @@ export const damages = {
     cause: { part: "kubelet", code: "down" },
     says: /config\.yaml/,
   },
+  kubeletBinary: {
+    text: "the kubelet's binary is empty",
+    script: 'install /dev/null "$(realpath /usr/bin/kubelet)"; systemctl restart kubelet; true',
+    cause: { part: "kubelet", code: "binary" },
+    says: /the binary \/usr\/\S+ is missing or corrupt/,
+  },
   networkConfiguration: {
     text: "the pod network's configuration is deleted",
     script: "rm /etc/cni/net.d/*",

@@ -1,0 +1,52 @@
+# Finds the corrupt binaries of the cluster's packages, and takes them from their packages again.
+
+# damaged_binaries: prints a line `NAME FILE` for each binary that fails and differs from its package. A binary that works may differ, because
+# its owner may have patched it.
+damaged_binaries() {
+  local name file names=()
+  mapfile -t names < <(grep -sxE 'haproxy|nginx|keepalived' "$CLUSTER_SERVICES")
+  [[ $ROLE != @(control-plane|worker) ]] || names+=(containerd containerd-shim-runc-v2 ctr runc kubelet kubeadm kubectl)
+  for name in "${names[@]}"; do
+    if binary_works "$name"; then continue; fi
+    for file in $(realpath -m /usr/{bin,sbin}/"$name" | sort -u); do
+      if differs_from_package "$file"; then echo "$name $file"; fi
+    done
+  done
+}
+
+# binary_works NAME: the exit code is not enough, because an empty file runs as a script.
+binary_works() {
+  local said question=(-v)
+  case $1 in
+    kubelet) question=(--version) ;;
+    kubeadm) question=(version) ;;
+    kubectl) question=(version --client) ;;
+  esac
+  said=$(timeout 5 "$1" "${question[@]}" 2>&1 </dev/null) && [[ -n $said && $(service_state "$1") != fails ]]
+}
+
+examine_binaries() {
+  local name file status=0
+  while read -r name file; do
+    report_cause "$name" binary "the binary $file is missing or corrupt" || status=1
+  done < <(damaged_binaries 2>>"$LOG")
+  return $status
+}
+
+# repair_binaries: no package is installed, because its scripts would restart services, and might bring another version.
+repair_binaries() (
+  local file package directory=$STATE/repair-package
+  use_proxy
+  for file in $(damaged_binaries 2>>"$LOG" | cut -d ' ' -f 2 | sort -u); do
+    package=$(package_of "$file")
+    rm -rf "$directory"
+    (
+      if [[ -n $KUBERNETES_REPOSITORY ]]; then add_repositories "$package"; fi
+      unpack_installed_version "$directory" "$package"
+    )
+    put_aside /usr "$file"
+    run_logged install -m 0755 "$directory$file" "$file"
+    flush_to_disk "${file%/*}"
+  done
+  rm -rf "$directory"
+)
