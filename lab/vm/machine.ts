@@ -25,8 +25,6 @@ export interface VirtualMachine {
   reboot(): Promise<void>;
   /** The same without a shutdown, as after a power failure: it loses its page cache, and keeps what has reached its disk. */
   reset(): Promise<void>;
-  /** The socket of QEMU's monitor. */
-  readonly monitor: string;
   /** Resolves with the reason when it has ended. A panic of its kernel ends it. */
   readonly ended: Promise<string>;
   /** Stops it and deletes its data. */
@@ -113,7 +111,6 @@ export async function startVirtualMachine(
       await runInMonitor(monitor, "system_reset");
       boot = await booted(boot);
     },
-    monitor,
     ended: ending,
     stop: () => emulator.stop(),
   };

@@ -66,7 +66,7 @@ export async function up(
 }
 
 /** The flags with which a run ends before a step, such as `cp1-update`. */
-export function endingBefore(step: string): string[] {
+function endingBefore(step: string): string[] {
   return ["--exclude", `**::${fullName(step)}`, "--exclude-dependents"];
 }
 
