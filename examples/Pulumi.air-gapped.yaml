@@ -45,5 +45,5 @@ config:
     images: https://10.50.0.5:5000/v2/k8s
     files: http://10.50.0.5/files
   registries:
-    # For a login, add `username`: see ../docs/configure/registries.md.
+    # For a login, add `username`: see ../docs/configure/containerd.md#registries.
     - { host: "10.50.0.5:5000", caFile: ~/site/registry-ca.crt }

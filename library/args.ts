@@ -77,12 +77,13 @@ export interface HighlyAvailableClusterArgs {
   readonly workers?: readonly WorkerArgs[];
   /**
    * Settings that several workers share. A worker joins a pool with `pool` in its entry: see
-   * kubeadm-ha/docs/configure/pools.md.
+   * kubeadm-ha/docs/operate/nodes.md#pools-of-workers.
    */
   readonly pools?: readonly PoolArgs[];
   /**
    * Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see
-   * kubeadm-ha/docs/configure/static-pods.md. A change restarts that pod, one control plane after the other.
+   * kubeadm-ha/docs/configure/load-balancers.md#static-pods-of-your-own. A change restarts that pod, one control plane
+   * after the other.
    */
   readonly staticPods?: readonly StaticPodArgs[];
   /** The cluster's networks. */
@@ -104,7 +105,7 @@ export interface HighlyAvailableClusterArgs {
   readonly mirror?: MirrorArgs;
   /**
    * Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see
-   * kubeadm-ha/docs/configure/registries.md. A change restarts nothing.
+   * kubeadm-ha/docs/configure/containerd.md#registries. A change restarts nothing.
    */
   readonly registries?: readonly RegistryArgs[];
   /**
@@ -980,7 +981,7 @@ export interface NetworkArgs {
   /**
    * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
    * `ipv6Address`. A running cluster cannot get, change or lose this section. See
-   * kubeadm-ha/docs/configure/dual-stack.md.
+   * kubeadm-ha/docs/configure/pod-networks.md#dual-stack.
    */
   readonly ipv6?: NetworkIpv6Args;
   /**
@@ -1003,7 +1004,7 @@ export interface NetworkArgs {
 /**
  * Dual stack: nodes, pods and Services get IPv6 beside IPv4. Every control plane and worker then needs an
  * `ipv6Address`. A running cluster cannot get, change or lose this section. See
- * kubeadm-ha/docs/configure/dual-stack.md.
+ * kubeadm-ha/docs/configure/pod-networks.md#dual-stack.
  */
 export interface NetworkIpv6Args {
   /** IPv6 network of the pods, /48 to /64. Each node gets a /64 of it. */
@@ -1168,7 +1169,7 @@ export interface AddonArgs {
    * a file.
    */
   readonly manifest?: string;
-  /** A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/charts.md. */
+  /** A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/addons.md#helm-charts. */
   readonly chart?: ChartArgs;
   /**
    * Only install it if the cluster does not have it, and then leave it to a program such as Flux or Argo CD: no run

@@ -82,4 +82,4 @@ export function shortLivedLogin({ host, username }: RegistrySpec): string | unde
 
 /** What to do about a {@link shortLivedLogin}. */
 export const useCredentialProvider =
-  "remove the username, and give the kubelets a credential provider (kubeadm-ha/docs/configure/registries.md#passwords-that-expire)";
+  "remove the username, and give the kubelets a credential provider (kubeadm-ha/docs/configure/containerd.md#passwords-that-expire)";

@@ -30,7 +30,9 @@ const addon = z
       .meta({ examples: ["apiVersion: v1\nkind: Namespace\nmetadata: { name: shop }\n"] }),
     chart: chart
       .optional()
-      .describe("A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/charts.md.")
+      .describe(
+        "A Helm chart, instead of `file`: see kubeadm-ha/docs/configure/addons.md#helm-charts.",
+      )
       .meta({
         examples: [
           { repository: "https://charts.jetstack.io", name: "cert-manager", version: "v1.19.1" },

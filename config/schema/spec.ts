@@ -113,12 +113,12 @@ export const specSchema = z.strictObject({
     .array(pool)
     .optional()
     .describe(
-      "Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/configure/pools.md.",
+      "Settings that several workers share. A worker joins a pool with `pool` in its entry: see kubeadm-ha/docs/operate/nodes.md#pools-of-workers.",
     )
     .meta({ examples: [[{ name: "database", kubelet: { maxPods: 50 }, workersAtOnce: 1 }]] }),
   staticPods: staticPods
     .describe(
-      "Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see kubeadm-ha/docs/configure/static-pods.md. A change restarts that pod, one control plane after the other.",
+      "Static pods of your own on all control planes, such as kube-vip or keepalived, with the files that they mount: see kubeadm-ha/docs/configure/load-balancers.md#static-pods-of-your-own. A change restarts that pod, one control plane after the other.",
     )
     .meta({
       examples: [
@@ -156,7 +156,7 @@ export const specSchema = z.strictObject({
     .describe("Where packages, images and release archives come from, if not from upstream."),
   registries: registries
     .describe(
-      "Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see kubeadm-ha/docs/configure/registries.md. A change restarts nothing.",
+      "Mirrors, CAs and logins of image registries, for the cluster's own images and for all pods: see kubeadm-ha/docs/configure/containerd.md#registries. A change restarts nothing.",
     )
     .meta({ examples: [[{ host: "docker.io", mirrors: ["https://harbor.example.com/hub"] }]] }),
   loginUserKubeconfig: z

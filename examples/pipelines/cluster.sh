@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a pipeline does with a cluster. Copy it to ci/cluster.sh, and run it in the project's folder. See docs/operate/pipelines.md.
+# What a pipeline does with a cluster. Copy it to ci/cluster.sh, and run it in the project's folder. See docs/operate/teams.md#pipelines.
 # usage: cluster.sh plan | apply [APPROVED_PLAN] | check
 set -euo pipefail
 

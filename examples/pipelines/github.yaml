@@ -1,4 +1,4 @@
-# Copy it to .github/workflows/cluster.yaml. docs/operate/pipelines.md lists the secrets that it needs.
+# Copy it to .github/workflows/cluster.yaml. docs/operate/teams.md#pipelines lists the secrets that it needs.
 name: cluster
 
 on:

@@ -1,4 +1,4 @@
-# Copy it to .gitlab-ci.yml. docs/operate/pipelines.md lists the variables that it needs.
+# Copy it to .gitlab-ci.yml. docs/operate/teams.md#pipelines lists the variables that it needs.
 variables:
   PULUMI_STACK: prod
 

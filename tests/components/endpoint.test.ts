@@ -255,7 +255,7 @@ it.each([
   expect(new RegExp(mentionPattern("10.0.0.1:6443", present)).test(text)).toBe(expected);
 });
 
-describe("a move of all hosts to another subnet (docs/operate/addresses.md)", () => {
+describe("a move of all hosts to another subnet (docs/operate/endpoint.md#changing-ip-addresses)", () => {
   it.each([
     ["one load balancer", {}],
     ["a virtual IP", { balancers: 2, virtualIp: true }],

@@ -5,7 +5,7 @@ import { checkout } from "../../lab/lab";
 import { scenarios } from "../runner/scenarios";
 import { shellBlocks } from "../e2e/support/runbooks/shellBlocks";
 
-const pages = ["operate/backups.md", "repair/disaster-recovery.md", "repair/lost-state.md"];
+const pages = ["operate/backups.md", "repair/disaster-recovery.md"];
 
 /** The commands of these pages, and the scenario that runs each of them. */
 const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
@@ -14,6 +14,9 @@ const tested: readonly (readonly [command: RegExp, scenario: string])[] = [
   [/^pulumi up$/, "faults/restore"],
   [/^npx kubeadm-ha adopt --stack prod$/, "adoption/lostState"],
   [/^pulumi stack init prod$/, "manual/tasks"],
+  [/^pulumi stack export --file \S+$/, "manual/tasks"],
+  [/^(ls -t|cp) ~\/\.pulumi\/history\//, "manual/tasks"],
+  [/^pulumi stack --stack prod$/, "manual/tasks"],
   [/^pulumi stack import --file state.json$/, "faults/oldState"],
   [/^pulumi config set --secret backupCredentials < backup.env$/, "stacked/lostControlPlanes"],
   [/^restic dump latest \/NAME-\S+ --path \/NAME-\S+ > \S+$/, "stacked/lostControlPlanes"],

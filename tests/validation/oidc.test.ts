@@ -1,4 +1,4 @@
-// docs/configure/oidc.md with the real API servers and kubectl, under the hardened profile.
+// docs/operate/certificates.md#login-with-oidc with the real API servers and kubectl, under the hardened profile.
 import { load } from "js-yaml";
 import { minor as minorOf } from "semver";
 

@@ -30,7 +30,7 @@ export function testedMarkdown(): string {
 - Pulumi's \`command\` plugin, which makes the SSH connections of a run, and its language host for Node.js are [the lab's own programs](../../lab/toolchain/README.md).
 
 CI runs [only some of the scenarios](../../CONTRIBUTING.md#testing) for each commit. kubeadm-ha also accepts what the last column lists as untested. So
-[try it on spare machines](../start/trial.md) first, with your own system and settings.
+[try it on spare machines](../start/production.md#a-trial-on-spare-machines) first, with your own system and settings.
 
 Unless a row says otherwise, the scenarios use Debian 12, flannel, HAProxy, and Kubernetes ${currentVersion}.
 
@@ -43,8 +43,7 @@ ${subjects.map(row).join("\n")}
 
 function row(subject: Subject): string {
   const own = groupsOf(subject);
-  const tested = [...own.map(({ about }) => about), subject.tested ?? []].flat();
-  return `| ${[subject.subject, tested.join("<br>"), variants(own), subject.untested].join(" | ")} |`;
+  return `| ${[subject.subject, subject.tested, variants(own), subject.untested].join(" | ")} |`;
 }
 
 function groupsOf({ groups: names = [] }: Subject): readonly Group[] {

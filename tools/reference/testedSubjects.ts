@@ -3,8 +3,8 @@ export interface Subject {
   readonly subject: string;
   /** Names of groups in tests/e2e/scenarios.json. `others` stands for all groups that no row names. */
   readonly groups?: readonly string[] | "others";
-  /** What is tested, besides what these groups say about themselves. */
-  readonly tested?: string;
+  /** What is tested, in a user's words. */
+  readonly tested: string;
   readonly untested: string;
 }
 
@@ -13,19 +13,23 @@ export const subjects: readonly Subject[] = [
   {
     subject: "Machines",
     groups: ["boot"],
-    tested: "otherwise containers on one x86-64 machine",
+    tested:
+      "containers on one x86-64 machine; one node with its own kernel, through a power cut and a reboot",
     untested: "**real servers, and clouds**; arm64; the recommended sizes of machines",
   },
   {
     subject: "Systems",
     groups: ["ubuntu"],
     tested:
-      "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12",
-    untested: "Ubuntu itself; a real [release upgrade](../operate/os-upgrades.md)",
+      "Debian 12; Debian 13 with Kubernetes 1.37; Ubuntu 26.04's uutils and sudo-rs on Debian 12; an imitation of Ubuntu with ufw and automatic updates",
+    untested:
+      "Ubuntu itself; a real [release upgrade](../operate/maintenance.md#upgrading-debian-or-ubuntu-to-a-new-release)",
   },
   {
     subject: "The features together",
     groups: ["life"],
+    tested:
+      "one hardened cluster with Cilium and a chart, through an update of kubeadm-ha, a lost node, key rotation, a new endpoint, a restore, an upgrade, a maintenance, `release` and `adopt`",
     untested: "the same with external etcd, dual stack or pools",
   },
   {
@@ -38,142 +42,167 @@ export const subjects: readonly Subject[] = [
   {
     subject: "Installation, and [your own program](../start/component.md)",
     groups: ["installed", "package", "manual"],
+    tested:
+      "the tarball and a git URL; the commands of the README and of the manual's tasks; a program that creates its machines; Pulumi YAML",
     untested:
-      "Python, Go, .NET and Java; [the examples](../../examples/README.md#programs) for Hetzner, Proxmox and `@pulumi/kubernetes` against their providers; [the trial](../start/trial.md) in one piece",
+      "Python, Go, .NET and Java; [the examples](../../examples/README.md#programs) for Hetzner, Proxmox and `@pulumi/kubernetes` against their providers; [the trial](../start/production.md#a-trial-on-spare-machines) in one piece",
   },
   {
     subject: "Kubernetes, and its [upgrades](../operate/upgrades.md)",
     groups: ["versions", "unknownVersion", "route", "upgrade", "patch"],
     tested:
-      "one release of each minor version, and of 1.38 only 1.38.0-rc.0; each minor upgrade from 1.30 to 1.35, and from 1.36 to 1.38",
+      "one release of each minor version, and of 1.38 only 1.38.0-rc.0; each minor upgrade from 1.30 to 1.35, and from 1.36 to 1.38; an interrupted upgrade, a patch upgrade, a held pool, and `allowUnknownMinor`",
     untested:
-      "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36, which has only passed with an earlier version of kubeadm-ha; upgrades between 1.31 and 1.35 with several control planes, except from 1.33 to 1.34; going back to an older patch release",
+      "1.38.0, and other patch releases, among them those that `init` proposes; the upgrade from 1.35 to 1.36, which has only passed with an earlier version of kubeadm-ha; upgrades between 1.31 and 1.35 with several control plane nodes, except from 1.33 to 1.34; going back to an older patch release",
   },
   {
     subject: "Stacked etcd",
     groups: ["journey", "outages", "members"],
-    tested: "etcd 3.5.35, 3.6.8, 3.6.11 and 3.7.3",
+    tested:
+      "etcd 3.5.35, 3.6.8, 3.6.11 and 3.7.3; outages, expired certificates, and members that join, leave or lose a disk",
     untested: "more than five members; raising the quota by hand with Kubernetes 1.30",
   },
   {
     subject: "[Repairs](../repair/damaged-nodes.md)",
     groups: ["damage"],
+    tested: "damaged workers, control plane nodes and a load balancer",
     untested:
       "a repair with Cilium, with external etcd, or of Kubernetes before 1.37; disks that fail",
   },
   {
     subject: "External etcd",
     groups: ["externalJourney", "externalOutages", "externalMembers"],
-    tested: "etcd 3.7.3, and upgrades from 3.5 and 3.6; an adopted 3.5.35 with Kubernetes 1.30",
+    tested:
+      "etcd 3.7.3, and upgrades from 3.5 and 3.6; an adopted 3.5.35 with Kubernetes 1.30; outages, a full database, and members that join, leave or are lost",
     untested:
       "Kubernetes 1.31 to 1.35; more than five members; the renewal of expired certificates while etcd runs",
   },
   {
     subject: "[Backups](../operate/backups.md) and restores",
     groups: ["restore", "brokenEdits", "ownClusters"],
+    tested:
+      "lost quorum, the loss of all control plane nodes, failed restores, and a rebuilt state",
     untested:
-      "a mounted folder as the repository; the restore from one member without any new machine",
+      "a mounted directory as the repository; the restore from one member without any new machine",
   },
   {
     subject: "Load balancers, and [the endpoint](../operate/endpoint.md)",
     groups: ["three", "endpoint", "one-to-three"],
-    tested: "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP",
+    tested:
+      "HAProxy, nginx and an existing load balancer; HAProxy and nginx with a virtual IP; moves of the endpoint, also from a dead address; growth from one control plane node to three",
     untested:
       "those of clouds; several behind a DNS name; more than three; an existing one with external etcd; a move with a DNS server, nginx, pools or an existing load balancer",
   },
   {
-    subject: "[Power outages](../repair/power.md), and [other addresses](../operate/addresses.md)",
+    subject:
+      "[Power outages](../repair/replacing-hosts.md#after-a-power-outage), and [other addresses](../operate/endpoint.md#changing-ip-addresses)",
     groups: ["procedures"],
+    tested:
+      "with one control plane node: a power outage, a shutdown, a changed host key, a StatefulSet on a dead node, and a move to another subnet",
     untested:
       "a move to another subnet with several control plane nodes, external etcd, a virtual IP or Cilium; another address for a single node",
   },
   {
-    subject: "[Static pods](../configure/static-pods.md)",
+    subject: "[Static pods](../configure/load-balancers.md#static-pods-of-your-own)",
     groups: ["staticPods"],
+    tested: "serving the endpoint of a new and of an adopted cluster",
     untested: "kube-vip",
   },
   {
     subject: "[containerd](../configure/containerd.md)",
     groups: ["containerd"],
-    tested: "Debian's 1.6 and 1.7; the lab's builds of 2.2.1 and 2.4.3",
+    tested: "Debian's 1.6 and 1.7; the lab's builds of 2.2.1 and 2.4.3; the change of the package",
     untested: "Ubuntu's and Docker's own packages",
   },
   {
     subject: "[Pod networks](../configure/pod-networks.md)",
     groups: ["cilium"],
-    tested: "Cilium's `mtu`; flannel's chart",
+    tested: "flannel and its chart; Cilium, its `mtu` and its removal",
     untested:
       "Cilium's WireGuard, `routing: native`, `replaceKubeProxy` and `exclusive: false`; an upgrade of Cilium; Multus; the charts of Calico and Cilium; a change to or from a chart; the teardown of a real Calico",
   },
   {
-    subject: "[Dual stack](../configure/dual-stack.md)",
+    subject: "[Dual stack](../configure/pod-networks.md#dual-stack)",
     groups: ["dualStack"],
     tested:
-      "with flannel also [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
+      "flannel and Cilium, with reboots and announced routes; with flannel also an upgrade, a restore and [Kubernetes' own network tests](../develop/lab.md#kubernetes-own-tests)",
     untested:
-      "several control planes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
+      "several control plane nodes; external etcd; an upgrade or a restore with Cilium; `init --dual-stack`; flannel's `host-gw`; a firewall; ifupdown, NetworkManager and dhcpcd; global addresses; two nodes with Cilium that join in one run",
   },
   {
-    subject: "Settings and [pools](../configure/pools.md)",
+    subject: "Settings and [pools](../operate/nodes.md#pools-of-workers)",
     groups: ["settings"],
+    tested: "valid and faulty settings, drift, and admission policies",
     untested: "a pool that is more than one minor version behind",
   },
   {
     subject: "[Bundles](../start/air-gapped.md)",
     groups: ["bundle"],
-    tested: "skopeo 1.9 and 1.22; Debian 12's real archive, also for arm64",
+    tested:
+      "an offline creation, join and upgrade; skopeo 1.9 and 1.22; Debian 12's real archive, also for arm64",
     untested:
       "**public registries, Ubuntu's own archive**, and the real repositories of Kubernetes and Docker; Harbor; skopeo 1.4 of Ubuntu 22.04; a real exFAT disk",
   },
   {
-    subject: "[Add-ons](../configure/addons.md) and [registries](../configure/registries.md)",
+    subject:
+      "[Add-ons](../configure/addons.md) and [registries](../configure/containerd.md#registries)",
     groups: ["addons"],
-    tested: "Debian's registry server",
+    tested: "the examples; Debian's registry server",
     untested: "Harbor and Docker Hub; a login with containerd 2; a credential provider",
   },
   {
-    subject: "[Helm charts](../configure/charts.md)",
+    subject: "[Helm charts](../configure/addons.md#helm-charts)",
     groups: ["charts"],
-    tested: "Helm 4.2.0; the takeover of a release that Helm has installed",
+    tested:
+      "add-ons and the pod network with Helm 4.2.0; the takeover of a release that Helm has installed",
     untested:
       "dual stack with a chart; the example with cert-manager; public charts other than those of flannel and metrics-server",
   },
   {
     subject: "[Hardening](../configure/hardening.md)",
     groups: ["hardening"],
-    tested: "the CIS controls, with the project's own checks",
+    tested: "new and running clusters; the CIS controls, with the project's own checks",
     untested:
       "kube-bench with this version; version 0.15.6 has found no failure with an earlier one",
   },
   {
-    subject: "[Replacing keys](../operate/replacing-keys.md)",
+    subject: "[Key rotation](../operate/replacing-keys.md)",
     groups: ["keys", "externalKeys"],
+    tested:
+      "revocation and the rotation of all keys with one control plane node, and a restore afterwards; with external etcd, extended CAs and your own CA for etcd",
     untested:
       "a renewed certificate or a Kubernetes CA of your own; a join or a restore between two phases",
   },
   {
-    subject: "[Pipelines](../operate/pipelines.md) and [OIDC](../configure/oidc.md)",
+    subject:
+      "[Pipelines](../operate/teams.md#pipelines) and [OIDC](../operate/certificates.md#login-with-oidc)",
     groups: ["team"],
-    tested: "OIDC also with the API servers of Kubernetes 1.30, 1.32 and 1.34, without hosts",
+    tested:
+      "the example pipelines with a shared backend; OIDC also with the API servers of Kubernetes 1.30, 1.32 and 1.34, without hosts",
     untested:
       "GitHub and GitLab themselves; a real identity provider, kubelogin, and a login in a browser",
   },
   {
     subject: "[Applications](../operate/applications.md)",
     groups: ["applications", "postgres"],
+    tested:
+      "replicas and volumes in a change of settings, a maintenance and a removal; CloudNativePG also in an upgrade and a key rotation",
     untested: "the examples of `beforeNode` and `afterNode`, except that for CloudNativePG",
   },
   {
-    subject: "[Adopting](../start/adopting.md) and [converting](../start/converting.md)",
+    subject:
+      "[Adopting](../start/adopting.md) and [converting](../start/adopting.md#convert-a-cluster-before-you-adopt-it)",
     groups: ["adoption", "adoptionExternal", "adoptionConverted"],
     tested:
-      "takeovers with Kubernetes 1.30 and 1.37, behind HAProxy or static pods; conversions with stand-ins for Calico and NodeLocal DNS",
+      "takeovers with Kubernetes 1.30 and 1.37, behind HAProxy or static pods; conversions with stand-ins for Calico and NodeLocal DNS; external etcd; dual stack",
     untested:
       "a cluster that kubespray itself has built; the real Calico, or a Cilium that kubeadm-ha has not installed; kube-vip; a conversion with IPVS, or to another version of containerd",
   },
   {
     subject: "Failures, updates of kubeadm-ha, and the other commands",
     groups: "others",
+    tested:
+      "unreachable, unfit and reinstalled hosts; lost connections; a jump host; an old state; damaged downloads; your own keys; alerts, drills and maintenance; random sequences of edits and faults",
     untested: "`kubeadm-ha drift` on hosts, for a changed object of Cilium or metrics-server",
   },
 ];

@@ -78,7 +78,7 @@ function invalid({ path, message }: Problem, { findings }: WholeDescription): Fi
   );
   const [what = ""] = message.split("; ");
   const fix =
-    "kubeadm-ha only takes keys like those in kubeadm-ha/docs/configure/own-keys.md; replace that one in the cluster first";
+    "kubeadm-ha only takes keys like those in kubeadm-ha/docs/operate/certificates.md#your-own-cas-and-keys; replace that one in the cluster first";
   return isNamed ? [] : [obstacle(`the cluster's ${key} (${path}) ${what}`, fix)];
 }
 

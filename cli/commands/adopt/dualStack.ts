@@ -90,7 +90,7 @@ export function describeDualStack({
     .map((key) => [key, ipv6SubnetIn(configuration, key)] as const)
     .filter(([, subnet]) => subnet !== "");
   const sysctls = note(
-    "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/dual-stack.md)",
+    "the nodes keep their own sysctls for IPv6, such as forwarding and accept_ra; only machines that join later get those of kubeadm-ha (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)",
   );
   return {
     settings: { network: { ipv6: Object.fromEntries(subnets) } },

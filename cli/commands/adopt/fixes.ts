@@ -3,7 +3,7 @@
 /** The conversion before an adoption. @param section the part of the manual's page that explains it. */
 export function converting(section: string, ...options: readonly string[]): string {
   const command = ["kubeadm-ha convert USER@CONTROL-PLANE", ...options].join(" ");
-  return `read ${JSON.stringify(section)} in kubeadm-ha/docs/start/converting.md, and run \`${command}\``;
+  return `read ${JSON.stringify(section)} in kubeadm-ha/docs/start/adopting.md, and run \`${command}\``;
 }
 
 /** The option with which a conversion gives the cluster an endpoint. */

@@ -17,7 +17,8 @@ const comments = {
   protect: "`pulumi destroy` refuses to erase the cluster.",
   controlPlanes:
     "`address` is the one that the other hosts use. `hostKey` pins the machine: change it after a reinstallation.",
-  staticPods: "Your static pods on all control planes: docs/configure/static-pods.md.",
+  staticPods:
+    "Your static pods on all control planes: docs/configure/load-balancers.md#static-pods-of-your-own.",
   loginUserKubeconfig:
     "With true, ~/.kube/config of the login user on the control planes is replaced, and renewed from then on.",
   adopt:

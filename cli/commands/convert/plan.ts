@@ -172,7 +172,7 @@ async function checkEndpoint(plan: Plan): Promise<void> {
     if (isOwn ? !isDirect : await node.isItself(host)) {
       throw new Failure(
         `${node.name}: --endpoint ${host} leads to this node itself, and so to no load balancer that a new node could use`,
-        "name a load balancer in front of the API servers (kubeadm-ha/docs/start/converting.md)",
+        "name a load balancer in front of the API servers (kubeadm-ha/docs/start/adopting.md#a-proxy-on-localhost)",
       );
     }
     await endpointStage(plan, node, "check");

@@ -70,7 +70,7 @@ function turnLines({ turns, controlPlanes, containerdPackage }: Plan): string[] 
 /** What is left for the user after a conversion, as lines. */
 export function nextLines({ keysFolder, endpoint }: Plan): string[] {
   return [
-    "The cluster is converted. What is left for you (kubeadm-ha/docs/start/converting.md):",
+    "The cluster is converted. What is left for you (kubeadm-ha/docs/start/adopting.md#convert-a-cluster-before-you-adopt-it):",
     "  - Run `kubeadm-ha adopt`. It names the DaemonSets that still ask the API at localhost.",
     ...(endpoint
       ? [

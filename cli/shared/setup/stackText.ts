@@ -28,7 +28,7 @@ const usualComments: Comments = {
   workers: "Add or delete an entry, and run `pulumi up`.",
   network:
     "These networks cannot change later. They must not hide any that the hosts or pods have to reach.",
-  "network.ipv6": "Dual stack: docs/configure/dual-stack.md.",
+  "network.ipv6": "Dual stack: docs/configure/pod-networks.md#dual-stack.",
   "network.cni": "The pod network: docs/configure/pod-networks.md.",
 };
 

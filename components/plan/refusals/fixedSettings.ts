@@ -45,7 +45,7 @@ export function encryptionWarnings(situation: Situation): Objection[] {
     {
       problem:
         "network.cni.encryption changes, which the run will refuse unless Cilium has the new setting already",
-      fix: "set it back, or first change it by hand (kubeadm-ha/docs/configure/cilium.md)",
+      fix: "set it back, or first change it by hand (kubeadm-ha/docs/configure/pod-networks.md#turn-wireguard-on-or-off)",
     },
   ];
 }

@@ -1,4 +1,4 @@
-// Encryption at rest with a generated key (docs/configure/encryption-at-rest.md).
+// Encryption at rest with a generated key (docs/configure/hardening.md#encryption-at-rest).
 import type { remote } from "@pulumi/command";
 
 import { ownArguments } from "../../../config/profile/withProfile";

@@ -28,5 +28,5 @@ refuse_other_encryption_key() {
   local used
   used=$(grep -s '^ *secret: ' "$USED_FILES/$ENCRYPTION_FILE") || return 0
   ! grep -qvxF "$1" <<<"$used" || die "the stack lacks the key with which this cluster encrypts its Secrets; nothing was changed" \
-    "Pulumi's state is older than the cluster: import a newer one (kubeadm-ha/docs/operate/state.md), and keep $USED_FILES/$ENCRYPTION_FILE"
+    "Pulumi's state is older than the cluster: import a newer one (kubeadm-ha/docs/operate/backups.md#pulumis-state), and keep $USED_FILES/$ENCRYPTION_FILE"
 }

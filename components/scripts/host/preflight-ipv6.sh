@@ -29,7 +29,7 @@ warn_of_ipv6() {
   done
   ip -6 route get "${IPV6_SERVICE_SUBNET%/*}" &>/dev/null ||
     warn "has no IPv6 route to the Services, $IPV6_SERVICE_SUBNET, so pods reach them, but programs on this host do not" \
-      "give the host an IPv6 default route, or a route to that network (kubeadm-ha/docs/configure/dual-stack.md)"
+      "give the host an IPv6 default route, or a route to that network (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)"
   warn_of_ifupdown
 }
 

@@ -28,7 +28,7 @@ warn_of_firewall() {
     return 0
   fi
   warn "$firewall; other hosts must reach this one at $OPEN_PORTS" \
-    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/reference/ports.md says from which hosts)"
+    "where that is not so yet: ${fix%; } (kubeadm-ha/docs/reference/support.md#ports says from which hosts)"
 }
 
 # refuses_the_rest: succeeds if a policy, or a rule without a condition, refuses incoming or forwarded packets. The forward chain of

@@ -7,7 +7,7 @@ REPLACED_ETCD_CAS=$STATE/replaced-etcd-cas
 refuse_replaced_etcd_ca() {
   [[ ! -f $REPLACED_ETCD_CAS || $(<"$REPLACED_ETCD_CAS") != *"${1%$'\n'}"* ]] ||
     die "this state has the CA that etcd had before \`kubeadm-ha adopt\` rebuilt the state; no certificate was changed" \
-      "use the rebuilt state, and never run \`pulumi destroy\` with this one (kubeadm-ha/docs/repair/lost-state.md)"
+      "use the rebuilt state, and never run \`pulumi destroy\` with this one (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)"
 }
 
 # write_or_remove PATH TEXT: writes a file that only root can read, or deletes it if the text is empty.

@@ -35,7 +35,7 @@ prove_ipv6_pods() {
   pods=$(among host name "$(running_probes "$1" | pick test-pod node)" <<<"$pods")
   without=$(pick host name address=- <<<"$pods" | paste -sd ' ')
   [[ -z $without ]] || cluster_fault "a new pod gets no IPv6 address on $without" \
-    "turn IPv6 on in the settings of the pod network, with the network in network.ipv6.podSubnet (kubeadm-ha/docs/configure/dual-stack.md)" || return 1
+    "turn IPv6 on in the settings of the pod network, with the network in network.ipv6.podSubnet (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)" || return 1
   reach_probes "$pods"
 }
 

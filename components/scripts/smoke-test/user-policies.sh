@@ -8,7 +8,7 @@ REFUSAL=''
 # A step sets this to `yes` if the add-ons are applied after it.
 ADDONS_FOLLOW=no
 EXEMPT_PROBES="let that policy leave out what has the label app.kubernetes.io/name=$PROBE in kube-system; a quota or a LimitRange must\
- leave room for a pod on each node (kubeadm-ha/docs/reference/verification.md)"
+ leave room for a pod on each node (kubeadm-ha/docs/operate/operations.md#the-smoke-test)"
 REFUSAL_FIX=$EXEMPT_PROBES
 
 # leave_out CHECK WHAT FIX

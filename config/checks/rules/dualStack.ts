@@ -16,7 +16,7 @@ export function ipv6AddressProblems({ network, hosts }: Settings<"network" | "ho
   const isDual = network.ipv6 !== undefined;
   const message = isDual
     ? "is missing; with network.ipv6, every control plane and worker needs its IPv6 address"
-    : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/configure/dual-stack.md)";
+    : "has no effect without network.ipv6; remove it, or give a new cluster that section (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)";
   return hosts
     .filter(({ role, host }) => isKubernetesNode(role) && !host.gone)
     .filter(({ host }) => (ipv6AddressOf(host) !== undefined) !== isDual)

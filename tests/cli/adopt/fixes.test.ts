@@ -15,7 +15,7 @@ it("the page about conversions has each section that a fix names", () => {
     );
   const sections = calls.flatMap((call) => call.match(/"[^"]+"/g) ?? []);
   expect(sections.length).toBeGreaterThan(3);
-  const page = readFileSync(join(root, "docs/start/converting.md"), "utf8");
+  const page = readFileSync(join(root, "docs/start/adopting.md"), "utf8");
   for (const section of sections) expect(page).toContain(`## ${section.slice(1, -1)}`);
 });
 

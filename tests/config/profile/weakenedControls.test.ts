@@ -153,7 +153,7 @@ describe("the user's files", () => {
 });
 
 it("the manual lists every control that a warning can name", () => {
-  const page = readFileSync("docs/reference/cis.md", "utf8");
+  const page = readFileSync("docs/configure/hardening.md", "utf8");
   const listed = [...page.matchAll(/\b(\d\.(?:\d\.)?)(\d+)(?: to \1(\d+))?\b/g)].flatMap(
     ([, section = "", first, last = first]) =>
       Array.from(

@@ -58,13 +58,13 @@ beforeAll(async () => {
 
 afterAll(() => adoption.remove());
 
-describe("a cluster with kubespray's defaults, with the commands of converting.md,", () => {
+describe("a cluster with kubespray's defaults, with the commands of adopting.md,", () => {
   it("is refused at first", async () => {
     await expectAnswers(cluster, hosts, "localhost:6443");
     expect(await adoption.adopt()).toMatchObject({
       code: 1,
       stdout: expect.stringContaining(
-        '"A cluster of kubespray" in kubeadm-ha/docs/start/converting.md',
+        '"A cluster of kubespray" in kubeadm-ha/docs/start/adopting.md',
       ),
     });
   });

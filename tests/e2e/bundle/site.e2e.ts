@@ -1,4 +1,4 @@
-// A site without internet access, by the commands of air-gapped.md and mirror.md. The lab's server only runs while a bundle is made.
+// A site without internet access, by the commands of air-gapped.md. The lab's server only runs while a bundle is made.
 // The host lb is the spare host, and cp1 the only control plane.
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
@@ -280,7 +280,7 @@ describe("at the site", () => {
   });
 
   it("a second bundle upgrades by a minor version, and the mirror keeps the first", async () => {
-    const [makeLater = "", ...later] = commands("operate/mirror.md", "Bring a later bundle");
+    const [makeLater = "", ...later] = commands("start/air-gapped.md", "Bring a later bundle");
     const earlier = manifest().apt.suite;
     await startMirror(await parts());
     for (const file of ["Pulumi.yaml", "index.js", stackFile]) outside.write(file, site.read(file));
@@ -304,7 +304,7 @@ describe("at the site", () => {
     editStack((config) => (config["registries"] = [{ host, caFile, username }]));
     const key = `registryPasswords["${host}"]`;
     await site.pulumi(["config", "set", "--secret", "--path", key], { input: password });
-    const [push = ""] = commands("operate/mirror.md", "Use your own registry and web server");
+    const [push = ""] = commands("start/air-gapped.md", "Use your own registry and web server");
     await followIn(site, [
       push
         .replace("harbor.example.com/v2/k8s", `${host}/v2/${project}`)

@@ -155,7 +155,7 @@ describe("certificates.md", () => {
   });
 });
 
-it("manual-changes.md finds no drift", async () => {
+it("damaged-nodes.md finds no drift", async () => {
   expect(await reader.run(tasks.findDrift().drift)).toMatch(
     /^5 hosts without drift\n\d+ objects without drift\n$/,
   );
@@ -171,7 +171,7 @@ it("maintenance.md goes through the hosts, and leaves nothing waiting", async ()
   expect(await reader.healthy(after)).not.toContain("this waits for");
 });
 
-describe("backups.md, disaster-recovery.md and lost-state.md", () => {
+describe("backups.md and disaster-recovery.md", () => {
   it("makes a backup, and tests it", async () => {
     await write(stacked, "deleted-by-mistake");
     const printed = await reader.run(tasks.makeBackup().backup);
@@ -230,7 +230,7 @@ describe("backups.md, disaster-recovery.md and lost-state.md", () => {
   });
 });
 
-describe("state.md", () => {
+describe("the copies of the state in backups.md and disaster-recovery.md", () => {
   it("exports the state", async () => {
     const command = tasks.saveState().export;
     const file = /--file (\S+)/.exec(command)?.[1];
@@ -254,7 +254,7 @@ describe("state.md", () => {
   });
 });
 
-it("plan.md says that the next run restarts nothing", async () => {
+it("changing-settings.md says that the next run restarts nothing", async () => {
   const { plan, gentle } = tasks.readPlan();
   expect(withoutVersionWarnings(await reader.run(plan))).toBe(
     `This run will\n  ${gentle}, and erase nothing\n`,

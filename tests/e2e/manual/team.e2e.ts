@@ -1,4 +1,4 @@
-// pipelines.md and oidc.md: one example pipeline creates a hardened cluster, and the other adds the login by OIDC to it.
+// teams.md and certificates.md: one example pipeline creates a hardened cluster, and the other adds the login by OIDC to it.
 import yaml from "js-yaml";
 
 import { readStack } from "../../../lab/stack";
@@ -36,7 +36,7 @@ afterAll(async () => {
   await pair.removeHosts();
 });
 
-describe("pipelines.md", () => {
+describe("teams.md", () => {
   it("GitHub's job creates the cluster without an approval", async () => {
     expect(passed(await team.job("github", "apply")).output).toContain("create a cluster");
     expect(await anonymousStatus(pair, "cp1", "/version")).toBe(401);
@@ -79,7 +79,7 @@ describe("pipelines.md", () => {
   });
 });
 
-describe("oidc.md", () => {
+describe("certificates.md", () => {
   const usual = { aud: "kubernetes", email: "ada@example.com", groups: ["developers"] };
 
   /** This machine has no kubectl, so the commands run on cp1. The page's own kubectl is the administrator's. */

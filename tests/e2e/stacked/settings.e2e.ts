@@ -62,7 +62,7 @@ describe("settings of a running cluster", () => {
       expect(after.get(`${name} etcd`)).toBe(before.get(`${name} etcd`));
       for (const pod of ["kube-controller-manager", "kube-scheduler"]) {
         if (after.get(`${name} ${pod}`) === before.get(`${name} ${pod}`)) continue;
-        // A leader exits if the API server of its host is away for ten seconds (docs/reference/restarts.md).
+        // A leader exits if the API server of its host is away for ten seconds (docs/operate/changing-settings.md#what-restarts).
         console.log(`${name}: ${pod} has restarted`);
         expect([name, pod, await lostLeadership(stacked, name, pod)]).toEqual([name, pod, true]);
       }

@@ -36,7 +36,7 @@ const todaysClone = new Project({
 
 /** Follows a section of the manual, whose stack is called `prod`. */
 function follow(heading: string): Promise<string> {
-  const commands = commandsBelow("docs/start/clone.md", heading);
+  const commands = commandsBelow("docs/reference/project.md", heading);
   return followIn(
     project,
     commands.map((command) => command.replace(/\bprod\b/, stack)),

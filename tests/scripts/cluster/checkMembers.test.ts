@@ -176,7 +176,7 @@ describe("a machine with another address", () => {
 
   it("is refused while its kubelet runs, with a way to join again", () => {
     const message =
-      "w1 is a member with another address than in the stack file\n  fix: set `address` back, or follow kubeadm-ha/docs/operate/addresses.md";
+      "w1 is a member with another address than in the stack file\n  fix: set `address` back, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses";
     expectRefused(check(cp(1) + cp(2) + cp(3) + moved), message);
   });
 

@@ -110,7 +110,7 @@ it("refuses another endpoint for a member, whose API server has no certificate f
   expect(host.preflight().code).toBe(0);
   host.write("/etc/kubernetes/kubelet.conf", "");
   expect(host.findings({ ENDPOINT: "192.168.1.7:6443" })).toEqual([
-    "has the address 192.168.1.21 in etcd, and 127.0.0.1 in the stack file; set `address` back, or follow kubeadm-ha/docs/operate/addresses.md, which keeps etcd's data and the snapshots",
+    "has the address 192.168.1.21 in etcd, and 127.0.0.1 in the stack file; set `address` back, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses, which keeps etcd's data and the snapshots",
   ]);
 });
 
@@ -159,7 +159,7 @@ describe("the owner of the host", () => {
   it("must not be another cluster", () => {
     host.mark("c9", "node7", "worker");
     expect(host.findings()).toEqual([
-      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/lost-state.md)",
+      "belongs to another cluster of kubeadm-ha (id c9, host node7); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)",
     ]);
   });
 

@@ -33,7 +33,7 @@ it("warns of a clock that is not synchronized, except in a container", () => {
 describe("a firewall", () => {
   const warning = (firewall: string, fix: string): string =>
     `cp1: preflight: ${firewall}; other hosts must reach this one at 6443/tcp 8472/udp\n` +
-    `  fix: where that is not so yet: ${fix} (kubeadm-ha/docs/reference/ports.md says from which hosts)`;
+    `  fix: where that is not so yet: ${fix} (kubeadm-ha/docs/reference/support.md#ports says from which hosts)`;
 
   it("by ufw is reported with ufw's commands", () => {
     host.stub("ufw", "echo 'Status: active'");

@@ -84,7 +84,7 @@ export async function describeRegistries(
   const limited = naming(limitedLogins(common, hasOwnLogins), (list) =>
     loss(
       `containerd's login to ${list} moves to the setting registries; beside mirrors or the kubelet's own logins, it may not reach a registry that only takes tokens`,
-      'see "Who gets a login" in kubeadm-ha/docs/configure/registries.md, or give the pods imagePullSecrets',
+      'see "Who gets a login" in kubeadm-ha/docs/configure/containerd.md, or give the pods imagePullSecrets',
     ),
   );
   return {

@@ -40,7 +40,7 @@ export function findStack({ stack, configFile }: StackOptions): LostStack {
   }
   if (project.readsStackFile === false) {
     throw new Failure("the program does not take its cluster from a stack file", {
-      fix: 'pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/lost-state.md, "Without a copy"',
+      fix: 'pass it the arguments `adopt` and `pki`: kubeadm-ha/docs/repair/disaster-recovery.md, "Without a copy"',
     });
   }
   const all = stacksOf(project);

@@ -143,7 +143,7 @@ function reportEffects(context: Context, pod: StaticPodSpec, copies: readonly Fo
     report(
       "note",
       `staticPods has the addresses of ${named.map(({ name }) => name).join(", ")} as plain text, which does not follow new or removed control planes`,
-      "put placeholders there (kubeadm-ha/docs/configure/static-pods.md)",
+      "put placeholders there (kubeadm-ha/docs/configure/load-balancers.md#static-pods-of-your-own)",
     );
   }
 }

@@ -69,7 +69,7 @@ restore_control_plane() {
 }
 
 # reset_former_member: a member without kubelet.conf is set up like a new machine. That gives it manifests and certificates for another
-# address (docs/operate/addresses.md). The reset empties etcd's directory, so the data are put aside first.
+# address (docs/operate/endpoint.md#changing-ip-addresses). The reset empties etcd's directory, so the data are put aside first.
 reset_former_member() {
   note "this host has no kubelet.conf: setting it up again"
   if [[ $ETCD_TOPOLOGY == stacked ]]; then

@@ -97,7 +97,7 @@ refuse_changed_ipv6() {
     [[ ${recorded_ipv6[$name]:-$address} != "$address" ]] || continue
     node=$(kube get node "$name" --ignore-not-found -o name)
     [[ -z $node ]] || die "$name is a member with the IPv6 address ${recorded_ipv6[$name]}, and the stack file has $address" \
-      "set its \`ipv6Address\` back, or let it leave the cluster and join again (kubeadm-ha/docs/configure/dual-stack.md)"
+      "set its \`ipv6Address\` back, or let it leave the cluster and join again (kubeadm-ha/docs/configure/pod-networks.md#dual-stack)"
   done < <(pick member 'name ipv6' ipv6!= <<<"$MEMBERS")
 }
 
@@ -167,7 +167,7 @@ refuse_running_machine() {
     [[ -n $(pick member name name="$1" <<<"$MEMBERS") ]] ||
       die "$1 still runs, and the stack file now has another machine at its address" "switch $1 off, then $RUN_AGAIN"
     ! is_same_machine "$1" "$2" || die "$1 is a member with another address than in the stack file" \
-      "set \`address\` back, or follow kubeadm-ha/docs/operate/addresses.md, which keeps the machine's data"
+      "set \`address\` back, or follow kubeadm-ha/docs/operate/endpoint.md#changing-ip-addresses, which keeps the machine's data"
     die "the old machine of $1 still runs, and the stack file now has another one under this name" \
       "switch the old machine off, then $RUN_AGAIN; $IF_SAME_MACHINE"
   fi

@@ -151,7 +151,7 @@ check_owner() {
   if [[ $cluster == released-* ]]; then
     finding "was released to plain kubeadm; give up its stack (kubeadm-ha/docs/operate/releasing.md); take the cluster over with \`kubeadm-ha adopt\`, or reinstall the machine"
   elif [[ $cluster != "$CLUSTER_ID" ]]; then
-    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/lost-state.md)"
+    finding "belongs to another cluster of kubeadm-ha (id $cluster, host $name); remove it from that stack; if it is this stack, restore or rebuild its state (kubeadm-ha/docs/repair/disaster-recovery.md#pulumis-state-is-lost)"
   elif [[ $name != "$HOST_NAME" || $role != "$ROLE" ]]; then
     finding "is $name ($role) of this cluster; remove that entry in one \`pulumi up\` and add this one in the next, or reinstall the machine (kubeadm-ha/docs/operate/nodes.md, \"Changing a name or role\")"
   fi

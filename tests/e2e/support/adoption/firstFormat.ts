@@ -106,7 +106,7 @@ export function testWayFromFirstFormat(cluster: Suite, shape: Edit): void {
     // Positive control of the search.
     expect(await onAll(formerFiles)).not.toContain("");
     await cluster.outputOf("w1", "touch /etc/default/kubelet");
-    const commands = commandsBelow("docs/reference/early-releases.md", "From version 0.1.0");
+    const commands = commandsBelow("CHANGELOG.md", "From version 0.1.0");
     const printed = await followIn(
       today,
       commands.map((command) => command.replace(/\bprod\b/g, stack)),

@@ -50,6 +50,6 @@ export const allowedDifferences: readonly Allowed[] = [
   },
   {
     line: /sysctl net\.ipv4\.ip_forward changed: 0 -> 1/,
-    why: "another program may need it now; the original value returns at the next boot (docs/operate/deleting.md)",
+    why: "another program may need it now; the original value returns at the next boot (docs/operate/releasing.md#delete-a-cluster)",
   },
 ];

@@ -1,6 +1,6 @@
 import { task } from "./tasks";
 
-const page = "start/converting.md";
+const page = "start/adopting.md";
 
 /** The sections of the page about conversions, which `adoption/archives` and `adoption/converted` follow. */
 export const conversions = {

@@ -11,8 +11,10 @@ export const procedures = {
   deadNode: task("repair/replacing-hosts.md", "A StatefulSet on a dead node", {
     commands: { taint: /:NoExecute$/, pods, untaint: /^kubectl taint .*-$/, status },
   }),
-  powerOutage: task("repair/power.md", "After a power outage", { commands: { status, pods } }),
-  shutdown: task("repair/power.md", "Shut down and start the whole cluster", {
+  powerOutage: task("repair/replacing-hosts.md", "After a power outage", {
+    commands: { status, pods },
+  }),
+  shutdown: task("repair/replacing-hosts.md", "Shut down and start the whole cluster", {
     commands: {
       before: status,
       backup,
@@ -25,7 +27,7 @@ export const procedures = {
     commands: { scan: /ssh-keyscan /, print: /^echo /, fingerprint: /ssh-keygen /, up, status },
     texts: { onConsole: /^ssh-keygen -lf /, planned },
   }),
-  osUpgrade: task("operate/os-upgrades.md", "Upgrade a host", {
+  osUpgrade: task("operate/maintenance.md", "Upgrade a host", {
     commands: {
       before: status,
       drain: /^kubectl drain /,
@@ -34,7 +36,7 @@ export const procedures = {
       after: status,
     },
   }),
-  subnet: task("operate/addresses.md", "Move all hosts to another subnet", {
+  subnet: task("operate/endpoint.md", "Move all hosts to another subnet", {
     commands: {
       before: backup,
       release: /kubelet\.conf/,

@@ -28,7 +28,7 @@ const passphrase = /^export PULUMI_CONFIG_PASSPHRASE=/;
 const settings = /^config:\n/;
 
 /**
- * The tasks of the manual that scenarios follow: `commands/release` follows `adopt`, `manual/team` those of pipelines.md and oidc.md,
+ * The tasks of the manual that scenarios follow: `commands/release` follows `adopt`, `manual/team` those of teams.md and certificates.md,
  * and `manual/tasks` all others.
  * tests/docs/tasks.test.ts reads each of them without a cluster.
  */
@@ -69,7 +69,7 @@ export const tasks = {
     },
     texts: { settings, valid: / is valid/, mistake: /^error: /, planned: /^This run will\n/ },
   }),
-  readPlan: task("operate/plan.md", "Read the plan of an edit", {
+  readPlan: task("operate/changing-settings.md", "Read the plan of an edit", {
     commands: { plan: /kubeadm-ha plan/ },
     texts: { gentle: /^restart none/ },
   }),
@@ -87,16 +87,16 @@ export const tasks = {
   finishRestore: task("repair/disaster-recovery.md", "Finish the restore", {
     texts: { status, formerData: /^\/var\/lib\/kubeadm-ha\/[\w-]+$/ },
   }),
-  importState: task("repair/lost-state.md", "Pulumi's state is lost", {
+  importState: task("repair/disaster-recovery.md", "Pulumi's state is lost", {
     commands: { create: /^pulumi stack init /, import: /^pulumi stack import /, up },
     // They need a backup repository.
     notRun: [/^export RESTIC_/, /^restic /],
     texts: { folder: /^backups\//, file: /^[\w-]+\.json$/ },
   }),
-  saveState: task("operate/state.md", "Save the state", {
+  saveState: task("operate/backups.md", "Save the state", {
     commands: { export: /^pulumi stack export / },
   }),
-  stateFromHistory: task("operate/state.md", "Without an export", {
+  stateFromHistory: task("repair/disaster-recovery.md", "Without an export", {
     commands: { list: /^ls /, copy: /^cp .*NUMBER/, check: /^pulumi stack / },
   }),
   checkCluster: task("operate/operations.md", "Is the cluster healthy?", {
@@ -107,7 +107,7 @@ export const tasks = {
     commands: { before: status, maintain: /kubeadm-ha maintenance/, after: status },
     texts: { lastLine: /^the probe / },
   }),
-  findDrift: task("repair/manual-changes.md", "Find and repair drift", {
+  findDrift: task("repair/damaged-nodes.md", "Find and repair drift", {
     commands: { drift: /kubeadm-ha drift/ },
   }),
   etcdMembers: task("operate/etcd.md", "The members", {
@@ -134,22 +134,26 @@ export const tasks = {
     },
     texts: { wrote: /^wrote / },
   }),
-  preparePipeline: task("operate/pipelines.md", "Prepare the project", {
+  preparePipeline: task("operate/teams.md", "Prepare the project", {
     commands: {
       key: /^pulumi config set --secret /,
       folder: /^mkdir /,
       script: /cluster\.sh/,
     },
   }),
-  gitHubActions: task("operate/pipelines.md", "GitHub Actions", {
+  gitHubActions: task("operate/teams.md", "GitHub Actions", {
     commands: { folder: /^mkdir /, workflow: /github\.yaml/ },
   }),
-  gitLabCi: task("operate/pipelines.md", "GitLab CI", { commands: { workflow: /gitlab\.yaml/ } }),
-  trustProvider: task("configure/oidc.md", "Trust the provider, and give a group its rights", {
-    commands: { plan: /kubeadm-ha plan/, up },
-    texts: { settings },
-  }),
-  oidcKubeconfig: task("configure/oidc.md", "A kubeconfig without a secret", {
+  gitLabCi: task("operate/teams.md", "GitLab CI", { commands: { workflow: /gitlab\.yaml/ } }),
+  trustProvider: task(
+    "operate/certificates.md",
+    "Trust the provider, and give a group its rights",
+    {
+      commands: { plan: /kubeadm-ha plan/, up },
+      texts: { settings },
+    },
+  ),
+  oidcKubeconfig: task("operate/certificates.md", "A kubeconfig without a secret", {
     commands: {
       ca: /^kubectl get /,
       cluster: / set-cluster /,

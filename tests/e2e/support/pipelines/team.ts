@@ -24,7 +24,7 @@ const bare = {
 
 const workflows = { github: ".github/workflows/cluster.yaml", gitlab: ".gitlab-ci.yml" };
 
-/** A repository that is set up as docs/operate/pipelines.md says, with the stack `prod`. Each CI system has a checkout and a home of its own. */
+/** A repository that is set up as docs/operate/teams.md#pipelines says, with the stack `prod`. Each CI system has a checkout and a home of its own. */
 export class Team {
   /** Its folder is the repository that the others clone. */
   private readonly author = new Project(bare);

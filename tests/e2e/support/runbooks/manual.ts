@@ -18,7 +18,7 @@ export function commandsBelow(page: string, heading: string): readonly string[] 
 
 /** The commands for a clone's stack that exists: from `pulumi preview` to the first use of kubectl. @throws if there are none. */
 export function cloneCommands(): readonly string[] {
-  const page = "docs/start/clone.md";
+  const page = "docs/reference/project.md";
   const all = commandsBelow(page, "Creating a cluster from a clone");
   const first = all.indexOf("pulumi preview");
   const last = all.findIndex((command, i) => i > first && command.startsWith("kubectl "));
