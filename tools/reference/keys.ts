@@ -7,7 +7,7 @@ export interface Key {
   readonly path: string;
   readonly schema: JsonSchema;
   readonly isRequired: boolean;
-  /** The kinds that have the key, such as `kind: haproxy`; empty if all have it. */
+  /** The kinds that have the key, such as `kind: haproxy`; empty if all have it. Inner keys do not repeat it, because other settings may share them. */
   readonly onlyWith: readonly string[];
 }
 
@@ -18,10 +18,7 @@ export function keysBelow(path: string, schema: JsonSchema): readonly Key[] {
     const inner = object.items ?? object;
     const isEntry = isHost(inner) || isNode(inner);
     const below = isEntry ? [] : keysBelow(object.items ? `${full}[]` : full, inner);
-    return [
-      { path: full, schema: object, isRequired, onlyWith },
-      ...below.map((one) => ({ ...one, onlyWith: [...onlyWith, ...one.onlyWith] })),
-    ];
+    return [{ path: full, schema: object, isRequired, onlyWith }, ...below];
   });
 }
 
