@@ -36,7 +36,7 @@ function callsIn(markdown: string): { readonly line: string; readonly isQuote: b
 /** Parses a command line, and does not run the command. @returns the parser's complaint, if it has one. */
 function complaintAbout(line: string, isQuote = false): string | undefined {
   const words = (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
-    // The script in drills.md loops over the faults.
+    // The script in production.md loops over the faults.
     word === '"$fault"' ? "api-server" : word.replace(/["']/g, ""),
   );
   const program = createProgram(commandNames.includes(words[0]) ? [words[0]] : commandNames);
