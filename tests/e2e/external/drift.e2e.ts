@@ -1,3 +1,5 @@
+import { externalEtcdDamages } from "../support/faults/damage";
+import { causeOn, hostIn, repair, statusOf } from "../support/faults/repair";
 import { driftOf, expectNoDrift, runRepair } from "../support/hosts/drift";
 import { allHosts, external, monitored } from "../support/suite/external";
 
@@ -25,4 +27,13 @@ it("changes on hosts of all these roles are found, and one printed command repai
   expect(drifted.sort()).toEqual(Object.keys(changes).sort());
   await runRepair(external, repair ?? "false");
   await expectNoDrift(external, allHosts);
+});
+
+it.each(externalEtcdDamages)("$text on etcd1 is named, and repaired", async (damage) => {
+  await external.outputOf("etcd1", damage.script);
+  const cause = await causeOn(external, "etcd1", damage.cause);
+  expect(`${cause.text}\n${cause.error}`).toMatch(damage.says);
+  const { code, output } = await repair(external, [hostIn(cause.command), "--yes"]);
+  if (code !== 0) throw new Error(output);
+  expect((await statusOf(external, "--wait", "1m")).problems).toEqual([]);
 });

@@ -114,3 +114,19 @@ export const damages = {
 
 /** The name of a kind of damage. */
 export type DamageName = keyof typeof damages;
+
+/** The kinds of damage on a host of an external etcd. */
+export const externalEtcdDamages: readonly Damage[] = [
+  {
+    text: "a damaged database",
+    script: `systemctl stop etcd; ${scramble("/var/lib/etcd/member/snap/db")}; systemctl start --no-block etcd`,
+    cause: damages.etcdDatabase.cause,
+    says: damages.etcdDatabase.says,
+  },
+  {
+    text: "an empty binary",
+    script: "install /dev/null /opt/etcd/v*/etcd; systemctl restart --no-block etcd",
+    cause: { part: "etcd", code: "binary" },
+    says: /the binary of etcd in \/opt\/etcd/,
+  },
+];
