@@ -336,7 +336,8 @@ describe("a maintenance", () => {
     expect(said).toMatch(reason);
     expect(text).toMatch(reason);
     await expectNoPodEnded();
-    expect(pods.history.fewestReady("flap", begin)).toBe(1);
+    // The crashing pod may restart so fast that it is never reported as not Ready.
+    expect(pods.history.fewestReady("flap", begin)).toBeGreaterThan(0);
     expect(await cordoned()).toBe("");
     expect(await bootsOf(small, ["w1"])).toEqual(boots);
   });
