@@ -43,6 +43,15 @@ it("reads the fixes of errors once, and not those of warnings", () => {
   expect(adviceOf(run)).toEqual([{ problem: "cp1: join: it fails:\nwhy", fix: "do this" }]);
 });
 
+it("reads the fixes in a preflight's list", () => {
+  const run = runOf(`    error: Process exited with status 3: running "bash -s":
+    w1b: does not meet the requirements of its role, worker; nothing was changed:
+      - is w1 (worker) of this cluster; remove that entry`);
+  expect(adviceOf(run)).toEqual([
+    { problem: "is w1 (worker) of this cluster", fix: "remove that entry" },
+  ]);
+});
+
 it("tells a refusal before any step from one on a host", () => {
   const run = runOf("    error: nothing was changed");
   expect(outcomeOf(run)).toBe("refused");

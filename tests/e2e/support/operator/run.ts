@@ -39,7 +39,7 @@ export function outcomeOf({ code, output, plan, interrupted }: Run): Outcome {
   return refuses ? "refused" : "failed";
 }
 
-/** The errors of a run that have a `fix:` line, each once. The fixes of warnings are left out. */
+/** The errors of a run that have a fix, each once. The fixes of warnings are left out. */
 export function adviceOf({ output, plan }: Run): readonly Advice[] {
   if (plan !== undefined && plan.refusals.length > 0) return plan.refusals;
   const found = new Map<string, Advice>();
@@ -47,7 +47,11 @@ export function adviceOf({ output, plan }: Run): readonly Advice[] {
   for (const line of diagnostics(output).split("\n")) {
     const text = line.trim();
     const fix = /^fix: (.*)/.exec(text)?.[1];
-    if (fix !== undefined) {
+    // A preflight lists its findings, each with the fix after a semicolon.
+    const [, finding, remedy] = /^- (.+?); (.+)/.exec(text) ?? [];
+    if (finding && remedy && lines.join().includes("does not meet the requirements")) {
+      found.set(text, { problem: finding, fix: remedy });
+    } else if (fix !== undefined) {
       const problem = lines.join("\n").replace(/^error: /, "");
       const isWarning = problem.startsWith("warning: ");
       // This error only follows that of a step, whose fix is the one that counts.
