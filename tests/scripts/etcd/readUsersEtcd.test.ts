@@ -100,7 +100,8 @@ describe("the digest of the settings", () => {
 
     beforeEach(() => {
       host.delete(former);
-      host.write("/opt/etcd/v3.7.3/etcd", "");
+      for (const name of ["etcd", "etcdctl"])
+        host.write(`/opt/etcd/v3.7.3/${name}`, "echo 3.7.3\n", 0o755);
       host.stub("dpkg-query", "[[ $* == *Abbrev* ]] || echo installed 1.0");
     });
 
