@@ -52,7 +52,7 @@ clean_role() {
 }
 
 remove_our_folders() {
-  rm -rf "$STATE"
+  rm -rf /usr/kubeadm-ha-aside "$STATE"
   LOG=/dev/null
   # `run` goes first, so that begin-teardown.sh never uses scripts of which some are already deleted.
   rm -f "$SCRIPTS/run"
