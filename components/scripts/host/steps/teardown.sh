@@ -52,11 +52,11 @@ clean_role() {
 }
 
 remove_our_folders() {
-  rm -rf /usr/kubeadm-ha-aside "$STATE"
+  rm -rf "$STATE"
   LOG=/dev/null
   # `run` goes first, so that begin-teardown.sh never uses scripts of which some are already deleted.
   rm -f "$SCRIPTS/run"
-  rm -rf "$LIBRARY" /run/kubeadm-ha "$LOG_DIRECTORY"
+  rm -rf "$LIBRARY" /run/kubeadm-ha "$LOG_DIRECTORY" /usr/kubeadm-ha-aside
 }
 
 # Debian's packages of Prometheus leave their user and folders behind.
