@@ -65,9 +65,8 @@ export const subjects: readonly Subject[] = [
   {
     subject: "[Repairs](../repair/damaged-nodes.md)",
     groups: ["damage"],
-    tested: "damaged workers, control plane nodes and a load balancer",
-    untested:
-      "a repair with Cilium, with external etcd, or of Kubernetes before 1.37; disks that fail",
+    tested: "damaged workers, control plane nodes, external etcd members and a load balancer",
+    untested: "a repair with Cilium, or of Kubernetes before 1.34; disks that fail",
   },
   {
     subject: "External etcd",
