@@ -1,4 +1,5 @@
 // What `--live` adds to a plan: the answers of the running cluster and of its hosts.
+import type { Plan } from "../../../components/plan/plan";
 import type { Rollout, WrittenPlan } from "../../../components/plan/rollout";
 import type { Spec } from "../../../config/schema/spec";
 import type { Gaps } from "../../shared/gaps/gaps";
@@ -7,7 +8,7 @@ import { StackHosts } from "../../shared/hosts/stackHosts";
 import { readStack, type StackOptions } from "../../shared/project/stack";
 import { withProgress } from "../../shared/terminal/progress";
 import { previewTurns } from "../../shared/turns/nodeTurns";
-import { isBlocked, previewLines, type TurnPreview } from "../../shared/turns/preview";
+import { isBlocked, isEmpty, previewLines, type TurnPreview } from "../../shared/turns/preview";
 import { askAboutRestore, restoreLines, type RestorePreview } from "./restore";
 import { askAboutRollback, blockersOf, rollbackLines, type RollbackFinding } from "./rollback";
 
@@ -51,11 +52,13 @@ export function stopsTheRun({ live, rollback = [], downloads }: Answers): boolea
 }
 
 /** The heading and the lines of each answer. */
-export function sectionsOf({ live, rollback, restore, downloads }: Answers): [string, string[]][] {
+export function sectionsOf(plan: Answers & Partial<Pick<Plan, "actions">>): [string, string[]][] {
+  const { live, rollback, restore, downloads, actions = [] } = plan;
   const sections: [string, string[]][] = [];
   // A restore stops pods without any turn, so an empty preview must not say that no application is interrupted.
-  const hasFindings = live && [...live.turns, ...live.volumes, ...live.unfinished].length > 0;
-  if (live && (hasFindings || !restore)) sections.push(["In the running cluster", turnLines(live)]);
+  const restores = actions.some(({ kind }) => kind === "restore");
+  if (live && !(restores && isEmpty(live)))
+    sections.push(["In the running cluster", turnLines(live)]);
   if (rollback) sections.push(["Rollback", rollbackLines(rollback)]);
   if (restore) sections.push(["Restore", restoreLines(restore)]);
   if (downloads) sections.push(["Downloads", gapLines(downloads)]);

@@ -70,6 +70,13 @@ export function isBlocked({ turns, volumes }: TurnPreview): boolean {
   return all.some(({ effect }) => effect === "blocks");
 }
 
+/** Whether the cluster has nothing to say about any application, volume or earlier turn. */
+export function isEmpty({ turns, volumes, unfinished }: TurnPreview): boolean {
+  return (
+    [...turns.flatMap(({ applications }) => applications), ...volumes, ...unfinished].length === 0
+  );
+}
+
 const headings: Readonly<Record<TurnKind, string>> = {
   restart: "restarting the kubelet of",
   drain: "draining",
@@ -83,6 +90,7 @@ const headings: Readonly<Record<TurnKind, string>> = {
  * @param wayOn says how to accept the interruption of these applications.
  */
 export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => string): string[] {
+  if (isEmpty(preview)) return ["no application is interrupted, and no pod moves"];
   const { turns, volumes, unfinished } = preview;
   const rank = ({ effect }: AffectedApplication): number => Object.keys(effects).indexOf(effect);
   const blockers = turns
@@ -117,9 +125,7 @@ export function previewLines(preview: TurnPreview, wayOn: (names: string[]) => s
           `fix: move the data and delete the claim, or give the data up: set kubernetes.rollout.mayLoseVolumes: [${kept.join(", ")}]`,
         ]),
   ];
-  return lines.length === 0
-    ? ["no application is interrupted, and no pod moves"]
-    : lines.map(printableLine);
+  return lines.map(printableLine);
 }
 
 function applicationLine({ application, kind, effect, why, budgets }: AffectedApplication): string {

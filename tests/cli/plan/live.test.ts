@@ -1,5 +1,6 @@
 import { sectionsOf, stopsTheRun } from "../../../cli/commands/plan/live";
 import { askAboutRestore, newerObjectsIn } from "../../../cli/commands/plan/restore";
+import { action } from "../../../components/plan/plan";
 import { Failure } from "../../../config/failure";
 
 it("a restore's preview counts by resource, and names new namespaces and volumes", () => {
@@ -50,9 +51,13 @@ it.each([
   expect(String(sectionsOf({ rollback })).includes('accept: ["DeviceClass/gpu"]')).toBe(stops);
 });
 
-it("does not promise that a restore interrupts no application", () => {
-  const live = { turns: [], volumes: [], unfinished: [] };
-  const restore = { unchecked: "etcd has no quorum" };
-  expect(String(sectionsOf({ live }))).toContain("no application is interrupted");
-  expect(sectionsOf({ live, restore })).toEqual(sectionsOf({ restore }));
-});
+it.each([[[]], [[{ nodes: ["w1"], kind: "restart" as const, applications: [] }]]])(
+  "does not promise that a restore interrupts no application, with the turns %j",
+  (turns) => {
+    const live = { turns, volumes: [], unfinished: [] };
+    expect(String(sectionsOf({ live }))).toContain("no application is interrupted");
+    expect(sectionsOf({ live, actions: [action("restore", "restore from cp1", ["cp1"])] })).toEqual(
+      [],
+    );
+  },
+);
