@@ -75,7 +75,8 @@ export class SuiteRecord {
     const failed = ran.filter(({ result }) => result === "failed");
     const remaining = all.filter((one) => this.entryOf(one) === undefined);
     const farOff = passed.flatMap(({ scenario, minutes, listed, alone }) => {
-      const expected = listed + (alone ? creationMinutes : 0);
+      // Some scenarios need no cluster, and take no longer when they run alone.
+      const expected = Math.max(listed, Math.min(minutes, listed + (alone ? creationMinutes : 0)));
       const [less, more] = [Math.min(minutes, expected), Math.max(minutes, expected)];
       if (more - less < 2 || more < 1.5 * less) return [];
       return `${scenario} took ${minutes}${alone ? " alone" : ""}, not ${listed}`;
