@@ -93,6 +93,17 @@ describe("a run of the suite with a record", () => {
     expect(summary()).toContain(`minutes to correct in scenarios.json: ${a} took 20, not 10\n`);
   });
 
+  test.each([
+    { takes: 8, isFarOff: false },
+    { takes: 17, isFarOff: false },
+    { takes: 6, isFarOff: true },
+    { takes: 20, isFarOff: true },
+  ])("allows a scenario that runs alone to create a cluster, or not: %j", async (run) => {
+    await goOn({ stopsIn: b });
+    await goOn({ takes: run.takes });
+    expect(summary().includes(`${b} took ${run.takes} alone, not 10`)).toBe(run.isFarOff);
+  });
+
   test("runs a scenario again whose file has changed", async () => {
     await goOn();
     writeFileSync(file, readFileSync(file, "utf8").replace(/"digest": "\w+"/, '"digest": "0"'));
