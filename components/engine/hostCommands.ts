@@ -21,7 +21,9 @@ export const hostKeyFile = "/etc/ssh/ssh_host_ed25519_key.pub";
 
 /** Prints a host's public key. It runs again for whatever may mean another machine. */
 export function readHostKey(name: string, target: StepTarget, order: StepOptions): remote.Command {
-  const script = { create: `cat ${hostKeyFile}`, stdin: pulumi.output(machineInput(target)) };
+  // The plugin can fail with "EOF" if a command ends before its standard input has been sent.
+  const create = `cat >/dev/null && cat ${hostKeyFile}`;
+  const script = { create, stdin: pulumi.output(machineInput(target)) };
   return command(name, "host-key", target, { ...order, publicOutput: true }, script);
 }
 

@@ -1,5 +1,8 @@
+import { execFileSync } from "node:child_process";
+
 import { ComponentResource } from "@pulumi/pulumi";
 
+import { hostKeyFile } from "../../../components/engine/hostCommands";
 import { readState } from "../../../components/engine/readState";
 import { withTrustedKeys } from "../../../components/resources/hosts/hostKeys";
 import type { SettingsRecord } from "../../../config/sources/settingsRecord";
@@ -37,6 +40,16 @@ it("only the first connection to a new machine accepts any key", async () => {
   const all = await runProgram(() => args());
   expect(connection(all, "cp1-host-key")).not.toHaveProperty("hostKey");
   expect(keysOfSteps(all)).toEqual(new Set([shown]));
+});
+
+it("the command that prints the key reads all of its input, or the plugin could fail with EOF", async () => {
+  const step = (await runProgram(() => args())).find(({ name }) => name === inState[0]);
+  const create = String(step?.inputs["create"]).replace(hostKeyFile, "<(echo key)");
+  const printed = execFileSync("bash", ["-c", `${create}; echo "unread: $(cat)"`], {
+    input: "GENERATION=1\n",
+    encoding: "utf8",
+  });
+  expect(printed).toBe("key\nunread: \n");
 });
 
 it("the pinned key counts from then on, whatever the machine shows", async () => {
