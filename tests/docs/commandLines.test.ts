@@ -17,7 +17,7 @@ const checked = pages.filter(
 const call = /(?:^|npx |npm run (?:--silent )?)kubeadm-ha (?:-- )?([^|<>&;)\n]+)/gm;
 
 /** The arguments of each call of kubeadm-ha in a page: in its blocks of commands, and between backticks. */
-function callsIn(markdown: string): { readonly line: string; readonly isQuote: boolean }[] {
+function callsIn(markdown: string): { readonly line: string; readonly mayBeName: boolean }[] {
   const block = /^ *```(\w*)\n([^]*?)^ *```$/gm;
   const scripts = [...markdown.matchAll(block)]
     .filter(([, language]) => language === "sh")
@@ -28,13 +28,17 @@ function callsIn(markdown: string): { readonly line: string; readonly isQuote: b
   const found = (texts: string[], isQuote: boolean) =>
     texts
       .flatMap((text) => [...text.matchAll(call)])
-      .map(([, line]) => ({ line: line.trim(), isQuote }))
+      // With `npx` or `npm run`, a quote is there to be typed.
+      .map(([whole, line]) => ({
+        line: line.trim(),
+        mayBeName: isQuote && !whole.startsWith("np"),
+      }))
       .filter(({ line }) => line !== "--");
   return [...found(scripts, false), ...found(quotes, true)];
 }
 
 /** Parses a command line, and does not run the command. @returns the parser's complaint, if it has one. */
-function complaintAbout(line: string, isQuote = false): string | undefined {
+function complaintAbout(line: string, mayBeName = false): string | undefined {
   const words = (line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
     // The script in production.md loops over the faults.
     word === '"$fault"' ? "api-server" : word.replace(/["']/g, ""),
@@ -51,7 +55,8 @@ function complaintAbout(line: string, isQuote = false): string | undefined {
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     // A sentence may name a command without what it requires.
-    const isOnlyNamed = isQuote && words.length === 1 && error.code.startsWith("commander.missing");
+    const isOnlyNamed =
+      mayBeName && words.length === 1 && error.code.startsWith("commander.missing");
     return error.exitCode === 0 || isOnlyNamed ? undefined : error.message;
   }
 }
@@ -61,9 +66,9 @@ it("the command accepts every call of kubeadm-ha in the pages", () => {
     callsIn(readFileSync(join(root, page), "utf8")).map((one) => ({ page, ...one })),
   );
   // A pattern that matches nothing would check nothing.
-  expect(new Set(calls.map(({ isQuote }) => isQuote))).toEqual(new Set([true, false]));
-  const complaints = calls.flatMap(({ page, line, isQuote }) => {
-    const complaint = complaintAbout(line, isQuote);
+  expect(new Set(calls.map(({ mayBeName }) => mayBeName))).toEqual(new Set([true, false]));
+  const complaints = calls.flatMap(({ page, line, mayBeName }) => {
+    const complaint = complaintAbout(line, mayBeName);
     return complaint === undefined ? [] : [`${page}: kubeadm-ha ${line}: ${complaint}`];
   });
   expect(complaints).toEqual([]);
@@ -73,9 +78,10 @@ it.each([
   ["Run `kubeadm-ha stats`.", "unknown command"],
   ["Run `npx kubeadm-ha\n  status --wiat 1m`.", "unknown option"],
   ["```sh\nnpx kubeadm-ha backup \\\n  restore | cat\n```", "Allowed choices"],
+  ["Run `npx kubeadm-ha monitoring` again.", "required option"],
   ["  ```sh\n  npm run --silent kubeadm-ha -- monitoring\n  ```", "required option"],
 ])("a wrong call is noticed: %j", (page, complaint) => {
-  expect(callsIn(page).map(({ line, isQuote }) => complaintAbout(line, isQuote))).toEqual([
+  expect(callsIn(page).map(({ line, mayBeName }) => complaintAbout(line, mayBeName))).toEqual([
     expect.stringContaining(complaint),
   ]);
 });
