@@ -87,9 +87,12 @@ export function quorumFailure({ copies, restore }: WithoutQuorum, memberCount: n
     );
   }
   if (silent.length > 0) {
-    advice.push(
-      `the data of ${silent.join(", ")} are unknown, and may be newer. Give each host that does not answer \`maintenance: true\`, or \`gone: true\` if it is lost.`,
-    );
+    // A stack file with hosts in maintenance is only valid if the other hosts are a quorum.
+    const mayStayDown = memberCount - silent.length >= majorityOf(memberCount);
+    const wayOn = mayStayDown
+      ? "Give each host that does not answer `maintenance: true`, or `gone: true` if it is lost."
+      : "Start each host that does not answer, or give it `gone: true` if it is lost.";
+    advice.push(`the data of ${silent.join(", ")} are unknown, and may be newer. ${wayOn}`);
   }
   if (restore === null) {
     advice.push(`no host has intact data, so restore a snapshot from the repository (${manual})`);

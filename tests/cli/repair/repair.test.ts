@@ -4,6 +4,7 @@ import type { RepairReport } from "../../../cli/commands/repair/report";
 import { StackHosts, type RecordedCall } from "../../../cli/shared/hosts/stackHosts";
 import { readStack } from "../../../cli/shared/project/stack";
 import { readAssignments } from "../../../components/text/assignments";
+import { validate } from "../../../config/checks/validate";
 import { separateLostHosts } from "../../../config/facts/lostHosts";
 import { asFailure, Failure } from "../../../config/failure";
 import { edited, stateAfter, type State } from "../../support/plans";
@@ -381,6 +382,22 @@ describe("without quorum", () => {
     expect(error).toContain("the data of cp2 are unknown, and may be newer");
     expect(error).toMatch(/restore:\n +from: member\n +host: cp3\n +reason: quorum lost, .* UTC$/);
   });
+
+  it.each([
+    { count: 1, isValid: true },
+    { count: 2, isValid: false },
+  ])(
+    "with $count silent hosts, a maintenance is only advised if it is valid",
+    async ({ count, isValid }) => {
+      const { error } = await repairWith("member intact 7", silent, count > 1 ? silent : damaged);
+      const advised = edited(stacked, ({ controlPlanes }) => {
+        for (const host of controlPlanes.slice(1, 1 + count)) host.maintenance = true;
+      });
+      expect(validate(advised).ok).toBe(isValid);
+      expect(error.includes("`maintenance: true`")).toBe(isValid);
+      expect(error).toContain("`gone: true` if it is lost");
+    },
+  );
 
   it.each<[string, (file: any) => unknown]>([
     ["in maintenance", ({ controlPlanes }) => (controlPlanes[1].maintenance = true)],
