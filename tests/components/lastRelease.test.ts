@@ -15,6 +15,7 @@ import {
   secondFormatFolder,
   settingsOf,
   seventhFormatFolder,
+  tenthReleaseFolder,
   type KeptState,
 } from "../support/lastRelease";
 import { plan, valueOf, type Plan } from "../support/product";
@@ -25,6 +26,9 @@ import ninthExternal from "./lastRelease/0a5f26a9/external.json";
 import ninthStacked from "./lastRelease/0a5f26a9/stacked.json";
 import seventhExternal from "./lastRelease/30f07f47/external.json";
 import seventhStacked from "./lastRelease/30f07f47/stacked.json";
+import tenthDual from "./lastRelease/a8a26fef/dual.json";
+import tenthExternal from "./lastRelease/a8a26fef/external.json";
+import tenthStacked from "./lastRelease/a8a26fef/stacked.json";
 import formerExternal from "./lastRelease/bec3011/external.json";
 import formerStacked from "./lastRelease/bec3011/stacked.json";
 import eighthExternal from "./lastRelease/bfdd16c6/external.json";
@@ -42,6 +46,7 @@ const leftOut = "[left out]";
 
 const stackFiles = [
   lastReleaseFolder,
+  tenthReleaseFolder,
   ninthReleaseFolder,
   eighthReleaseFolder,
   seventhFormatFolder,
@@ -73,6 +78,9 @@ describe.each<[string, string, string, KeptState]>([
   ["the last release", "stacked", "", stacked],
   ["the last release", "external", "", external],
   ["the last release, dual stack, pools", "stacked", "", dual as KeptState],
+  ["a8a26fef", "stacked", "a8a26fef", tenthStacked],
+  ["a8a26fef", "external", "a8a26fef", tenthExternal],
+  ["a8a26fef, dual stack, pools", "stacked", "a8a26fef", tenthDual as KeptState],
   ["0a5f26a9", "stacked", "0a5f26a9", ninthStacked],
   ["0a5f26a9", "external", "0a5f26a9", ninthExternal],
   ["0a5f26a9, dual stack, pools", "stacked", "0a5f26a9", ninthDual as KeptState],

@@ -7,11 +7,17 @@ import { sshKey } from "./sshKey";
 import { hostKey } from "./stackFile";
 import { inputOf } from "./stackFiles";
 
-/** The commit of the last release, 1.0.0. */
-export const lastRelease = "a8a26fef";
+/** The commit of the last release, 1.1.0. */
+export const lastRelease = "79d6bece";
 
 /** The folder with that release's stack files and states, relative to the project's folder. They are never edited. */
 export const lastReleaseFolder = join("tests", "components", "lastRelease");
+
+/** The commit of version 1.0.0. */
+export const tenthRelease = "a8a26fef";
+
+/** The folder with that version's stack files and states. */
+export const tenthReleaseFolder = join(lastReleaseFolder, tenthRelease);
 
 /** The folder with the stack files and states of version 0.9.0. */
 export const ninthReleaseFolder = join(lastReleaseFolder, "0a5f26a9");

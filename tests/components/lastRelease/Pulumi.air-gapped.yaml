@@ -6,7 +6,7 @@
 # - files: a web server with `files/etcd/v3.7.3/etcd-v3.7.3-linux-amd64.tar.gz`.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
   ssh:
     user: admin
     # With an SSH agent the key is not stored in Pulumi's state.
@@ -45,5 +45,5 @@ config:
     images: https://10.50.0.5:5000/v2/k8s
     files: http://10.50.0.5/files
   registries:
-    # For a login, add `username`: see ../docs/configure/registries.md.
+    # For a login, add `username`: see ../docs/configure/containerd.md#registries.
     - { host: "10.50.0.5:5000", caFile: ~/site/registry-ca.crt }

@@ -7,7 +7,7 @@
 # any rack.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
     kubelet: { maxPods: 200 }
   ssh:
     user: deploy

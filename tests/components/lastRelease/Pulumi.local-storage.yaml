@@ -1,4 +1,6 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
+# local-path-provisioner as an add-on, for those who want other settings than `localStorage: { enabled: true }` gives.
+#
 # A default StorageClass whose volumes are folders in /opt/local-path-provisioner on the node of their first pod. They are not replicated,
 # their size is not enforced, and they are in no backup of etcd. Download the provisioner's manifest into your project, and commit it:
 #
@@ -22,7 +24,7 @@ config:
         # The folder is deleted with its claim. `Retain` keeps it.
         reclaimPolicy: Delete
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

@@ -24,7 +24,7 @@ config:
         spec:
           ipAddressPools: [default]
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
   ssh:
     user: admin
     privateKeyFile: ~/.ssh/id_ed25519

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../docs/stack-file.schema.json
 # People log in with an ID token of your OpenID Connect provider, which kubectl gets from a plugin such as kubelogin. The control planes
-# must reach the provider. Client certificates keep working, also while it is down. docs/configure/oidc.md has the whole task.
+# must reach the provider. Client certificates keep working, also while it is down. docs/operate/certificates.md#login-with-oidc has the whole task.
 #
 # With `profile: hardened` no namespace needs a label. The file below takes the place of that profile's own.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
     cluster:
       apiServer:
         extraArgs:

@@ -3,7 +3,7 @@
 # tolerates the failure of any single machine.
 config:
   kubernetes:
-    version: 1.37.2
+    version: 1.37.4
     # CPU and memory that your pods cannot use, for the control plane and the system.
     kubelet:
       systemReserved: { cpu: 500m, memory: 1Gi }
