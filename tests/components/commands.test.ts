@@ -48,6 +48,13 @@ const edits: Record<string, Record<string, Edit | [Edit, State]>> = {
       rollout: { workersAtOnce: 2, readySeconds: 60, beforeNode: hook, afterNode: hook },
     }),
     restore,
+    ingress: set({ ingress: {}, localStorage: {} }),
+    "forwarded-ports": (file) => {
+      file.loadBalancer.ports = [
+        { name: "mqtt", port: 1883, nodePort: 31883 },
+        { name: "web", port: 80, nodePort: 30080, proxyProtocol: true, check: { port: 10254 } },
+      ];
+    },
   },
   "three-machines": {
     "own-settings": (file) => {
@@ -107,6 +114,16 @@ for (const path of committedStackFiles("examples")) {
     });
   }
   if (example === "three-vms") {
+    record(`${example}.rollback.txt`, async () => {
+      const from = file.kubernetes.version;
+      const former = edited(file, kubernetes({ version: "1.36.8" }));
+      const first = stateOf(await plan(former));
+      const upgraded = await plan(file, { state: first });
+      // Pulumi keeps the first input of `init`, which says to which version a cluster can go back.
+      const state = { ...stateOf(upgraded), init: first["init"] };
+      const back = edited(former, kubernetes({ rollback: { from } }));
+      return commandsText(await plan(back, { state }), upgraded);
+    });
     record(`${example}.created-with-dual-stack.txt`, async () =>
       commandsText(await plan(dualStack(file)), created),
     );

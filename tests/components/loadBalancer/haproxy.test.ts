@@ -4,6 +4,7 @@ import {
   haproxySocket,
   type HaproxySettings,
 } from "../../../components/render/loadBalancer/haproxy";
+import { forwardedPorts } from "../../support/forwardedPorts";
 import { testGoldens } from "../../support/golden";
 import { hosts } from "../../support/stackFile";
 
@@ -28,6 +29,8 @@ testGoldens("haproxy", {
   "three-servers.cfg": () => threeServers,
   "custom-check.cfg": () => customCheck,
   "external-etcd.cfg": () => externalEtcd,
+  "forwarded-ports.cfg": () =>
+    haproxyConfig(settings, hosts("cp", 3, 20), { ...stacked, forwarded: forwardedPorts }),
   "metrics-on-loopback.cfg": () => withMetrics("127.0.0.2"),
   "metrics-everywhere.cfg": () => withMetrics("0.0.0.0"),
 });

@@ -1,4 +1,5 @@
 import { nginxConfig } from "../../../components/render/loadBalancer/nginx";
+import { forwardedPorts } from "../../support/forwardedPorts";
 import { testGoldens } from "../../support/golden";
 import { hosts } from "../../support/stackFile";
 
@@ -8,6 +9,7 @@ const threeServers = nginxConfig({ port: 8443 }, hosts("cp", 3, 20));
 testGoldens("nginx", {
   "one-server.conf": () => oneServer,
   "former-port.conf": () => nginxConfig({ port: 8443, formerPort: 443 }, hosts("cp", 1, 20)),
+  "forwarded-ports.conf": () => nginxConfig({ port: 6443 }, hosts("cp", 1, 20), forwardedPorts),
   "three-servers.conf": () => threeServers,
 });
 
