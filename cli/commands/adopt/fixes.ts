@@ -1,4 +1,5 @@
 // The commands that the fixes of several obstacles share. NODE stands for each host that a finding names, so that equal findings are joined.
+import { shellQuote } from "../../../components/text/assignments";
 
 /** The conversion before an adoption. @param section the part of the manual's page that explains it. */
 export function converting(section: string, ...options: readonly string[]): string {
@@ -36,8 +37,10 @@ export function installCommand(version: string, ...names: readonly string[]): st
 /** Gives a kubelet another argument, in the place of the one that its files may have. */
 export function setKubeletArgument(name: string, value: string): string {
   const files = "/var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet";
-  const edit = `s/--${name}=[^ "]* ?//g; s/^KUBELET_KUBEADM_ARGS="/&--${name}=${value} /`;
-  return `on the node, run \`sed -i -E '${edit}' ${files}; systemctl restart kubelet\``;
+  // The value may come from the node, and must not end sed's replacement.
+  const replacement = value.replaceAll(/[\\/&\n]/g, "\\$&");
+  const edit = `s/--${name}=[^ "]* ?//g; s/^KUBELET_KUBEADM_ARGS="/&--${name}=${replacement} /`;
+  return `on the node, run \`sed -i -E ${shellQuote(edit)} ${files}; systemctl restart kubelet\``;
 }
 
 /** Edits kubeadm's record. */

@@ -157,6 +157,14 @@ export function versionDifferences(version: string, nodes: readonly NodeFacts[])
   return nodes
     .filter((node) => node.version !== version)
     .map((node) => {
+      // A kubelet can store any text there, and the fixes below put it into commands for the control planes.
+      if (!/^\d+\.\d+\.\d+([-+][\w.+-]+)?$/.test(node.version)) {
+        return obstacle(
+          "what the Node reports as its kubelet's version is no version",
+          "run `systemctl restart kubelet` on the node. No kubelet writes such a text, so find out who else has used its credential",
+          [node.name],
+        );
+      }
       const what = `the kubelet has version ${node.version}, and the ConfigMap kubeadm-config has ${version}`;
       const isNewer = node.version.localeCompare(version, "en", { numeric: true }) > 0;
       const upgrade = `on a control plane, run \`${installCommand(node.version, "kubeadm")} && kubeadm upgrade apply v${node.version}\`, and on the others the same with \`kubeadm upgrade node\``;

@@ -1,4 +1,5 @@
 import { failureText } from "../../../config/failure";
+import { shellLine } from "../../shared/terminal/commandFor";
 import type { DiskFacts } from "./facts";
 import { hostFactsOf } from "./hostFacts";
 import { lowDisk } from "./limits";
@@ -17,7 +18,7 @@ export function diskProblem(host: string, disk: DiskFacts): string | undefined {
   const describe = (amount: string, share: number, option: string): string =>
     failureText(
       `the file system ${mount} has only ${amount} free (${Math.floor(share * 100)} %)`,
-      `delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${option} -xhd 3 ${mount}\` shows what fills it`,
+      `delete what nobody needs, or enlarge the disk; \`kubeadm-ha ssh ${host} sudo du ${option} -xhd 3 ${shellLine([mount])}\` shows what fills it`,
       host,
     );
   // As in the output of df, the blocks that are reserved for root do not count.

@@ -1,7 +1,7 @@
 import type { ReplaceableKey, ReplacementPhase } from "../../../config/facts/keys";
 import type { Failure } from "../../../config/failure";
 
-/** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. */
+/** What the step `observe` prints on a host. Parts that the host does not have, or that did not answer, are missing. partAnswer.ts lists those that a worker may print. */
 export interface HostFacts {
   /** Only there while a run, a maintenance, a backup or a drill changes the host. */
   readonly changing?: true;
@@ -132,7 +132,7 @@ export interface WaitingFacts {
 /** A Node, as the API describes it. */
 export interface NodeFacts {
   readonly name: string;
-  /** The kubelet's, such as `v1.37.2`. */
+  /** The kubelet's, such as `v1.37.2`; `none` if the Node reports a text that is no version. */
   readonly version: string;
   readonly ready: boolean;
   /** Only there if the pod network says that it does not work on this node. */

@@ -17,6 +17,7 @@ import { newestUpstreamRelease } from "../../shared/project/upstreamReleases";
 import { factsOf, isSlowHost } from "./cluster";
 import { factsIn, type Answers, type HostFacts } from "./facts";
 import type { NetworkDaemon } from "./networkDaemons";
+import { partFactsIn } from "./partAnswer";
 
 /**
  * How long to wait for the first host that answers, and then at least for the others, in seconds. The others get as long again as the first
@@ -91,7 +92,7 @@ export async function observePart(
 ): Promise<HostFacts> {
   const unused = { BACKEND: "", VIRTUAL_IP: "", NODE_NAMES: "", NETWORK_PODS: "" };
   const values = { ADDRESS: address, PARTS: part, ...unused };
-  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds));
+  const answer = await askHost(hosts, name, values, AbortSignal.timeout(milliseconds), partFactsIn);
   return answer instanceof Failure ? {} : answer;
 }
 
@@ -100,9 +101,10 @@ async function askHost(
   name: string,
   values: Values<"observe">,
   timeLimit: AbortSignal,
+  read: (printed: string) => HostFacts = factsIn,
 ): Promise<HostFacts | Failure> {
   const asked = Date.now();
-  const answer = await hosts.run(name, "observe", values, timeLimit).then(factsIn, asFailure);
+  const answer = await hosts.run(name, "observe", values, timeLimit).then(read, asFailure);
   if (answer instanceof Failure || answer.time === undefined) return answer;
   // The host has read its clock at some moment between the question and the answer, and has cut off the fraction of the second.
   const time = answer.time * 1000;

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 
 import { Failure } from "../../../config/failure";
-import { note } from "../terminal/print";
+import { note, write } from "../terminal/print";
 
 /** How a run of `ssh` has ended. 255 is its own status for a failed connection. */
 export interface SshResult {
@@ -50,14 +50,18 @@ export function runSsh(
 /**
  * Runs `ssh` with this process's outputs. It ends with this process at the latest.
  *
- * @param input the beginning of a standard input that stays open. Default: this process's standard input.
+ * @param input the beginning of a standard input that stays open. Default: this process's standard input. With an input, the output is a
+ * log and no session, so it loses its control characters.
  * @returns its exit status.
  * @throws Failure if it cannot be started.
  */
 export function attachSsh(args: readonly string[], input?: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    const stdin = input === undefined ? "inherit" : "pipe";
-    const child = spawn("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
+    const mode = input === undefined ? "inherit" : "pipe";
+    const child = spawn("ssh", args, { stdio: [mode, mode, "inherit"] });
+    child.stdout?.setEncoding("utf8").on("data", write);
+    // The host stops when nobody reads any more, as after `| head`.
+    process.stdout.once("error", () => child.stdout?.destroy());
     process.once("exit", () => child.kill());
     child.stdin?.on("error", () => undefined).write(input);
     child.on("error", (error) => reject(new Failure(`ssh cannot be started: ${error.message}`)));

@@ -308,6 +308,10 @@ describe("obstacles", () => {
     ["w1: the container runtime is cri-o", info({ containerRuntimeVersion: "cri-o://1.34.0" })],
     ["w1: the kubelet has version 1.33.5", info({ kubeletVersion: "v1.33.5" })],
     [
+      "w1: what the Node reports as its kubelet's version is no version",
+      info({ kubeletVersion: "v1.99.0;reboot" }),
+    ],
+    [
       "192.168.1.22: a stack file takes no Node's name that is an IP address",
       () => cluster.add("192.168.1.22", "192.168.1.22"),
     ],

@@ -64,6 +64,27 @@ it("shows nothing if nothing waits on any host", async () => {
   expect(status.waiting?.hosts).toEqual(asked.map((name) => ({ name, ...nothing })));
 });
 
+it.each([
+  "no JSON",
+  "null",
+  '{"waiting":{"updates":7},"disks":"x"}',
+  JSON.stringify({ waiting: { ...nothing, updates: ["a\n  fix: run this"] } }),
+])("a worker that answers %s is not checked, and the others are", async (answer) => {
+  const { state, waiting } = await look({ w1: answer });
+  expect({ state, unchecked: waiting?.unchecked }).toEqual({ state: "healthy", unchecked: ["w1"] });
+});
+
+it("a worker cannot answer under another name", async () => {
+  const answer = JSON.stringify({ waiting: { ...nothing, reboot: true, name: "cp1" } });
+  expect(rowOf(await look({ w1: answer }))[0]).toBe("w1: reboot");
+});
+
+it("a worker's mount point is one word of the command that the user copies", async () => {
+  const disk = { mount: "/a; reboot", usedKib: 1000, freeKib: 0, inodes: 0, freeInodes: 0 };
+  const { problems } = await look({ w1: JSON.stringify({ disks: [disk] }) });
+  expect(problems[0]?.text).toContain("-xhd 3 '/a; reboot'`");
+});
+
 it("names what waits, once for hosts with the same, in a cluster that stays healthy", async () => {
   const node = { updates: ["containerd", "runc"], restarts: ["kubelet"] };
   const status = await look({ cp1: node, w2: node, lb1: { reboot: true } });

@@ -7,6 +7,7 @@ import {
   sandboxImagePlaceholder,
 } from "../../../../components/render/kubernetes/containerd";
 import { kubeadmImages } from "../../../../config/facts/kubeadmImages";
+import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
 import { loss, naming, note, obstacle } from "../findings";
 import { whileDrained } from "../fixes";
@@ -199,7 +200,7 @@ function serviceRemarks(inventory: Inventory, now: Dump): Finding[] {
       other !== file,
       obstacle(
         `containerd reads ${other}`,
-        `on the node, run \`cp ${other} ${file}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
+        `on the node, run \`cp ${shellLine([other])} ${file}\`, remove --config from the files that \`systemctl cat containerd\` shows, and run \`systemctl daemon-reload && systemctl restart containerd\``,
       ),
     ],
     [

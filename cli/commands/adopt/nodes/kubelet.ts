@@ -1,6 +1,7 @@
 import { kubeletConfiguration } from "../../../../components/render/kubernetes/kubeadm";
 import { addressIn, cidr } from "../../../../config/schema/values";
 import { isTree, valueAt, type Tree } from "../../../../config/tree";
+import { shellLine } from "../../../shared/terminal/commandFor";
 import type { Finding } from "../description";
 import { ipv4SubnetIn } from "../dualStack";
 import { loss, naming, note, obstacle } from "../findings";
@@ -135,7 +136,7 @@ function obstacles(found: Tree, args: ReadonlyMap<string, string>): Finding[] {
       : [
           obstacle(
             `the kubelet's static pods are in ${pods}`,
-            `on the node, run \`cp -rT ${pods} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${file} && systemctl restart kubelet\``,
+            `on the node, run \`cp -rT ${shellLine([pods])} /etc/kubernetes/manifests && sed -i 's|^staticPodPath:.*|staticPodPath: /etc/kubernetes/manifests|' ${shellLine([file])} && systemctl restart kubelet\``,
           ),
         ]),
   ];

@@ -1,0 +1,37 @@
+// Checks what a host has answered about a single part. That host may be a worker, whose wrong answer must not end the status of the others.
+import { z } from "zod";
+
+import { jsonIn } from "../../../config/json";
+import type { HostFacts } from "./facts";
+
+const number = z.number();
+const word = z.string().regex(/^[!-~]+$/);
+const line = z.string().regex(/^[ -~]*$/);
+
+/** One line of the answer. A host prints no control characters in these texts. */
+const lineSchema = z
+  .object({
+    time: number,
+    disks: z.array(
+      z.object({
+        mount: line,
+        usedKib: number,
+        freeKib: number,
+        inodes: number,
+        freeInodes: number,
+      }),
+    ),
+    certificatesBegin: number,
+    certificatesExpire: number,
+    kubeletCertificate: z.object({ begins: number, expires: number }),
+    kubeletCrashes: number,
+    waiting: z.object({ updates: z.array(word), restarts: z.array(word), reboot: z.boolean() }),
+    dropInProblem: line,
+  })
+  .partial();
+
+/** Reads what `observe` has printed for the part `waiting` or `kubelet`. Other facts, and lines with wrong values, are left out. */
+export function partFactsIn(printed: string): HostFacts {
+  const parts = printed.split("\n").map((text) => lineSchema.safeParse(jsonIn(text)).data);
+  return Object.assign({}, ...parts) as HostFacts;
+}
