@@ -77,6 +77,11 @@ export interface PodNetworkRecord {
   readonly removal: string;
 }
 
+/** Replaces all that no id has, so that what a host has printed cannot begin another column or another line. */
+export function asWord(printed: string): string {
+  return printed.replaceAll(/[^\w.-]/g, "_");
+}
+
 function layout<R extends Readonly<Partial<Record<keyof R, string | undefined>>>>(
   ...columns: readonly (keyof R)[]
 ): (records: readonly R[]) => string {
